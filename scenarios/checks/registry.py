@@ -91,11 +91,12 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     """Install the runtime monitors of the scenario's checks and return them by check name."""
     by_role = "elections" in scenario.metrics and not is_bundled(scenario)
     monitors: dict[str, Any] = {ROLE_MONITOR: RoleMonitor(cluster)} if by_role else {}
-    return monitors | {
-        _name(spec.id, spec.parameters): install(cluster, _parameters(spec))
-        for spec in scenario.checks
-        if (install := CHECKS[spec.id].attach) is not None
-    }
+    for spec in scenario.checks:
+        if (install := CHECKS[spec.id].attach) is not None:
+            monitor = install(cluster, _parameters(spec))
+            monitors[_monitor_key(spec.id, spec.parameters)] = monitor
+            monitors.setdefault(_name(spec.id, spec.parameters), monitor)  # for reports
+    return monitors
 
 
 def _parameters(spec: CheckSpec) -> Parameters:
@@ -106,6 +107,12 @@ def _parameters(spec: CheckSpec) -> Parameters:
 def _name(check: str, parameters: Parameters) -> str:
     """Return a check's display name: its id, plus the function for a custom invariant."""
     return f"{check}[{parameters['that']}]" if "that" in parameters else check
+
+
+def _monitor_key(check: str, parameters: Parameters) -> str:
+    """Distinguish the monitors of checks that differ only in their start time."""
+    name, from_us = _name(check, parameters), parameters.get("from_us")
+    return f"{name} from {from_us}" if from_us else name
 
 
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
@@ -127,7 +134,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
 
 def _from_monitor(check: str) -> Checker:
     """Return a checker that reads its result from the check's runtime monitor."""
-    return lambda run, p: run.attached[_name(check, p)].result()
+    return lambda run, p: run.attached[_monitor_key(check, p)].result()
 
 
 def _per_detector(

@@ -27,6 +27,20 @@ def test_always_is_violated_at_the_offending_step(lock: dict[str, Any], trace: b
     assert len(result.counterexample.event_ids) == int(trace)
 
 
+@pytest.mark.parametrize("order", [1, -1])
+def test_one_invariant_with_two_start_times_has_two_results(
+    lock: dict[str, Any], order: int
+) -> None:
+    def results(*starts: str) -> list[Any]:
+        lock["checks"] = [{"always": {"that": "eager_lock:one_holder", "from": t}} for t in starts]
+        return list(run_scenario(from_value(lock), 1).checks)
+
+    lock["workload"][1]["at"] = "1s"
+    first, second = ("0s", "1500ms")[::order]
+    assert results(first) != results(second)
+    assert results(first, second) == results(first) + results(second)
+
+
 def test_several_invariants_are_checked_independently(lock: dict[str, Any]) -> None:
     lock["workload"][1]["at"] = "1s"
     lock["checks"].append({"always": {"that": "eager_lock:never_asked_twice"}})
