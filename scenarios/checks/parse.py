@@ -65,12 +65,13 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
 
 def _reader(check: Check, name: str, default: object) -> Callable[[object], object]:
     """Return the parser for a check parameter, chosen by its name and default value."""
-    if name == "model":
-        return _model
-    if name == "consistency_models":
-        return parse_consistency_models
-    if name == "may_block":
-        return _may_block
+    named = {
+        "model": _model,
+        "consistency_models": parse_consistency_models,
+        "may_block": _may_block,
+    }
+    if name in named and check.id in CHECKS:  # a user's check has its own meanings for them
+        return named[name]
     if (check.id, name) == ("training-goodput", "at_least"):
         return parse_probability
     return parse_duration if name.endswith("_us") else partial(_same_type_as, default)
@@ -118,6 +119,7 @@ def check_names(
     errors = [
         unknown_name(name, known, f"{what} of this protocol", (index, spec.id, what))
         for index, spec in enumerate(checks)
+        if spec.id in CHECKS  # bundled
         for what, known in (("detector", detectors), ("field", fields))
         if known and (name := spec.parameters.get(what)) not in (None, "", *known)
     ]

@@ -34,3 +34,15 @@ def test_unknown_model_is_reported(lock: dict[str, Any], check: str) -> None:
         from_value(lock)
     lock["checks"] = [{check: {"model": "bank"}}, {check: {"model": ""}}]
     assert len(from_value(lock).checks) == 2
+
+
+def custom(run: Any, model: str = "", field: str = "", may_block: int = 0) -> bool:
+    return True
+
+
+@pytest.mark.parametrize("given", [{"model": "large"}, {"field": "p99"}, {"may_block": 2}])
+def test_custom_check_may_reuse_the_parameter_names_of_bundled_checks(
+    lock: dict[str, Any], given: dict[str, Any]
+) -> None:
+    lock["checks"] = [{f"{__name__}:custom": given}]
+    assert from_value(lock).checks[0].parameters == given
