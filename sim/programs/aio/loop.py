@@ -44,7 +44,9 @@ class Future(asyncio.Future[Any]):
 
 
 def is_programming_error(error: BaseException) -> bool:
-    """Return whether the exception is a built-in one that a network fault does not explain."""
+    """Return whether the exception is an assertion, or a built-in one that no fault explains."""
+    if isinstance(error, AssertionError):
+        return True
     if isinstance(error, BaseExceptionGroup):
         return any(map(is_programming_error, error.exceptions))
     return type(error).__module__ == "builtins" and not isinstance(error, OSError | EOFError)

@@ -56,6 +56,21 @@ def test_held_failure_is_reported_at_a_crash_and_at_the_end(start, faults):
     assert run(main, faults=faults, parameters={"unhandled": "log"}).end_us == 500 * sb.MS
 
 
+@pytest.mark.parametrize("recorded", [False, True])
+def test_subclass_of_assertion_error_ends_the_run(recorded):
+    class TwoLeaders(AssertionError):
+        pass
+
+    async def verify():
+        raise TwoLeaders
+
+    async def main(node):
+        node.app = asyncio.create_task(node.record("get", call=verify()) if recorded else verify())
+
+    with pytest.raises(sb.RunError, match="TwoLeaders"):
+        run(main)
+
+
 def test_held_failure_is_reported_by_a_loop_that_never_idles():
     async def main(node):
         node.app = asyncio.create_task(broken())
