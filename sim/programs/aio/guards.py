@@ -59,7 +59,9 @@ def _refusal(owner: Any, name: str, what: str, instead: str) -> Patch:
     return Patch(owner, name, lambda host, /, *args, **kwargs: host.refuse(what, instead))
 
 
-def _exemption(owner: Any, name: str) -> Patch:
+def exemption(owner: Any, name: str) -> Patch:
+    """Build a patch that runs the real function with all patches and guards suspended."""
+
     def call(host: Any, /, *args: Any, **kwargs: Any) -> Any:
         with outside():
             return patch.real(*args, **kwargs)
@@ -95,6 +97,6 @@ def patches() -> Iterator[Patch]:
     yield _refusal(builtins, "input", "input()", "pass the value as a parameter")
     # A debugger stops inside a host, and needs the real terminal, clock and sockets.
     for name in ("__init__", "interaction"):
-        yield _exemption(import_module("pdb").Pdb, name)
+        yield exemption(import_module("pdb").Pdb, name)
     if pydevd := sys.modules.get("pydevd"):
-        yield _exemption(pydevd.PyDB, "do_wait_suspend")
+        yield exemption(pydevd.PyDB, "do_wait_suspend")

@@ -15,9 +15,10 @@ from collections.abc import Callable, Iterator
 from importlib import import_module
 from typing import Any
 
+from splitbrain.sim.programs.aio.guards import exemption
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
-from splitbrain.sim.programs.aio.running import Halt, outside
+from splitbrain.sim.programs.aio.running import Halt
 from splitbrain.sim.programs.files.descriptors import FIRST_FD, Descriptors
 from splitbrain.sim.programs.files.memory_map import MemoryMap
 from splitbrain.sim.programs.files.objects import DirectoryScan, open_file
@@ -28,7 +29,7 @@ _FD_CALLS = (
     *("posix_fadvise", "posix_fallocate", "pread", "pwrite", "read", "readinto"),
     *("set_inheritable", "write", "writev"),
 )
-_FD_WRITES = ("write", "writev", "pwrite", "pwritev", "ftruncate", "posix_fallocate")
+_FD_WRITES = ("write", "writev", "pwrite", "ftruncate", "posix_fallocate")
 _TWO_PATHS = ("rename", "replace", "link", "symlink")
 
 
@@ -60,7 +61,8 @@ def _library_shortcuts() -> Iterator[Patch]:
     method = "cleanup" if hasattr(closer, "cleanup") else "close"
     cleanup = getattr(closer, method)
     yield Patch(closer, method, lambda host, file: cleanup(file, unlink=os.unlink))
-    yield Patch(tempfile, "_get_default_tempdir", _outside(vars(tempfile)["_get_default_tempdir"]))
+    # Its result is cached, so its test file would show only in a process's first run.
+    yield exemption(tempfile, "_get_default_tempdir")
     yield Patch(shutil, "_fastcopy_fcopyfile", lambda host, a, b, flags: shutil.copyfileobj(a, b))
     globber = getattr(glob, "_StringGlobber", None)
     for name, simulated in (("scandir", _scandir), ("lstat", _system_call(FileSystem, "lstat"))):
@@ -98,16 +100,6 @@ def _system_call(table: Any, name: str) -> Callable[..., Any]:
 
 def _scandir(host: Host, path: Any = None) -> DirectoryScan:
     return DirectoryScan(path)
-
-
-def _outside(function: Callable[..., Any]) -> Callable[..., Any]:
-    """Keep a cached computation out of the node: it would show only in a process's first run."""
-
-    def call(host: Host, *args: Any) -> Any:
-        with outside():
-            return function(*args)
-
-    return call
 
 
 def _refusal(name: str) -> Callable[..., None]:
