@@ -82,7 +82,7 @@ _PROGRESS_INTERVAL = 25
     help="Stop after this many continuations.",
 )
 @time_option("Stop after this time, such as 1m.")
-@out_option("DIR", "Folder for the result. [default: decided/ in the run's folder]")
+@out_option("DIR", "Folder for the result. [default: decided/ in the run's folder, or in runs/]")
 @trust_option
 @json_option
 @quiet_option

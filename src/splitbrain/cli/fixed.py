@@ -69,7 +69,8 @@ def _confidence(text: str) -> float:
     "--trust",
     callback=trust_programs,
     is_flag=True,
-    help="Allow running the Python files in the folder where the campaign was started.",
+    help="Allow running Python files in the campaign's folder or original working directory, "
+    "and programs that it names.",
 )
 @json_option
 @quiet_option

@@ -29,8 +29,7 @@ def command(protocol: str | None, checks: bool, as_json: bool) -> None:
 
     The scenarios listed with a bug fail with it and pass without it; try splitbrain run SCENARIO
     --mistake NAME. "Found in" gives the campaign seeds, Hypothesis examples or model-checker states
-    needed to find it. A few bugs are in components that a scenario cannot replace, such as
-    estimators; unit tests catch those.
+    needed to find it. Bugs that only a unit test catches cannot be enabled with --mistake.
     """
     from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
     from splitbrain.search.mutants.results import TOOLS, caught_by, format_effort

@@ -31,7 +31,7 @@ _TEXTS = {**{name: kind.text for name, kind in KINDS.items()}, **MULTI_RUN_KINDS
     "splitbrain plot runs/raft-split-brain-seed1-0552b476",
     "splitbrain plot raft-split-brain --window 4.9s..5.5s -o partition.pdf",
     "splitbrain plot two-phase-participant-crash --kind spacetime",
-    "splitbrain plot RUN --kind spacetime --window 5.1s..5.2s --only type=RequestVote,Vote",
+    "splitbrain plot RUN --kind spacetime --window 5.1s..5.2s --only type=RequestVote,VoteReply",
     "splitbrain plot RUN --kind suspicion --pair n1:n5 --pair n2:n5",
     "splitbrain plot runs/raft-leader-churn-campaign-1a2b3c4d "
     "--metric elections.leaderless.longest_us",
@@ -47,7 +47,11 @@ _TEXTS = {**{name: kind.text for name, kind in KINDS.items()}, **MULTI_RUN_KINDS
     metavar="KIND",
     help="The kind of plot. [default: chosen from the data]",
 )
-@out_option("FILE", "File to write: .svg, .png or .pdf. [default: KIND.svg beside the trace]")
+@out_option(
+    "FILE",
+    "File to write: .svg, .png or .pdf. "
+    "[default: KIND.svg beside saved results; for a scenario, NAME-KIND.svg]",
+)
 @click.option("--window", metavar="5s..10s", help="Show only this time range. [default: all]")
 @click.option(
     "--pair",

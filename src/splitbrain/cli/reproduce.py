@@ -34,7 +34,7 @@ _JSON_PREFIX = b'{\n  "schema": "splitbrain.reproduce/1",\n'
 @click.option(
     "--quick",
     is_flag=True,
-    help="Run a subset, which takes seconds instead of minutes.",
+    help="Run fewer experiments, with fewer runs each.",
 )
 @json_option
 @out_option("DIR", "Also write reproduce.json, reproduce.md and plots to this folder.")

@@ -126,7 +126,8 @@ class Settings:
     "--trust",
     callback=trust_programs,
     is_flag=True,
-    help="Run the Python code in a shared link or file without asking.",
+    help="Run the Python code in a shared link or file, and programs that the scenario names, "
+    "without asking.",
 )
 @json_option
 @quiet_option
@@ -147,7 +148,7 @@ def command(
 
     Prints verdicts and metrics. Stores the trace, the result, the scenario, the faults, a viewer
     (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-…. Set SPLITBRAIN_RUNS
-    to use another folder than runs/.
+    to use a folder other than runs/.
 
     Exits with 0 if all checks hold, 1 if one is violated, 4 if the result is inconclusive or --time
     ran out.

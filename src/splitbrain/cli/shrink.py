@@ -70,7 +70,7 @@ TRIES = "tries.jsonl"
     help=f"Discard the cached results of earlier shrinking attempts (the file {TRIES}) and start "
     "over.",
 )
-@out_option("DIR", "Folder for the result. [default: minimal/ in the run's folder]")
+@out_option("DIR", "Folder for the result. [default: minimal/ in the run's folder, or in runs/]")
 @trust_option
 @json_option
 @quiet_option
@@ -88,7 +88,7 @@ def command(
     as_json: bool,
     quiet: bool,
 ) -> None:
-    """Minimize a failing run: remove the faults, calls and nodes that the failure does not need.
+    """Minimize a failing run: remove the faults, operations and nodes it does not need to fail.
 
     Writes minimal.yaml, test_minimal.py and story.txt. Repeat the command to resume a stopped
     search.

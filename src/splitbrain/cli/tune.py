@@ -43,7 +43,7 @@ def _daily_rate(text: str) -> float:
     type=click.Choice(list(SYSTEMS), case_sensitive=False),
     metavar="SYSTEM",
     default="detectors",
-    help=f"One of {', '.join(SYSTEMS)}. The last, the default, compares splitbrain's own.",
+    help=f"One of {', '.join(SYSTEMS)}. The default, detectors, compares splitbrain's own.",
 )
 @click.option(
     "--false-positives",
