@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, violation
 from splitbrain.sim.check.step_watchers import watch
 
@@ -59,7 +60,9 @@ class AcceptorMonitor:
         """Check a Paxos acceptor's promised ballot and accepted value once they are on disk."""
         process, event = node.process, node.step_cause
         ballot, accepted = _promised(process), process.accepted
-        if not _is_acceptor_state(ballot, accepted):
+        # A promise that went back to None is a violation, not an unfamiliar representation.
+        latest = self._last[node.id][0] if ballot is None and node.id in self._last else ballot
+        if not _is_acceptor_state(latest, accepted):
             self.servers = 0  # majorities cannot be counted without this acceptor
         decided = getattr(process, "is_decided", False)
         node.when_stored(lambda: self._stored(node, event, ballot, accepted, decided))
@@ -101,9 +104,13 @@ def _promised(process: Any) -> Any:
     """Return the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
     promised: Any = getattr(process, "promised", frozenset())
     # A collection of that name holds the promises that a proposer has received.
-    return (
-        getattr(process, "ballot", None) if isinstance(promised, (frozenset, Mapping)) else promised
-    )
+    if isinstance(promised, (frozenset, Mapping)):
+        return getattr(process, "ballot", None)
+    # So does a volatile tuple that starts empty; a ballot such as (round, node) is durable.
+    spec = spec_of(type(process))
+    if spec.defaults.get("promised") == () and "promised" not in spec.durable:
+        return getattr(process, "ballot", promised)
+    return promised
 
 
 def _is_acceptor_state(ballot: Any, accepted: Any) -> bool:

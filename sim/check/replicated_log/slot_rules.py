@@ -39,7 +39,7 @@ class ChosenLogInvariants:
         """The slot for which two different values were chosen, if any."""
         self._chosen: dict[int, tuple[Any, str]] = {}  # slot → value, first node to learn it
         self._machines: dict[int, tuple[Any, Any]] = {}
-        self._seen: dict[str, tuple[Any, Any]] = {}  # node → process and log at the last check
+        self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
         self._skipped: dict[Skipped, None] = {}
         for node in cluster.correct.values():
             if _has_slots(node):
@@ -48,10 +48,14 @@ class ChosenLogInvariants:
     def _after_step(self, node: Node) -> None:
         self.steps += 1
         p = node.process
-        before = self._seen.get(node.id, (None, None))
+        before = self._seen.get(node.id, (None, None, None))
         if not _has_slots(node):
             self._skipped[_SLOTS] = None
-        elif self.broken is None and (before[0] is not p or before[1] is not p.chosen):
+        elif self.broken is None and (
+            before[0] is not p
+            or before[1] is not p.chosen
+            or before[2] != getattr(p, "last_applied", None)
+        ):
             now = (p, *[getattr(p, name, None) for name in FIELDS])
             check = partial(self._check, node, now, node.step_cause)
             if node.disk is None:
@@ -61,7 +65,7 @@ class ChosenLogInvariants:
 
     def _check(self, node: Node, now: tuple[Any, ...], event: int) -> None:
         process, log, applied, machine, sessions = now
-        before, self._seen[node.id] = self._seen.get(node.id, (None, None)), (process, log)
+        before, self._seen[node.id] = self._seen.get(node.id, (None, None)), now
         why = self._find_violation(before, process, log, node.id)
         if type(applied) is not int or not hasattr(process, "machine"):
             self._skipped[_MACHINES] = None
@@ -76,7 +80,7 @@ class ChosenLogInvariants:
             self.broken = violation(f"{node.id} {why}", (node.id,), node.cluster.now, events)
 
     def _find_violation(
-        self, before: tuple[Any, Any], process: Any, log: Any, node: str
+        self, before: tuple[Any, ...], process: Any, log: Any, node: str
     ) -> str | None:
         forgotten, learned = _slot_changes(before[1], log)
         if before[0] is process and forgotten is not None:
@@ -147,5 +151,8 @@ def _command(value: Any) -> Any:
 
 def watch_log(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogInvariants:
     """Attach the Multi-Paxos or the Raft log checker, depending on the processes' fields."""
-    chosen = [_has_slots(node) and missing_fields(node) for node in cluster.correct.values()]
+    others = [node for node in cluster.correct.values() if missing_fields(node)]
+    # Beside Raft servers, a client's field named `chosen` must not turn the Raft invariants off.
+    required = FIELDS if len(others) < len(cluster.correct) else ()
+    chosen = [_has_slots(n) and all(hasattr(n.process, f) for f in required) for n in others]
     return ChosenLogInvariants(cluster) if any(chosen) else ReplicatedLogInvariants(cluster)
