@@ -91,6 +91,14 @@ def test_regression_test_runs_more_seeds_for_safety_checks_only() -> None:
     assert check_regression(liveness, seed, more_seeds=30).passed
 
 
+def test_regression_test_does_not_require_goodput_of_further_seeds() -> None:
+    scenario = sb.load("training-cluster", duration="1d")
+    goodput = [sb.run(scenario, seed).metrics["training"]["goodput"] for seed in range(8)]
+    seed = next(seed for seed in range(7) if goodput[seed] > goodput[seed + 1])
+    raw = {**scenario.raw, "checks": [{"training-goodput": {"at_least": goodput[seed]}}]}
+    assert check_regression(json.dumps(raw), seed, more_seeds=1).passed
+
+
 def test_assigned_parameter_stops_explore_but_only_warns_in_a_run() -> None:
     scenario = {**RETRIER, "parameters": {"backs_off": True}}
     with pytest.raises(sb.ProtocolError, match="wait_us is a parameter"):

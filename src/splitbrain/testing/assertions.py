@@ -20,7 +20,7 @@ from splitbrain.scenarios.runs.result import RunResult
 
 __all__ = ["check", "check_regression", "run"]
 
-_TIMING_CHECKS = ("converged", "eventual", "finally", "strong-accuracy")
+_TIMING_CHECKS = ("converged", "eventual", "finally", "strong-accuracy", "training-goodput")
 """Checks that depend on timing although they require no time bound."""
 
 
