@@ -10,6 +10,7 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import from_value, load
 from splitbrain.search.model_checking import model_of_scenario
 from splitbrain.sim.explore.explorer import explore
+from tests.scenarios.checks.scripted import Actor
 
 COMMIT = {
     "name": "commit",
@@ -85,6 +86,24 @@ def test_final_conditions_are_checked_in_terminal_states(lock: dict[str, Any]) -
     assert verdicts({**lock, "checks": [{"converged": {"field": "taken"}}]}) == {
         "converged": "violated"
     }
+
+
+def test_convergence_of_a_missing_field_does_not_hold(lock: dict[str, Any]) -> None:
+    model, left_out = model_of_scenario(from_value({**lock, "checks": ["converged"]}))
+    assert not model.properties
+    assert "the check converged: fewer than two nodes have the field 'data'" in left_out
+
+
+def test_convergence_skips_nodes_without_the_field(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Actor, "script", lambda self: [(self.me, {})])
+    module = Actor.__module__
+    raw = {
+        **{key: COMMIT[key] for key in ("name", "title", "duration")},
+        "protocol": {"replica": f"{module}:Mixed", "other": f"{module}:Actor"},
+        "nodes": {"replica": ["n1", "n2"], "other": ["w1"]},
+        "checks": [{"converged": {"field": "balance"}}],
+    }
+    assert verdicts(raw, timeouts=3) == {"converged": "ok"}
 
 
 def test_paxos_agreement_is_model_checked() -> None:

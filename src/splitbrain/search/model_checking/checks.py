@@ -77,7 +77,11 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "finally":
         yield at_end(spec.parameters["that"], invariant_of(spec.parameters["that"]))
     elif spec.id == "converged":
-        yield at_end(spec.id, _converged(scenario.nodes, spec.parameters.get("field", "data")))
+        field = spec.parameters.get("field", "data")
+        replicas = [node for node in scenario.nodes if hasattr(model.nodes[node], field)]
+        if len(replicas) < 2:
+            raise ModelError(f"fewer than two nodes have the field {field!r}")
+        yield at_end(spec.id, _converged(replicas, field))
     elif spec.id == "agreement":
         yield agree()
     elif spec.id == "mutual-exclusion":
@@ -107,7 +111,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
 def _converged(nodes: Sequence[NodeId], field: str) -> Callable[[State], str | None]:
     def problem(state: State) -> str | None:
         up = [node for node in nodes if state[node] is not None]
-        found = difference({n: getattr(state[n], field, None) for n in up}, field) if up else None
+        found = difference({n: getattr(state[n], field) for n in up}, field) if up else None
         return None if found is None else found[1]
 
     return problem
