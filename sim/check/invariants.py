@@ -12,10 +12,12 @@ The same function works as an invariant in the model checker, which checks every
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+import warnings
+from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, violation
@@ -28,12 +30,34 @@ if TYPE_CHECKING:
 
 
 def problem_of(answer: Any) -> str | None:
-    """Convert a predicate's return value to a failure message, or to None if it holds."""
+    """Convert a predicate's return value to a failure message, or to None if it holds.
+
+    Raises:
+        RunError: If the value is lazy, and so true whatever it would evaluate to.
+    """
     if answer is None or answer is True:
         return None
     if isinstance(answer, str):
         return answer or None
-    return None if answer else "the predicate is false"
+    if not answer:
+        return "the predicate is false"
+    match answer:
+        case (bool(holds), str(why)):
+            return None if holds else why or problem_of(False)
+        case Coroutine():
+            answer.close()
+            raise RunError(f"{_unexpected(answer)}: define it without async")
+        case Iterator() | AsyncIterator():
+            raise RunError(f"{_unexpected(answer)}: combine the values with all() or any()")
+        case Collection():
+            # Only a warning: a list of leaders means "true", although a list of errors does not.
+            warnings.warn(f"{_unexpected(answer)}. It counts as true unless empty", stacklevel=1)
+    return None
+
+
+def _unexpected(answer: object) -> str:
+    given = f"{type(answer).__name__} {getattr(answer, '__qualname__', '')}".strip()
+    return f"expected a predicate to return True, False, None or a message, got {given}"
 
 
 class ClusterState:
