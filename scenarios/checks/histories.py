@@ -52,7 +52,7 @@ def check_linearizability(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     except ModelError as error:
         return Unknown(str(error))
     run.attached["linearizable"] = analysis
-    return analysis.result
+    return _unless_unread(analysis.result, run, history, model)
 
 
 def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], Result]:
@@ -67,11 +67,26 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             within = parameters.get("within_us")
             from splitbrain.sim.check.consistency import judge
 
-            return judge(history, model, [name], budget, within=within, linearizable=known)[name]
+            result = judge(history, model, [name], budget, within=within, linearizable=known)[name]
         except ModelError as error:
             return Unknown(str(error))
+        return _unless_unread(result, run, history, model)
 
     return checker
+
+
+def _unless_unread(result: Result, run: RunResult, history: History, model: Model) -> Result:
+    """Turn a pass into Unknown if an asyncio program attempted reads and completed none.
+
+    ``node.record`` makes exceptions indeterminate results, so a broken read path would go unseen.
+    A protocol class's exceptions end the run instead.
+    """
+    if result.verdict != "ok" or not run.scenario.kinds.has_asyncio:
+        return result
+    reads = [one for one in history.operations if one.op in model.reads]
+    if not reads or any(one.kind == "ok" for one in reads):
+        return result
+    return Unknown(f"no {reads[0].op} succeeded, so a lost write would go unnoticed")
 
 
 def _history(run: RunResult, model: str) -> tuple[History, Model]:
