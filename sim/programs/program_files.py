@@ -76,9 +76,14 @@ def program_digest(command: Sequence[str]) -> str:
 
 
 def _modules(script: Path, content: bytes) -> list[Path]:
-    """Guess a script's imports: the files of its type beside it whose names occur in it."""
+    """Guess a script's imports: files of its type, beside or below it, whose paths it names."""
     if not script.suffix or b"\0" in content:
         return []
     words = frozenset(re.findall(r"[\w-]+", content.decode(errors="replace")))
-    siblings = sorted(script.parent.iterdir())
-    return [s for s in siblings if s.suffix == script.suffix and s.stem in words and s.is_file()]
+    modules: list[Path] = []
+    for directory, children, names in os.walk(script.parent):
+        children[:] = [child for child in children if child in words]
+        stems = words if Path(directory) == script.parent else words | {"__init__", "index"}
+        files = (Path(directory, name) for name in names if name.endswith(script.suffix))
+        modules += [file for file in files if file.stem in stems and file.is_file()]
+    return sorted(modules)

@@ -152,6 +152,20 @@ def test_digest_covers_imported_modules_only(examples: Path) -> None:
     assert program_digest(["echo.py"]) != before
 
 
+@pytest.mark.parametrize(
+    ("module", "covered"),
+    [("lib/retry.js", True), ("lib/index.js", True), ("lib/old.js", False), ("v1/retry.js", False)],
+)
+def test_digest_follows_imports_into_directories(tmp_path, module, covered):
+    script, file = tmp_path / "main.js", tmp_path / module
+    script.write_text("require('./lib/retry')")
+    file.parent.mkdir()
+    file.write_text("1")
+    before = program_digest([str(script)])
+    file.write_text("2")
+    assert (program_digest([str(script)]) != before) == covered
+
+
 @pytest.mark.skipif(os.name == "nt", reason="Windows resolves .. before links")
 def test_trust_does_not_extend_to_another_file_behind_a_link(examples: Path) -> None:
     approve(["echo.py", "node.py"])
