@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.agreement import agreement
-from splitbrain.sim.check.commit import atomic_commit, transactions
-from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.commit import answer_of, atomic_commit, transactions
+from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import snapshots
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
 from splitbrain.sim.explore.properties import Property, always
@@ -117,15 +117,29 @@ def commit_alike(*, failure_free: bool = False) -> Property:
     def ordered(a: Entry, b: Entry) -> bool:
         names = {type(a.what).__name__, type(b.what).__name__}
         matters = "Began" in names or ("Decided" in names and len(names) > 1)
-        return matters and bool(a.what.tx == b.what.tx)
+        return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
 
     def judge(entries: Entries) -> Result:
         found = transactions(_observation_records(entries))
         return atomic_commit(found, end_us=len(entries), failure_free=failure_free)
 
-    missing = "no transaction was decided"
-    memory = HistoryVariable(_observations(*kinds), ordered, _any("Decided"), missing)
+    def read(step: Step) -> Iterator[Entry]:
+        for entry in _observations(*kinds)(step):
+            _validate_answer(entry.what)
+            yield entry
+
+    missing = "no transaction emitted both Began and Decided"
+    memory = HistoryVariable(read, ordered, _conclusive(judge), missing)
     return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, judge)
+
+
+def _validate_answer(observation: object) -> None:
+    """Reject a vote or decision that is neither yes nor no, since it would be read as no."""
+    kind = type(observation).__name__
+    field = {"Voted": "yes", "Decided": "commit"}.get(kind)
+    if field and answer_of(getattr(observation, field, None)) is None:
+        allowed = f"{kind}.{field} as a bool, or yes, no, commit or abort (docs/contracts.md)"
+        raise FieldError(repr(observation), allowed, path=("protocol",))
 
 
 def agree() -> Property:
@@ -150,13 +164,19 @@ def counted(nodes: tuple[str, ...], total: int) -> Property:
 
     In each snapshot that all ``nodes`` complete, the recorded amounts must add up to ``total``.
     """
-    missing = "no node completed its part of a snapshot"
+
+    def judge(entries: Entries) -> Result:
+        return snapshots(_observation_records(entries), nodes, total)
+
+    missing = "no snapshot was completed by all nodes"
     memory = HistoryVariable(
-        _observations("Recorded"), lambda a, b: False, _any("Recorded"), missing
+        _observations("Recorded"), lambda a, b: False, _conclusive(judge), missing
     )
-    return _history_property(
-        "snapshots", memory, lambda entries: snapshots(_observation_records(entries), nodes, total)
-    )
+    return _history_property("snapshots", memory, judge)
+
+
+def _conclusive(judge: Callable[[Entries], Result]) -> Callable[[Entries], bool]:
+    return lambda entries: not isinstance(judge(entries), Unknown)
 
 
 def _observations(*kinds: str) -> Read:

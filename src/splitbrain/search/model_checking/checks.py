@@ -64,7 +64,9 @@ def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
             left_out.append(f"the check {spec.id}: {error}")
             continue
         if not properties:
-            left_out.append(f"the check {spec.id}: {_DEPENDS_ON_TIME}")
+            timed = any(name.endswith("_us") for name in spec.parameters)
+            why = _DEPENDS_ON_TIME if timed else "the model checker does not support it"
+            left_out.append(f"the check {spec.id}: {why}")
         if spec.id == "atomic-commit" and spec.parameters.get("bound_us"):
             left_out.append(f"the time bound of the check {spec.id}: {_DEPENDS_ON_TIME}")
         model = model.but(properties=(*model.properties, *properties))

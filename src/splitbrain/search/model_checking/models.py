@@ -77,7 +77,7 @@ def model_of_scenario(
     traffic, make = scenario.traffic, scenario.maker()
     nodes = {node: make(node) for node in scenario.nodes}
     operations, more = workload_calls_by_node(scenario, calls)
-    left_out = [f"{more} more calls of the workload"] * bool(more)
+    left_out = [f"{more} more call{'s' * (more > 1)} of the workload"] * bool(more)
     if any(item.node is None for item in scenario.workload):
         left_out.append("random or role-based call targets: nodes are called round-robin instead")
     if traffic is not None:
