@@ -41,7 +41,7 @@ def test_fixed_fails_before_the_fix_and_passes_after(
     assert (done.exit_code, result["verdict"]) == (0, "passes"), done.stdout
     assert result["now"]["seeds"] == result["now"]["needed"]
     again = json.loads(splitbrain("fixed", folder, "--workers", 1, "--json").stdout)
-    assert again["now"] == result["now"]  # they are not run again
+    assert again["now"] == result["now"]  # no seeds are added
 
 
 def test_running_in_the_campaigns_directory_needs_trust(
@@ -65,3 +65,22 @@ def test_new_adds_seeds_to_an_existing_campaign(splitbrain: Splitbrain, tiny: Pa
     assert json.loads(done.stdout)["seeds"]["done"] == 5
     refused = splitbrain("campaign", tiny.name, "--new", 3, "--seeds", 3)
     assert refused.exit_code == 2 and "leave out --seeds" in refused.output
+
+
+def verdict_from_file(run):
+    return json.loads(Path("verdict.json").read_text())
+
+
+@pytest.mark.parametrize(("verdict", "exit_code"), [("false", 1), ("null", 4)])
+def test_stored_pass_is_not_reused(splitbrain, tmp_path, verdict, exit_code):
+    text = SCENARIO.replace("converged: {field: store}", f"{__name__}:verdict_from_file")
+    (tmp_path / "half.yaml").write_text(text.replace("LOSS", "0%"))
+    data = tmp_path / "verdict.json"
+    data.write_text("false")
+    splitbrain("campaign", "half.yaml", "--stop-after", 3, "--workers", 1, "--out", "before")
+    data.write_text("true")
+    assert splitbrain("fixed", "before", "--workers", 1).exit_code == 0
+    data.write_text(verdict)
+    assert splitbrain("fixed", "before", "--workers", 1).exit_code == exit_code
+    again = splitbrain("fixed", "before", "--workers", 1)
+    assert ("reusing the results" in again.stderr) == (exit_code == 1)

@@ -35,6 +35,7 @@ from splitbrain.search.campaign.fix_confidence import (
 )
 from splitbrain.sim.check.result import Ok, Result, Unknown, violation
 
+_UNCHANGED = "the code is unchanged since the campaign"
 _FIX_SETTINGS = ("protocol", "parameters", "node_parameters", "mistake")
 """Overrides that can be a fix. Any other, such as removing the faults, changes the test itself."""
 
@@ -74,21 +75,24 @@ class FixResult(CheckedResult):
 
     @property
     def outcome(self) -> Literal["passes", "fails", "unknown"]:
-        """The result of the seeds alone, ignoring ``caveat``; "unknown" if too few were run."""
+        """The result of the seeds alone; "unknown" if too few ran, or all were inconclusive."""
         if self.failing_seed is not None:
             return "fails"
-        complete = self.seeds >= self.needed and self.known_seeds_run == len(self.known_seeds)
-        return "passes" if complete else "unknown"
+        return "passes" if self._complete and self.inconclusive < self.seeds else "unknown"
+
+    @property
+    def _complete(self) -> bool:
+        return self.seeds >= self.needed and self.known_seeds_run == len(self.known_seeds)
 
     @property
     def caveat(self) -> str | None:
         """The reason why passing seeds would not prove that the bug is fixed, or None."""
-        if not self.changed:
-            return "the code is unchanged since the campaign"
-        if self.scenario_changed:
-            return "the scenario was edited since the campaign"
         if 2 * self.inconclusive > self.seeds:
             return f"{self.inconclusive:,} of the new seeds were inconclusive"
+        if not self.changed:
+            return _UNCHANGED
+        if self.scenario_changed:
+            return "the scenario was edited since the campaign"
         return None
 
     @property
@@ -100,11 +104,11 @@ class FixResult(CheckedResult):
         """
         if self.failures:
             first = self.failures[0]
-            hint = "" if self.changed else f" ({self.caveat}; reload the module if you edited it)"
+            hint = "" if self.changed else f" ({_UNCHANGED}; reload the module if you edited it)"
             why = f"seed {self.failing_seed} fails: {first['kind']}: {first['why']}{hint}"
             return violation(why, (), first.get("time_us", 0))
         summary = f"none of {self.seeds:,} new seeds failed with {self.kind!r}"
-        if self.outcome == "unknown":
+        if not self._complete:
             return Unknown(
                 f"{summary}, but {self.needed:,} passing seeds are needed to confirm the fix, "
                 f"besides the {len(self.known_seeds):,} that failed before"
@@ -142,7 +146,7 @@ def fixed(
         confidence: The probability of detecting an unchanged failure rate, from 0.5 to below 1.
         workers: The number of processes, or ``"auto"`` for one per core.
         time: Start no new seeds after this wall-clock time: seconds, or a string like ``"10m"``.
-        out: A folder for the new seeds' results. Repeating the call resumes from it.
+        out: A folder for the new seeds' results. Repeating the call resumes an unfinished test.
         trust: If a stored campaign was started in another directory, allow running the code there.
         **changes: Scenario overrides, such as ``protocol=FixedLock`` or ``mistake=None``.
 
@@ -196,6 +200,11 @@ class FixTrial:
             return folder, ()
         known = [seed for seed in self.known.failing_seeds if seed not in folder]
         remaining = self.needed - sum(seed not in self.known.searched for seed in folder)
+        if not known and remaining <= 0:
+            # The code digest misses libraries and data files, so a stored pass may be out of date.
+            seeds = sorted(folder)
+            folder.forget(seeds)
+            return folder, seeds
         # A campaign runs its seeds in ascending order.
         new = new_seeds(remaining, {*folder, *self.known.searched}, above=max(known, default=0))
         return folder, (*known, *new)

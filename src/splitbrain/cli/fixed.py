@@ -94,8 +94,9 @@ def command(
     many new seeds (at least 30) that an unfixed bug would very likely appear again. Stops at the
     first failing seed. Repeat the command to resume an interrupted test.
 
-    Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first. If a pass is no
-    evidence of a fix, as with unchanged code, the report says so ("caveat" in --json).
+    Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first or every new seed was
+    inconclusive. If a pass is no evidence of a fix, as with unchanged code, the report says so
+    ("caveat" in --json).
     """
     from splitbrain._api.fix_verification import fix_trial
     from splitbrain.scenarios.runs.run_directory import runs_folder
@@ -109,6 +110,8 @@ def command(
         _warn(known, trial.needed, changed=trial.changed)
     path = out or runs_folder().resolve() / f"{plan.scenario.name}-fixed-{plan.digest}"
     folder, seeds = trial.open(path)
+    if len(folder) and not quiet:
+        note(f"reusing the results in {path}; if a library or data file changed, use a new --out")
     ended = True
     if seeds:
         pool, stop = pool_of(None, workers), Stop(1, time_s)

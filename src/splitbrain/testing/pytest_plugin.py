@@ -170,7 +170,8 @@ def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
     `splitbrain.Model`, a scenario, or a protocol (``raft`` or ``module:Class``, on 3 nodes by
     default). ``options`` are arguments of `splitbrain.sim.explore.explore` (``strategy``,
     ``states``, ``time_s`` …), fields of `Model` (``crashes``, ``timeouts``, ``properties`` …), or
-    scenario overrides as for `simulate`. The test fails unless all properties hold.
+    scenario overrides as for `simulate`. The test fails unless all properties hold. Checks that
+    cannot be model-checked are omitted; ``splitbrain explore`` lists them.
     """
     marked = _mark_arguments(request.node)
 
