@@ -9,6 +9,7 @@ from splitbrain.report.number_format import (
     interval_of,
     label_with_unit,
     probability,
+    statistic,
     unit_of,
 )
 
@@ -63,3 +64,7 @@ def test_times_are_shown_in_seconds() -> None:
     assert unit_of("gossip.r1.coverage.0.5") == (1e-6, "s")
     assert unit_of("qos.phi.p_a") == (1.0, "")
     assert label_with_unit("qos.phi.t_d") == "qos.phi.t_d, s"
+
+
+def test_large_statistics_have_no_exponent():
+    assert [statistic(n) for n in (0.20183, 9999.4, 9999.5)] == ["0.2018", "9999", "10,000"]

@@ -117,6 +117,7 @@ def command(
     """
     from splitbrain._api.campaigns import open_campaign
     from splitbrain.report.campaign import report
+    from splitbrain.report.client_links import client_links
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
     from splitbrain.search.campaign.campaign_directory import default_folder
 
@@ -131,6 +132,6 @@ def command(
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6}
     pool, quiet = pool_of(on, workers), quiet or as_json
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
-    summary = folder.finish()
-    print_result(as_json, {**summary, "folder": str(path)}, report(summary, path))
+    summary, notes = folder.finish(), client_links(campaign.scenario)
+    print_result(as_json, {**summary, "folder": str(path)}, report(summary, path, notes))
     ctx.exit(worst_exit_code([summary["verdict"]]) if ended else INTERRUPTED)

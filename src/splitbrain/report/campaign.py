@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain.report.number_format import label_with_unit, unit_of
+from splitbrain.report.number_format import label_with_unit, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.reading.overrides import format_settings
 
@@ -15,7 +15,7 @@ _MAX_METRICS = 24
 _MAX_POINTS = 8
 
 
-def report(summary: Mapping[str, Any], folder: Path) -> Iterator[str]:
+def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) -> Iterator[str]:
     """Yield the report lines for the summary of a campaign stored in ``folder``."""
     yield from _head(summary)
     for kind in summary["failures"]:
@@ -36,6 +36,7 @@ def report(summary: Mapping[str, Any], folder: Path) -> Iterator[str]:
     yield from _metrics(summary["metrics"])
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
     yield from _coverage(summary["coverage"])
+    yield from notes
     yield ""
     if summary["failures"]:
         yield f"verify a fix: {shell.join(('splitbrain', 'fixed', str(folder)))}"
@@ -81,9 +82,9 @@ def _statistics_cells(path: str, metric: Mapping[str, Any]) -> list[str]:
     interval = metric["interval"]
     between = "–"
     if interval is not None:
-        between = f"{interval['low'] * scale:.4g} to {interval['high'] * scale:.4g}"
-    values = [f"{metric[name] * scale:.4g}" for name in ("p5", "p50", "p95", "max")]
-    return [f"{metric['mean'] * scale:.4g}", between, *values]
+        between = f"{statistic(interval['low'] * scale)} to {statistic(interval['high'] * scale)}"
+    values = [statistic(metric[name] * scale) for name in ("p5", "p50", "p95", "max")]
+    return [statistic(metric["mean"] * scale), between, *values]
 
 
 def _coverage_conditions(found: Mapping[str, Mapping[str, int]], seeds: int) -> Iterator[str]:

@@ -39,6 +39,11 @@ def _digits(value: float) -> str:
     return f"{value:,.{places}f}"
 
 
+def statistic(value: float) -> str:
+    """Format to four significant digits, or as a whole number if it has more: ``10,160``."""
+    return f"{value:,.0f}" if 9999.5 <= abs(value) < 1e12 else f"{value:.4g}"
+
+
 def probability(value: float | None) -> str:
     """Format a probability to five decimals, or more if it would otherwise round to 1."""
     if value is None:

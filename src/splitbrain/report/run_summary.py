@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
+from splitbrain.report.client_links import client_links
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count, format_timestamp, in_seconds
 from splitbrain.report.preceding_faults import format_fault
@@ -24,7 +25,6 @@ from splitbrain.report.violation_summary import (
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.result import Violated
 
 if TYPE_CHECKING:
@@ -52,7 +52,8 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
     yield from _rejections(run)
     yield from _remarks(result)
     yield from ("", _messages(result["messages"]))
-    yield from _client_links(run)
+    if run.on == "simulator":
+        yield from client_links(run.scenario)
     yield from _trace(run)
     if run.replayable is not None:
         pinned = "" if result["hash_seed"] is None else f" (PYTHONHASHSEED={result['hash_seed']})"
@@ -213,15 +214,6 @@ def _messages(messages: Mapping[str, Any]) -> str:
     sent, delivered = count(messages["sent"]), count(messages["delivered"])
     twice = f", {count(messages['duplicated'])} duplicated" if messages["duplicated"] else ""
     return f"messages: {sent} sent, {delivered} delivered, {lost}{twice}"
-
-
-def _client_links(run: RunResult) -> Iterator[str]:
-    """Note that clients bypassed ``link``, which may leave their retries untested."""
-    link = run.scenario.topology.uniform
-    # Maelstrom traffic, a subclass, has client links of its own.
-    simulated_clients = run.on == "simulator" and type(run.scenario.traffic) is Traffic
-    if simulated_clients and link and not (link.plain or link.recording):
-        yield "clients:  lossless 1ms links; they use `link` only if it has just latency and loss"
 
 
 def _trace(run: RunResult) -> Iterator[str]:

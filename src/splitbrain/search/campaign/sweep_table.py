@@ -91,7 +91,7 @@ def choose_metrics(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]
         if path not in available:
             near = get_close_matches(path, available, n=1)
             hint = f"; did you mean {near[0]}?" if near else "."
-            known = ", ".join(available[:_MAX_LISTED]) or "none: the scenario has no metrics"
+            known = ", ".join(available[:_MAX_LISTED]) or "none"
             known += (
                 f" and {len(available) - _MAX_LISTED} more" if len(available) > _MAX_LISTED else ""
             )

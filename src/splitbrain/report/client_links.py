@@ -1,0 +1,16 @@
+"""The note on clients' links that runs and campaigns print."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.traffic.spec import Traffic
+
+
+def client_links(scenario: Scenario) -> Iterator[str]:
+    """Note that clients bypass ``link``, which may leave their retries untested."""
+    link = scenario.topology.uniform
+    # Maelstrom traffic, a subclass, has client links of its own.
+    if type(scenario.traffic) is Traffic and link and not (link.plain or link.recording):
+        yield "clients:  lossless 1ms links; they use `link` only if it has just latency and loss"
