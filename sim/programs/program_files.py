@@ -66,24 +66,26 @@ def _absolute_if_file(word: str) -> str:
 def program_digest(command: Sequence[str]) -> str:
     """Return the SHA-256 of the files in a command and of the modules that its scripts name."""
     files = [Path(word).resolve() for word in command if os.path.isfile(word)]
+    roots = [file.parent for file in files]
     digest = hashlib.sha256()
     for file in files:  # grows while it is read
         with suppress(OSError):  # executable but unreadable
             content = file.read_bytes()
             digest.update(content)
-            files += [module for module in _modules(file, content) if module not in files]
+            for root in dict.fromkeys((file.parent, *roots)):
+                files += [module for module in _modules(file, content, root) if module not in files]
     return digest.hexdigest()
 
 
-def _modules(script: Path, content: bytes) -> list[Path]:
-    """Guess a script's imports: files of its type, beside or below it, whose paths it names."""
+def _modules(script: Path, content: bytes, root: Path) -> list[Path]:
+    """Guess a script's imports: the files of its type under ``root`` whose paths it names."""
     if not script.suffix or b"\0" in content:
         return []
     words = frozenset(re.findall(r"[\w-]+", content.decode(errors="replace")))
     modules: list[Path] = []
-    for directory, children, names in os.walk(script.parent):
+    for directory, children, names in os.walk(root):
         children[:] = [child for child in children if child in words]
-        stems = words if Path(directory) == script.parent else words | {"__init__", "index"}
+        stems = words if Path(directory) == root else words | {"__init__", "index"}
         files = (Path(directory, name) for name in names if name.endswith(script.suffix))
         modules += [file for file in files if file.stem in stems and file.is_file()]
     return sorted(modules)

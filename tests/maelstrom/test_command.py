@@ -154,12 +154,20 @@ def test_digest_covers_imported_modules_only(examples: Path) -> None:
 
 @pytest.mark.parametrize(
     ("module", "covered"),
-    [("lib/retry.js", True), ("lib/index.js", True), ("lib/old.js", False), ("v1/retry.js", False)],
+    [
+        ("lib/retry.js", True),
+        ("lib/index.js", True),
+        ("util.js", True),
+        ("lib/old.js", False),
+        ("v1/retry.js", False),
+    ],
 )
 def test_digest_follows_imports_into_directories(tmp_path, module, covered):
     script, file = tmp_path / "main.js", tmp_path / module
     script.write_text("require('./lib/retry')")
-    file.parent.mkdir()
+    (tmp_path / "lib").mkdir()
+    (tmp_path / "lib/retry.js").write_text("require('../util')")
+    file.parent.mkdir(exist_ok=True)
     file.write_text("1")
     before = program_digest([str(script)])
     file.write_text("2")

@@ -107,7 +107,7 @@ class Folder:
     def forget(self, seeds: Iterable[int]) -> None:
         """Discard the stored results of ``seeds``.
 
-        These must be the highest-numbered of the seeds that were added since the folder was opened.
+        These must be all seeds, or the highest-numbered of those added since the folder was opened.
         """
         dropped = {seed: self._lines.pop(seed) for seed in seeds}
         if dropped:
