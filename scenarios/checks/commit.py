@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from statistics import mean
 from typing import TYPE_CHECKING, Any
@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
-from splitbrain.sim.check.commit import Transaction, atomic_commit, in_doubt_periods, transactions
+from splitbrain.sim.check.commit import atomic_commit, in_doubt_periods, transactions
+from splitbrain.sim.check.commit_evidence import missing_evidence
 from splitbrain.sim.check.linearizable import Budget, Call, Model, analyse
 from splitbrain.sim.check.result import Result, Skipped, Unknown
 from splitbrain.sim.history.from_simulation import from_records
@@ -56,38 +57,10 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     skipped = [] if failure_free else [Skipped("AC4", "a run without faults or lost messages")]
     skipped += [] if bound_us else [Skipped("AC5", "a deadline, such as bound: 3s")]
     if not is_bundled(run.scenario):
-        for why, gap in _missing_evidence(run, found, failure_free):
+        for why, gap in missing_evidence(run.honest(run.settled), found, failure_free):
             text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
             return Unknown(text, skipped=(gap, *skipped))
     return replace(result, skipped=tuple(skipped))
-
-
-def _missing_evidence(
-    run: RunResult, found: Mapping[Any, Transaction], failure_free: bool
-) -> Iterator[tuple[str, Skipped]]:
-    """Yield the reasons why the absence of a violation does not show that a property held."""
-    every = found.values()
-    decisions = (one[2] for one in run.honest(run.settled) if type(one[2]).__name__ == "Decided")
-    if any(getattr(one, "tx", None) not in found for one in decisions):
-        needs = "Began(tx, participants) with the same tx as in Decided"
-        yield "a transaction was decided that never began", Skipped("AC1", needs)
-    if not any(one.participants for one in every):
-        yield "no transaction had participants", Skipped("AC3", "the voters in Began.participants")
-    # An abort without a no vote is legitimate only after a timeout, which Counted reveals.
-    if failure_free and any(one.outcome is False and not one.no for one in every):
-        why = "a transaction aborted although nobody voted no and nothing failed"
-        if not any(one.counted for one in every):
-            yield (
-                why,
-                Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote"),
-            )
-        elif not any(one.outcome for one in every):
-            yield why, Skipped("AC4", "a coordinator that waits long enough to count every vote")
-    shared = [one for one in every if len({one.coordinator, *one.participants}) > 1]
-    if shared and not any(
-        node != one.coordinator for one in shared for _, node, _, _ in one.decided
-    ):
-        yield "only coordinators decided", Skipped("AC1", "Decided(tx, commit) from participants")
 
 
 def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:

@@ -14,7 +14,6 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, violation
 from splitbrain.sim.check.step_watchers import watch
 
@@ -46,7 +45,9 @@ class AcceptorMonitor:
         self.votes: dict[Any, dict[str, Any]] = {}  # ballot → server → value
         self.chosen: dict[Any, Any] = {}  # value → the first ballot in which a majority accepted it
         self.broken: Violated | None = None
+        self.cleared: dict[str, Violated] = {}  # server → its first reset of a promise to None
         self.servers = 0
+        self._collectors: set[type] = set()  # classes whose `promised` is not a ballot
         self._last: dict[str, tuple[Any, Any]] = {}
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.traitors else cluster.nodes.values():
@@ -59,19 +60,29 @@ class AcceptorMonitor:
     def after_step(self, node: Node) -> None:
         """Check a Paxos acceptor's promised ballot and accepted value once they are on disk."""
         process, event = node.process, node.step_cause
-        ballot, accepted = _promised(process), process.accepted
-        # A promise that went back to None is a violation, not an unfamiliar representation.
-        latest = self._last[node.id][0] if ballot is None and node.id in self._last else ballot
-        if not _is_acceptor_state(latest, accepted):
-            self.servers = 0  # majorities cannot be counted without this acceptor
+        ballot, accepted = self._promised(process), process.accepted
         decided = getattr(process, "is_decided", False)
         node.when_stored(lambda: self._stored(node, event, ballot, accepted, decided))
 
+    def _promised(self, process: Any) -> Any:
+        """Return the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
+        promised: Any = getattr(process, "promised", frozenset())
+        if _is_collection(promised):
+            self._collectors.add(type(process))  # remembered, because an empty tuple is ambiguous
+        return getattr(process, "ballot", None) if type(process) in self._collectors else promised
+
     def _stored(self, node: Node, event: int, ballot: Any, accepted: Any, decided: bool) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""
+        before = self._last.get(node.id)
+        if ballot is None and before is not None and before[0] not in (None, ()):
+            ballot = before[0]  # the promise still binds the node
+            if self.servers and not decided and node.id not in self.cleared:
+                why = f"{node.id} went back from ballot {ballot} to None"
+                self.cleared[node.id] = violation(why, (node.id,), self.cluster.now, (event,))
+        if not _is_acceptor_state(ballot, accepted):
+            self.servers = 0  # majorities cannot be counted without this acceptor
         if not self.servers:
             return
-        before = self._last.get(node.id)
         self._last[node.id] = (ballot, accepted)
         if before is not None and _decreased(before[0], ballot) and not decided:
             self._record_violation(node, event, f"went back from ballot {before[0]} to {ballot}")
@@ -100,17 +111,12 @@ class AcceptorMonitor:
             self.broken = violation(f"{node.id} {what}", (node.id,), at, (event,))
 
 
-def _promised(process: Any) -> Any:
-    """Return the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
-    promised: Any = getattr(process, "promised", frozenset())
-    # A collection of that name holds the promises that a proposer has received.
-    if isinstance(promised, (frozenset, Mapping)):
-        return getattr(process, "ballot", None)
-    # So does a volatile tuple that starts empty; a ballot such as (round, node) is durable.
-    spec = spec_of(type(process))
-    if spec.defaults.get("promised") == () and "promised" not in spec.durable:
-        return getattr(process, "ballot", promised)
-    return promised
+def _is_collection(promised: Any) -> bool:
+    """Distinguish the promises that a proposer has received from a ballot such as (round, node)."""
+    if isinstance(promised, tuple) and promised:
+        first = promised[0]
+        return not isinstance(first, int | float) and all(type(p) is type(first) for p in promised)
+    return isinstance(promised, (frozenset, Mapping))
 
 
 def _is_acceptor_state(ballot: Any, accepted: Any) -> bool:
@@ -123,7 +129,7 @@ def _decreased(old: Any, new: Any) -> bool:
     try:
         return bool(new < old)
     except TypeError:  # None stands for no promise
-        return new is None and old is not None
+        return False
 
 
 def _value(proposal: Any) -> Any:
@@ -144,14 +150,14 @@ def agreement(
     """
     proposed: dict[Any, None] = {}
     first: tuple[int, str, Any, int] | None = None
-    learned: dict[str, None] = {}
+    learned: dict[str, int] = {}  # node → when it first learned a value
     for at, node, observation, event in told:
         kind, value = type(observation).__name__, getattr(observation, "value", None)
         if kind == "Proposed":
             proposed[value] = None
         if kind not in LEARNED or node in traitors:
             continue
-        learned[node] = None
+        learned.setdefault(node, at)
         if value not in proposed:
             why = f"validity: {node} chose {value!r}, which nobody proposed"
             return violation(why, (node,), at, (event,))
@@ -160,6 +166,10 @@ def agreement(
         elif first[2] != value:
             why = f"agreement: {first[1]} chose {first[2]!r}, {node} chose {value!r}"
             return violation(why, (first[1], node), at, (first[3], event))
+    for node, cleared in acceptors.cleared.items() if acceptors is not None else ():
+        # An acceptor that knows the result may retire.
+        if node not in learned or learned[node] > cleared.counterexample.time_us:
+            return cleared
     if acceptors is not None and acceptors.broken is not None:
         return acceptors.broken
     if first is None:

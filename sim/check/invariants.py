@@ -17,8 +17,8 @@ from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iter
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.watchdog import one_step
+from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, violation
 from splitbrain.sim.check.step_watchers import watch
@@ -33,7 +33,7 @@ def problem_of(answer: Any) -> str | None:
     """Convert a predicate's return value to a failure message, or to None if it holds.
 
     Raises:
-        RunError: If the value is lazy, and so true whatever it would evaluate to.
+        ProtocolError: If the value is lazy, and so true whatever it would evaluate to.
     """
     if answer is None or answer is True:
         return None
@@ -42,13 +42,15 @@ def problem_of(answer: Any) -> str | None:
     if not answer:
         return "the predicate is false"
     match answer:
-        case (bool(holds), str(why)):
-            return None if holds else why or problem_of(False)
+        case (True, str() | None):
+            pass
+        case tuple((False, why)):
+            return str(why) if why else problem_of(False)
         case Coroutine():
             answer.close()
-            raise RunError(f"{_unexpected(answer)}: define it without async")
+            raise ProtocolError(f"{_unexpected(answer)}: define it without async")
         case Iterator() | AsyncIterator():
-            raise RunError(f"{_unexpected(answer)}: combine the values with all() or any()")
+            raise ProtocolError(f"{_unexpected(answer)}: combine the values with all() or any()")
         case Collection():
             # Only a warning: a list of leaders means "true", although a list of errors does not.
             warnings.warn(f"{_unexpected(answer)}. It counts as true unless empty", stacklevel=1)

@@ -32,7 +32,7 @@ def snapshots(told: Iterable[ObservationRecord], nodes: Collection[str], total: 
             continue
         taken = parts.setdefault(observation.snapshot, [])
         taken.append(one)
-        if len(taken) < len(nodes):
+        if len(taken) < len(nodes) or len({part[1] for part in taken}) < len(nodes):
             continue
         complete += 1
         arrived = sum(part.arrived for _, _, part, _ in taken)

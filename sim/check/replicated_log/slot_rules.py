@@ -41,6 +41,7 @@ class ChosenLogInvariants:
         self._machines: dict[int, tuple[Any, Any]] = {}
         self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
         self._skipped: dict[Skipped, None] = {}
+        self._beside_raft = _has_raft(cluster)
         for node in cluster.correct.values():
             if _has_slots(node):
                 watch(node, self._after_step)
@@ -100,6 +101,8 @@ class ChosenLogInvariants:
         skipped = tuple(self._skipped)
         if _SLOTS in skipped:
             return Unknown(f"cannot read the log: expected {_SLOTS.needs}", skipped=skipped)
+        if self._beside_raft:
+            return Unknown("only the Multi-Paxos servers were checked; run the Raft servers alone")
         if not self._chosen:
             return Unknown(
                 f"{self.steps} steps were checked, but nothing was ever chosen for any log "
@@ -149,10 +152,20 @@ def _command(value: Any) -> Any:
     return value if inner is None else f"{inner.command} of {getattr(inner, 'client', 'a client')}"
 
 
+def is_learner(process: Any, *, beside_raft: bool) -> bool:
+    """Return whether ``chosen`` is a log. Beside Raft servers, it is more likely a client's."""
+    required = ("chosen", "last_applied", "machine") if beside_raft else ("chosen",)
+    return all(hasattr(process, name) for name in required)
+
+
+def _has_raft(cluster: Cluster) -> bool:
+    return not all(map(missing_fields, cluster.correct.values()))
+
+
 def watch_log(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogInvariants:
     """Attach the Multi-Paxos or the Raft log checker, depending on the processes' fields."""
-    others = [node for node in cluster.correct.values() if missing_fields(node)]
-    # Beside Raft servers, a client's field named `chosen` must not turn the Raft invariants off.
-    required = FIELDS if len(others) < len(cluster.correct) else ()
-    chosen = [_has_slots(n) and all(hasattr(n.process, f) for f in required) for n in others]
-    return ChosenLogInvariants(cluster) if any(chosen) else ReplicatedLogInvariants(cluster)
+    raft = _has_raft(cluster)
+    others = (node for node in cluster.correct.values() if missing_fields(node))
+    if any(_has_slots(node) and is_learner(node.process, beside_raft=raft) for node in others):
+        return ChosenLogInvariants(cluster)
+    return ReplicatedLogInvariants(cluster)

@@ -29,9 +29,18 @@ def choose(field: str, *acceptors: str) -> Script:
     return [("n1", value("Proposed", value="v")), *votes, ("n1", value("Chosen", value="v"))]
 
 
-def test_promise_forgotten_after_accepting_is_a_violation() -> None:
-    script = [*choose("promised", "n1", "n2"), ("n1", {"promised": None})]
-    assert "went back from ballot 1 to None" in play(Mixed, script, "agreement").verdict.why
+@pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "50ms"}}])
+@pytest.mark.parametrize(("node", "why"), [("n1", "no other"), ("n2", "from ballot 1 to None")])
+def test_promise_may_be_cleared_only_after_learning(node, why, disk) -> None:
+    script = [*choose("promised", "n1", "n2"), (node, {"promised": None})]
+    verdict = play(Mixed, script, "agreement", **disk).verdict
+    assert why in verdict.why
+    assert not verdict.skipped
+
+
+def test_volatile_tuple_can_be_a_ballot() -> None:
+    script = [("n1", {"promised": (1, "n2")}), ("n1", {"promised": ()})]
+    assert "went back" in play(Proposer, script, "agreement").verdict.why
 
 
 @pytest.mark.parametrize(("acceptors", "why"), [(("n1", "n2"), "no other"), (("n1",), "majority")])
@@ -59,3 +68,15 @@ def test_client_field_named_chosen_does_not_disable_the_raft_invariants() -> Non
         nodes={"server": ["n1", "n2"], "worker": ["w1"]},
     )
     assert run.verdict.verdict == "violated"
+
+
+@pytest.mark.parametrize(("other", "verdict"), [("a", "unknown"), ("b", "violated")])
+def test_cluster_of_raft_and_multi_paxos_does_not_hold(other, verdict) -> None:
+    run = play(
+        Raft,
+        [("w1", {"chosen": ("a",)}), ("w2", {"chosen": (other,)})],
+        "replicated-log",
+        protocol={"server": f"{Raft.__module__}:Raft", "worker": f"{__name__}:Learner"},
+        nodes={"server": ["n1"], "worker": ["w1", "w2"]},
+    )
+    assert run.verdict.verdict == verdict

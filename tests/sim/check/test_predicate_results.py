@@ -30,13 +30,13 @@ def test_false_with_a_message_is_a_violation(check):
 
 def test_flag_of_a_pair_decides_whatever_the_message():
     assert problem_of((True, "two leaders")) is None
-    assert problem_of((False, "")) is not None
+    assert all(problem_of((False, why)) for why in ("", None, ["two leaders"]))
 
 
 @pytest.mark.parametrize("check", ["always", "finally"])
 @pytest.mark.parametrize(("that", "fix"), [(generator, "with all"), (coroutine, "without async")])
 def test_lazy_result_is_an_error(check, that, fix):
-    with pytest.raises(sb.RunError, match=fix):
+    with pytest.raises(sb.ProtocolError, match=fix):
         sb.run(scenario(check, that))
 
 

@@ -1,0 +1,38 @@
+"""Detect vacuous passes of the atomic commitment check, in simulation and model checking."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from splitbrain.sim.check.agreement import ObservationRecord
+from splitbrain.sim.check.commit import Transaction
+from splitbrain.sim.check.result import Skipped
+
+
+def missing_evidence(
+    observations: Iterable[ObservationRecord], found: Mapping[Any, Transaction], failure_free: bool
+) -> Iterator[tuple[str, Skipped]]:
+    """Yield the reasons why the absence of a violation does not show that a property held."""
+    every = found.values()
+    decisions = (one[2] for one in observations if type(one[2]).__name__ == "Decided")
+    if any(getattr(one, "tx", None) not in found for one in decisions):
+        needs = "Began(tx, participants) with the same tx as in Decided"
+        yield "a transaction was decided that never began", Skipped("AC1", needs)
+    if not any(one.participants for one in every):
+        yield "no transaction had participants", Skipped("AC3", "the voters in Began.participants")
+    # An abort without a no vote is legitimate only after a timeout, which Counted reveals.
+    if failure_free and any(one.outcome is False and not one.no for one in every):
+        why = "a transaction aborted although nobody voted no and nothing failed"
+        if not any(one.counted for one in every):
+            yield (
+                why,
+                Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote"),
+            )
+        elif not any(one.outcome for one in every):
+            yield why, Skipped("AC4", "a coordinator that waits long enough to count every vote")
+    shared = [one for one in every if len({one.coordinator, *one.participants}) > 1]
+    if shared and not any(
+        node != one.coordinator for one in shared for _, node, _, _ in one.decided
+    ):
+        yield "only coordinators decided", Skipped("AC1", "Decided(tx, commit) from participants")
