@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.agreement import agreement
 from splitbrain.sim.check.commit import answer_of, atomic_commit, transactions
+from splitbrain.sim.check.commit_evidence import missing_evidence
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import snapshots
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
@@ -43,7 +44,7 @@ def linearizable(
     from splitbrain.sim.check.linearizable import analyse
 
     memory = HistoryVariable(
-        _of_clients(read), _overlap, _some_reply, "no client operation completed"
+        _of_clients(read), _overlap, _some_success, "no client operation completed successfully"
     )
     return _history_property(
         name, memory, lambda entries: analyse(history_of(entries), model).result
@@ -61,9 +62,9 @@ def consistent(
     from splitbrain.sim.check.consistency import judge
 
     def answered(entries: Entries) -> bool:
-        return sum(entry.kind == "reply" for entry in entries) == calls
+        return sum(entry.kind == "reply" for entry in entries) == calls and _some_success(entries)
 
-    missing = f"no execution completed all {calls} operations"
+    missing = f"no execution completed all {calls} operations, at least one successfully,"
     memory = HistoryVariable(_of_clients(read), _same_node, answered, missing)
     return _history_property(
         name, memory, lambda entries: judge(history_of(entries), model, [name])[name]
@@ -99,8 +100,8 @@ def _overlap(a: Entry, b: Entry) -> bool:
     return a.node == b.node or a.kind != b.kind
 
 
-def _some_reply(entries: Entries) -> bool:
-    return any(entry.kind == "reply" for entry in entries)
+def _some_success(entries: Entries) -> bool:
+    return any(entry.kind == "reply" and entry.what.kind == "ok" for entry in entries)
 
 
 # -- nodes ----------------------------------------------------------------------------------------
@@ -128,8 +129,15 @@ def commit_alike(*, failure_free: bool = False) -> Property:
             _validate_answer(entry.what)
             yield entry
 
-    missing = "no transaction emitted both Began and Decided"
-    memory = HistoryVariable(read, ordered, _conclusive(judge), missing)
+    def conclusive(entries: Entries) -> bool:
+        if not _any("Decided")(entries):
+            return False
+        records = _observation_records(entries)
+        gaps = missing_evidence(records, transactions(records), failure_free)
+        return not any(gaps) or isinstance(judge(entries), Violated)
+
+    missing = "no transaction was decided with the observations that docs/contracts.md requires"
+    memory = HistoryVariable(read, ordered, conclusive, missing)
     return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, judge)
 
 
@@ -137,7 +145,8 @@ def _validate_answer(observation: object) -> None:
     """Reject a vote or decision that is neither yes nor no, since it would be read as no."""
     kind = type(observation).__name__
     field = {"Voted": "yes", "Decided": "commit"}.get(kind)
-    if field and answer_of(getattr(observation, field, None)) is None:
+    answer = field and getattr(observation, field, None)
+    if answer and answer_of(answer) is None:
         allowed = f"{kind}.{field} as a bool, or yes, no, commit or abort (docs/contracts.md)"
         raise FieldError(repr(observation), allowed, path=("protocol",))
 
@@ -168,15 +177,12 @@ def counted(nodes: tuple[str, ...], total: int) -> Property:
     def judge(entries: Entries) -> Result:
         return snapshots(_observation_records(entries), nodes, total)
 
+    def complete(entries: Entries) -> bool:
+        return not isinstance(judge(entries), Unknown)
+
     missing = "no snapshot was completed by all nodes"
-    memory = HistoryVariable(
-        _observations("Recorded"), lambda a, b: False, _conclusive(judge), missing
-    )
+    memory = HistoryVariable(_observations("Recorded"), lambda a, b: False, complete, missing)
     return _history_property("snapshots", memory, judge)
-
-
-def _conclusive(judge: Callable[[Entries], Result]) -> Callable[[Entries], bool]:
-    return lambda entries: not isinstance(judge(entries), Unknown)
 
 
 def _observations(*kinds: str) -> Read:

@@ -12,13 +12,13 @@ records each term's leader and each committed entry.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache
 from itertools import combinations
 from types import SimpleNamespace
 from typing import Any
 
-from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.check.replicated_log import FIELDS
 from splitbrain.sim.check.replicated_log.adapter import (
@@ -26,6 +26,8 @@ from splitbrain.sim.check.replicated_log.adapter import (
     UnreadableStateError,
     needs_adapter,
 )
+from splitbrain.sim.check.replicated_log.slot_rules import is_learner
+from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property, always, each, witness
 from splitbrain.sim.explore.state import State
@@ -46,9 +48,17 @@ class LogHistory:
     problem: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class Chosen:
+    """A value that a node learned. Observations of this name do not count at Byzantine nodes."""
+
+    slot: int
+    value: Any
+
+
 def has_log(process: Any) -> bool:
     """Return whether a process has the fields of a Raft-style replicated log."""
-    return set(FIELDS) <= set(spec_of(type(process)).fields)
+    return all(hasattr(process, name) for name in FIELDS)
 
 
 _needs_adapter = cache(needs_adapter)
@@ -59,7 +69,7 @@ def _raft_state(process: Any) -> Any:
     cls: type = type(process)
     if process is None or not _needs_adapter(cls):
         return process
-    if not all(hasattr(process, name) for name in FIELDS):
+    if not has_log(process):
         return None
     adapter = RaftAdapter(process)
     try:
@@ -81,12 +91,17 @@ def _servers(state: State) -> list[tuple[NodeId, Any]]:
 
 def with_replicated_log(model: Model) -> Model:
     """Return the model with the replicated-log invariants and their history variable added."""
-    if any(hasattr(p, "chosen") and not has_log(p) for p in model.nodes.values()):
+    others = [p for p in model.nodes.values() if not has_log(p)]
+    raft = len(others) < len(model.nodes)
+    if any(is_learner(process, beside_raft=raft) for process in others):
         chosen = (
             always("one value a place", _chosen_values_agree),
+            _choices_are_final(),
             witness("something is chosen", lambda state: any(map(len, _chosen(state)))),
         )
-        return model.but(properties=(*model.properties, *chosen))
+        model = model.but(properties=(*model.properties, *chosen))
+        if not raft:
+            return model
     properties: tuple[Property, ...] = (
         always("one leader a term, one entry an index", _no_problem, stable=True),
         always("leader completeness", _leader_completeness),
@@ -117,6 +132,28 @@ def _chosen_values_agree(state: State) -> str | None:
         if place <= min(one.last_index, other.last_index):
             return f"{one[place]} and {other[place]} were chosen for slot {place}"
     return None
+
+
+def _choices_are_final() -> Property:
+    """Compare slots across time, since a crash hides or erases the values that a node learned."""
+
+    def learned(step: Step) -> Iterator[Entry]:
+        old, new = (getattr(process, "chosen", None) for process in (step.before, step.after))
+        if isinstance(new, Log) and new is not old:
+            kept = new.shared_prefix(old) if isinstance(old, Log) else 0
+            for slot in range(max(kept + 1, new.first), new.last_index + 1):
+                yield Entry("observation", step.node, Chosen(slot, new[slot]))
+
+    def problem(entries: Entries) -> str | None:
+        first: dict[int, Any] = {}
+        for entry in entries:
+            slot, value = entry.what.slot, entry.what.value
+            if first.setdefault(slot, value) != value:
+                return f"{first[slot]} and {value} were chosen for slot {slot}"
+        return None
+
+    memory = HistoryVariable(learned, lambda a, b: False, bool, "no value was chosen")
+    return always("chosen values are final", problem, stable=True, memory=memory)
 
 
 def _record(history: LogHistory, step: Step) -> LogHistory:

@@ -178,4 +178,4 @@ def _is_reached(one: Property, state: State) -> bool:
             "return a bool, and test a failure message with `is None`",
             stacklevel=1,
         )
-    return bool(answer)
+    return bool(answer) and (isinstance(answer, str) or problem_of(answer) is None)

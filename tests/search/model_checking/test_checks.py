@@ -84,7 +84,8 @@ def test_final_conditions_are_checked_in_terminal_states(lock: dict[str, Any]) -
         "eager_lock:one_holder": "violated"
     }
     assert verdicts({**lock, "checks": [{"converged": {"field": "taken"}}]}) == {
-        "converged": "violated"
+        "converged": "violated",
+        "taken changes": "ok",
     }
 
 
@@ -103,7 +104,7 @@ def test_convergence_skips_nodes_without_the_field(monkeypatch: pytest.MonkeyPat
         "nodes": {"replica": ["n1", "n2"], "other": ["w1"]},
         "checks": [{"converged": {"field": "balance"}}],
     }
-    assert verdicts(raw, timeouts=3) == {"converged": "ok"}
+    assert verdicts(raw, timeouts=3) == {"converged": "ok", "balance changes": "unknown"}
 
 
 def test_paxos_agreement_is_model_checked() -> None:

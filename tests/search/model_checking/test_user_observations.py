@@ -3,16 +3,18 @@
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.machines.kv import Get
 from splitbrain.sim.explore.history_properties import commit_alike, counted
+from splitbrain.sim.explore.log_invariants import with_replicated_log
 from splitbrain.sim.validation import FieldError
-from tests.scenarios.checks.scripted import Actor
+from tests.scenarios.checks.scripted import Actor, Mixed, Raft
 
 NODES = ("n1", "n2")
 
 
 @sb.observation
 class Began:
-    participants: tuple = ()
+    participants: tuple = NODES
 
 
 @sb.observation
@@ -51,5 +53,49 @@ def test_unreadable_decision_is_an_error(verdict):
 
 
 def test_snapshot_needs_every_node(verdict):
-    assert verdict(counted(NODES, 0), ("n1", Recorded())) == "unknown"
+    assert verdict(counted(NODES, 0), ("n1", Recorded()), ("n1", Recorded())) == "unknown"
     assert verdict(counted(NODES, 0), ("n1", Recorded()), ("n2", Recorded())) == "ok"
+
+
+def test_commit_needs_a_participants_decision(verdict):
+    assert verdict(commit_alike(), ("n1", Began()), ("n1", Decided(False))) == "unknown"
+
+
+def test_false_pair_is_no_witness(verdict):
+    assert verdict(sb.witness("leader", lambda state: (False, "no leader"))) == "unknown"
+
+
+@sb.process
+class Refuser:
+    @sb.on_operation(Get)
+    def get(self, ctx, op, call):
+        ctx.reply(op, sb.fail("busy"))
+
+
+def test_linearizability_needs_a_successful_operation():
+    calls, required = {"n1": (Get("x"),)}, sb.linearizable("kv")
+    model = sb.Model(nodes={"n1": Refuser()}, operations=calls, properties=(required,))
+    assert "successfully" in sb.explore(model).verdict.why
+
+
+@sb.process
+class Amnesiac:
+    chosen: sb.Log = sb.volatile(sb.Log())
+
+    def on_start(self, ctx):
+        self.chosen = self.chosen.append(ctx.choose(("a", "b")))
+
+
+@pytest.mark.parametrize(("crashable", "expected"), [("n1", "violated"), ("n2", "ok")])
+def test_slot_keeps_its_value_across_a_crash_unless_byzantine(crashable, expected):
+    nodes = {node: Amnesiac() for node in (*NODES, "twin")}
+    model = sb.Model(nodes=nodes, twins={"twin": "n2"}, crashes=1, crashable=(crashable,))
+    assert sb.explore(with_replicated_log(model)).verdict.verdict == expected
+
+
+def test_client_field_named_chosen_does_not_disable_the_raft_invariants(monkeypatch):
+    script = [(node, {"current_term": 1, "role": "leader"}) for node in NODES]
+    monkeypatch.setattr(Actor, "script", lambda self: script)
+    nodes = {node: Raft(me=node) for node in NODES} | {"c1": Mixed(me="c1")}
+    model = with_replicated_log(sb.Model(nodes=nodes, timeouts=1))
+    assert "election safety" in sb.explore(model).verdict.why

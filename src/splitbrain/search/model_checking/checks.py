@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
@@ -15,7 +15,7 @@ from splitbrain.scenarios.process.class_loading import import_object, invariant_
 from splitbrain.scenarios.runs.failed_admin_operations import ADMINISTRATIVE
 from splitbrain.sim.check.linearizable import ModelError
 from splitbrain.sim.check.mutual_exclusion import one_inside, some_inside
-from splitbrain.sim.check.snapshots import total_balance
+from splitbrain.sim.check.snapshots import is_amount, total_balance
 from splitbrain.sim.explore.history_properties import (
     agree,
     commit_alike,
@@ -79,18 +79,17 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "finally":
         yield at_end(spec.parameters["that"], invariant_of(spec.parameters["that"]))
     elif spec.id == "converged":
-        field = spec.parameters.get("field", "data")
-        replicas = [node for node in scenario.nodes if hasattr(model.nodes[node], field)]
-        if len(replicas) < 2:
-            raise ModelError(f"fewer than two nodes have the field {field!r}")
-        yield at_end(spec.id, _converged(replicas, field))
+        yield from _convergence(model, scenario.nodes, spec.parameters.get("field", "data"))
     elif spec.id == "agreement":
         yield agree()
     elif spec.id == "mutual-exclusion":
         yield always(spec.id, one_inside)
         yield witness("somebody is inside", some_inside)
     elif spec.id == "snapshots":
-        yield counted(scenario.nodes, total_balance(model.nodes[node] for node in scenario.nodes))
+        processes = [model.nodes[node] for node in scenario.nodes]
+        if not any(is_amount(getattr(process, "balance", None)) for process in processes):
+            raise ModelError("no node has a numeric field `balance`")
+        yield counted(scenario.nodes, total_balance(processes))
     elif spec.id == "atomic-commit":
         yield commit_alike(failure_free=not (model.crashes or model.drops or model.partitions))
     elif spec.id == "atomic-transactions":
@@ -110,13 +109,24 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             yield consistent(sequential_spec, spec.id, len(calls), read=_read)
 
 
-def _converged(nodes: Sequence[NodeId], field: str) -> Callable[[State], str | None]:
+def _convergence(model: Model, nodes: Sequence[NodeId], field: str) -> Iterator[Property]:
+    initial = {n: getattr(model.nodes[n], field) for n in nodes if hasattr(model.nodes[n], field)}
+    if len(initial) < 2:
+        raise ModelError(f"fewer than two nodes have the field {field!r}")
+
+    def copies(state: State) -> dict[NodeId, Any]:
+        return {n: getattr(state[n], field) for n in initial if state[n] is not None}
+
     def problem(state: State) -> str | None:
-        up = [node for node in nodes if state[node] is not None]
-        found = difference({n: getattr(state[n], field) for n in up}, field) if up else None
+        live = copies(state)
+        found = difference(live, field) if live else None
         return None if found is None else found[1]
 
-    return problem
+    def changed(state: State) -> bool:
+        return any(value != initial[node] for node, value in copies(state).items())
+
+    yield at_end("converged", problem)
+    yield witness(f"{field} changes", changed)
 
 
 def _is_data_operation(call: object) -> bool:
