@@ -49,6 +49,9 @@ class AcceptorMonitor:
         self.servers = 0
         self._collectors: set[type] = set()  # classes whose `promised` is not a ballot
         self._last: dict[str, tuple[Any, Any]] = {}
+        self._promisers: dict[
+            str, Any
+        ] = {}  # server → its process, if its last step kept a promise
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.traitors else cluster.nodes.values():
             process = node.process  # multi-slot acceptors start with a non-None `accepted`
@@ -62,7 +65,19 @@ class AcceptorMonitor:
         process, event = node.process, node.step_cause
         ballot, accepted = self._promised(process), process.accepted
         decided = getattr(process, "is_decided", False)
+        if ballot is not None:
+            self._promisers[node.id] = process
+        elif self._promisers.pop(node.id, process) is not process and not decided:
+            self._check_restart(node, event)
         node.when_stored(lambda: self._stored(node, event, ballot, accepted, decided))
+
+    def _check_restart(self, node: Node, event: int) -> None:
+        """Report a volatile promise that a crash erased, even if the node had learned the value."""
+        collects = type(node.process) in self._collectors
+        lost = self._last.get(node.id, (None,))[0]
+        durable = ("ballot" if collects else "promised") in node.spec.durable
+        if self.servers and not durable and lost not in (None, ()):
+            self._record_violation(node, event, f"went back from ballot {lost} to None")
 
     def _promised(self, process: Any) -> Any:
         """Return the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""

@@ -24,6 +24,12 @@ class Learner(Actor):
     machine: str = sb.volatile("")
 
 
+@sb.process
+class ForgetfulAcceptor(Actor):
+    promised: Any = sb.volatile(None)
+    accepted: Any = sb.durable(None)
+
+
 def choose(field: str, *acceptors: str) -> Script:
     votes = [(node, {field: 1, "accepted": (1, "v")}) for node in acceptors]
     return [("n1", value("Proposed", value="v")), *votes, ("n1", value("Chosen", value="v"))]
@@ -36,6 +42,15 @@ def test_promise_may_be_cleared_only_after_learning(node, why, disk) -> None:
     verdict = play(Mixed, script, "agreement", **disk).verdict
     assert why in verdict.why
     assert not verdict.skipped
+
+
+@pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "50ms"}}])
+@pytest.mark.parametrize("retired", [False, True])
+def test_learning_does_not_excuse_a_promise_lost_in_a_crash(retired, disk) -> None:
+    script = [*choose("promised", "n1", "n2"), ("n1", {"promised": None} if retired else {})]
+    crash = [{"at": "500ms", "until": "600ms", "crash": "n1"}]
+    verdict = play(ForgetfulAcceptor, script, "agreement", faults=crash, **disk).verdict
+    assert ("no other" if retired else "n1 went back from ballot 1 to None") in verdict.why
 
 
 def test_volatile_tuple_can_be_a_ballot() -> None:
