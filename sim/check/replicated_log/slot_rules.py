@@ -153,7 +153,9 @@ def _command(value: Any) -> Any:
 
 
 def is_learner(process: Any, *, beside_raft: bool) -> bool:
-    """Return whether ``chosen`` is a log. Beside Raft servers, it is more likely a client's."""
+    """Return whether ``chosen`` is a log. Beside Raft servers, a tuple or Map may be a client's."""
+    if isinstance(getattr(process, "chosen", None), Log):
+        return True
     required = ("chosen", "last_applied", "machine") if beside_raft else ("chosen",)
     return all(hasattr(process, name) for name in required)
 

@@ -99,3 +99,8 @@ def test_client_field_named_chosen_does_not_disable_the_raft_invariants(monkeypa
     nodes = {node: Raft(me=node) for node in NODES} | {"c1": Mixed(me="c1")}
     model = with_replicated_log(sb.Model(nodes=nodes, timeouts=1))
     assert "election safety" in sb.explore(model).verdict.why
+
+
+def test_log_without_a_state_machine_is_checked_beside_raft():
+    nodes = {"n1": Raft(me="n1"), "w1": Amnesiac(), "w2": Amnesiac()}
+    assert "for slot 1" in sb.explore(with_replicated_log(sb.Model(nodes=nodes))).verdict.why

@@ -30,6 +30,11 @@ class ForgetfulAcceptor(Actor):
     accepted: Any = sb.durable(None)
 
 
+@sb.process
+class BareLearner(Actor):
+    chosen: sb.Log = sb.durable(sb.Log())
+
+
 def choose(field: str, *acceptors: str) -> Script:
     votes = [(node, {field: 1, "accepted": (1, "v")}) for node in acceptors]
     return [("n1", value("Proposed", value="v")), *votes, ("n1", value("Chosen", value="v"))]
@@ -95,3 +100,14 @@ def test_cluster_of_raft_and_multi_paxos_does_not_hold(other, verdict) -> None:
         nodes={"server": ["n1"], "worker": ["w1", "w2"]},
     )
     assert run.verdict.verdict == verdict
+
+
+def test_log_without_a_state_machine_is_checked_beside_raft() -> None:
+    run = play(
+        Raft,
+        [(node, {"chosen": sb.Log().append(node)}) for node in ("w1", "w2")],
+        "replicated-log",
+        protocol={"server": f"{Raft.__module__}:Raft", "worker": f"{__name__}:BareLearner"},
+        nodes={"server": ["n1"], "worker": ["w1", "w2"]},
+    )
+    assert "for slot 1" in run.verdict.why
