@@ -12,6 +12,7 @@ from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.sim.check.result import Ok, Result, Unknown, violation
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import OperationRecord
 
@@ -50,7 +51,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         return Unknown(
             f"nothing to compare: the field {field} is empty on all live nodes ({', '.join(up)})"
         )
-    if not any(map(_succeeded, run.history)) and values == _initial_values(run, up, field):
+    if not any(map(_succeeded, run.history)) and values == initial_values(run.scenario, up, field):
         return Unknown(
             f"nothing to compare: no operation changed the field {field} on any live node "
             f"({', '.join(up)})"
@@ -76,9 +77,9 @@ def _value_problems(run: RunResult, up: list[NodeId], field: str) -> Iterator[st
     return value_problems(run.cluster.nodes[up[0]].process, field, run.history, up)
 
 
-def _initial_values(run: RunResult, nodes: Iterable[NodeId], field: str) -> dict[NodeId, object]:
+def initial_values(scenario: Scenario, nodes: Iterable[NodeId], field: str) -> dict[NodeId, object]:
     """Return each node's value of ``field`` just after its first boot."""
-    make = run.scenario.maker()
+    make = scenario.maker()
     booted = {name: make(name) for name in nodes}
     for name, process in booted.items():
         dispatch(process, Start(), Recording(me=name))

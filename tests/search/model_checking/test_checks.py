@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import from_value, load
 from splitbrain.search.model_checking import model_of_scenario
@@ -105,6 +106,29 @@ def test_convergence_skips_nodes_without_the_field(monkeypatch: pytest.MonkeyPat
         "checks": [{"converged": {"field": "balance"}}],
     }
     assert verdicts(raw, timeouts=3) == {"converged": "ok", "balance changes": "unknown"}
+
+
+@sb.process
+class InitializedOnStart(Actor):
+    data: Any = sb.volatile(None)
+
+    def on_start(self, ctx: sb.Context) -> None:
+        self.data = ()
+        Actor.on_start(self, ctx)
+
+
+@pytest.mark.parametrize(("data", "expected"), [((), "unknown"), (("x",), "ok")])
+def test_initialization_on_start_is_no_change(
+    monkeypatch: pytest.MonkeyPatch, data: tuple[str, ...], expected: str
+) -> None:
+    monkeypatch.setattr(Actor, "script", lambda self: [(self.me, {"data": data})])
+    raw = {
+        **{key: COMMIT[key] for key in ("name", "title", "duration")},
+        "protocol": f"{__name__}:InitializedOnStart",
+        "nodes": 2,
+        "checks": ["converged"],
+    }
+    assert verdicts(raw, timeouts=2) == {"converged": "ok", "data changes": expected}
 
 
 def test_paxos_agreement_is_model_checked() -> None:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.commit import TRANSACTIONS
-from splitbrain.scenarios.checks.convergence import difference
+from splitbrain.scenarios.checks.convergence import difference, initial_values
 from splitbrain.scenarios.checks.histories import model_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.process.class_loading import import_object, invariant_of
@@ -79,7 +80,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "finally":
         yield at_end(spec.parameters["that"], invariant_of(spec.parameters["that"]))
     elif spec.id == "converged":
-        yield from _convergence(model, scenario.nodes, spec.parameters.get("field", "data"))
+        yield from _convergence(model, scenario, spec.parameters.get("field", "data"))
     elif spec.id == "agreement":
         yield agree()
     elif spec.id == "mutual-exclusion":
@@ -109,7 +110,8 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             yield consistent(sequential_spec, spec.id, len(calls), read=_read)
 
 
-def _convergence(model: Model, nodes: Sequence[NodeId], field: str) -> Iterator[Property]:
+def _convergence(model: Model, scenario: Scenario, field: str) -> Iterator[Property]:
+    nodes = scenario.nodes
     initial = {n: getattr(model.nodes[n], field) for n in nodes if hasattr(model.nodes[n], field)}
     if len(initial) < 2:
         raise ModelError(f"fewer than two nodes have the field {field!r}")
@@ -122,8 +124,11 @@ def _convergence(model: Model, nodes: Sequence[NodeId], field: str) -> Iterator[
         found = difference(live, field) if live else None
         return None if found is None else found[1]
 
+    # Lazy, so that the search is the first to run on_start, and reports its errors.
+    booted = cache(partial(initial_values, scenario, initial, field))
+
     def changed(state: State) -> bool:
-        return any(value != initial[node] for node, value in copies(state).items())
+        return any(value not in (initial[n], booted()[n]) for n, value in copies(state).items())
 
     yield at_end("converged", problem)
     yield witness(f"{field} changes", changed)
