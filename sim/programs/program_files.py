@@ -87,5 +87,5 @@ def _modules(script: Path, content: bytes, root: Path) -> list[Path]:
         children[:] = [child for child in children if child in words]
         stems = words if Path(directory) == root else words | {"__init__", "index"}
         files = (Path(directory, name) for name in names if name.endswith(script.suffix))
-        modules += [file for file in files if file.stem in stems and file.is_file()]
+        modules += [f for f in files if stems.issuperset(f.stem.split(".")) and f.is_file()]
     return sorted(modules)

@@ -184,3 +184,12 @@ def test_trust_does_not_extend_to_another_file_behind_a_link(examples: Path) -> 
     assert is_trusted(["go/../echo.py", "node.py"])
     assert not is_trusted(["link/../echo.py", "node.py"])
     assert not is_trusted(["echo.py", "link/../node.py"])
+
+
+def test_digest_covers_a_module_with_a_dot_in_its_name(tmp_path: Path) -> None:
+    script, module = tmp_path / "main.js", tmp_path / "raft.core.js"
+    script.write_text("require('./raft.core')")
+    module.write_text("before")
+    before = program_digest(["node", str(script)])
+    module.write_text("after")
+    assert program_digest(["node", str(script)]) != before
