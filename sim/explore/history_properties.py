@@ -107,11 +107,12 @@ def _some_success(entries: Entries) -> bool:
 # -- nodes ----------------------------------------------------------------------------------------
 
 
-def commit_alike(*, failure_free: bool = False) -> Property:
+def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Property:
     """Return a model-checking property for the safety of atomic commitment.
 
     All nodes must reach the same irrevocable decision, and may commit only if all voted yes (AC1 to
-    AC3). If ``failure_free`` is true, unanimous yes votes must also lead to commit (AC4).
+    AC3). If ``failure_free`` is true, unanimous yes votes must also lead to commit (AC4). The
+    observations of a ``bundled`` protocol are known to be complete, so any decision is evidence.
     """
     kinds = ("Began", "Voted", "InDoubt", "Decided", *("Counted",) * failure_free)
 
@@ -132,6 +133,8 @@ def commit_alike(*, failure_free: bool = False) -> Property:
     def conclusive(entries: Entries) -> bool:
         if not _any("Decided")(entries):
             return False
+        if bundled:
+            return True
         records = _observation_records(entries)
         gaps = missing_evidence(records, transactions(records), failure_free)
         return not any(gaps) or isinstance(judge(entries), Violated)

@@ -131,6 +131,18 @@ def test_initialization_on_start_is_no_change(
     assert verdicts(raw, timeouts=2) == {"converged": "ok", "data changes": expected}
 
 
+def test_bundled_commit_holds_when_the_only_participant_votes_no() -> None:
+    overdraft = {"at": "1ms", "node": "n1", "invoke": "Transact", "with": {"add": {"n2/a": -7}}}
+    raw = {
+        **{key: COMMIT[key] for key in ("name", "title", "duration")},
+        "protocol": "two-phase-commit",
+        "nodes": 2,
+        "workload": [overdraft],
+        "checks": ["atomic-commit"],
+    }
+    assert verdicts(raw, timeouts=0) == {"AC1 to AC4": "ok"}
+
+
 def test_paxos_agreement_is_model_checked() -> None:
     scenario = load("paxos-crashes")
     model, _ = model_of_scenario(scenario, timeouts=0)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import TRANSACTIONS
 from splitbrain.scenarios.checks.convergence import difference, initial_values
 from splitbrain.scenarios.checks.histories import model_of
@@ -92,7 +93,8 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             raise ModelError("no node has a numeric field `balance`")
         yield counted(scenario.nodes, total_balance(processes))
     elif spec.id == "atomic-commit":
-        yield commit_alike(failure_free=not (model.crashes or model.drops or model.partitions))
+        failure_free = not (model.crashes or model.drops or model.partitions)
+        yield commit_alike(failure_free=failure_free, bundled=is_bundled(scenario))
     elif spec.id == "atomic-transactions":
         yield linearizable(TRANSACTIONS, name=spec.id, read=_calls_of(Transact))
     elif spec.id in ("linearizable", "sequential", "causal"):
