@@ -231,9 +231,9 @@ def _ac3(one: Transaction) -> Violated | None:
 def _ac4(one: Transaction) -> Violated | None:
     """Check AC4: without failures, a transaction commits if all participants vote yes.
 
-    A vote that arrives too late counts as a failure, and so permits an abort.
+    A vote that arrives after the first decision counts as a failure, and so permits an abort.
     """
-    for at, node, commit, event in one.decided:
+    for at, node, commit, event in one.decided[:1]:
         arrived = all(one.counted.get(p, at + 1) <= at for p in one.participants)
         if not commit and arrived and not one.no:
             why = f"AC4: {node} decided abort, although all had voted yes and nothing had failed"

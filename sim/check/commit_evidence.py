@@ -9,6 +9,8 @@ from splitbrain.sim.check.agreement import ObservationRecord
 from splitbrain.sim.check.commit import Transaction
 from splitbrain.sim.check.result import Skipped
 
+NO_COUNTED = Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote")
+
 
 def missing_evidence(
     observations: Iterable[ObservationRecord], found: Mapping[Any, Transaction], failure_free: bool
@@ -25,10 +27,7 @@ def missing_evidence(
     if failure_free and any(one.outcome is False and not one.no for one in every):
         why = "a transaction aborted although nobody voted no and nothing failed"
         if not any(one.counted for one in every):
-            yield (
-                why,
-                Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote"),
-            )
+            yield why, NO_COUNTED
         elif not any(one.outcome for one in every):
             yield why, Skipped("AC4", "a coordinator that waits long enough to count every vote")
     shared = [one for one in every if len({one.coordinator, *one.participants}) > 1]

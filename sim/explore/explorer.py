@@ -220,7 +220,7 @@ class _Run:
                 "stable property stays violated once it is violated); turn the reduction "
                 "off to check this property"
             )
-        return verdict_without_discovery(one, self.judge.counts[one.name], search)
+        return verdict_without_discovery(one, self.judge.counts[one.name], search, self.judge.gaps)
 
     def _path(self, name: str, found: Discovery) -> Path:
         if name in self.walks.trails:

@@ -9,11 +9,12 @@ run apply only to histories in which every operation has completed.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.agreement import agreement
 from splitbrain.sim.check.commit import answer_of, atomic_commit, transactions
-from splitbrain.sim.check.commit_evidence import missing_evidence
+from splitbrain.sim.check.commit_evidence import NO_COUNTED, missing_evidence
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import snapshots
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
@@ -136,12 +137,29 @@ def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Proper
         if bundled:
             return True
         records = _observation_records(entries)
-        gaps = missing_evidence(records, transactions(records), failure_free)
-        return not any(gaps) or isinstance(judge(entries), Violated)
+        lacking = missing_evidence(records, transactions(records), failure_free)
+        return not any(lacking) or isinstance(judge(entries), Violated)
 
     missing = "no transaction was decided with the observations that docs/contracts.md requires"
-    memory = HistoryVariable(read, ordered, conclusive, missing)
+    gaps = None if bundled else partial(_commit_gaps, failure_free=failure_free)
+    memory = HistoryVariable(read, ordered, conclusive, missing, gaps)
     return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, judge)
+
+
+def _commit_gaps(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str, bool]]:
+    """Yield the observations that a history needs, and whether it has them.
+
+    A history may end before Began or time out before Counted, so another one can supply them.
+    """
+    records = _observation_records(entries)
+    found = transactions(records)
+    decided = [getattr(e.what, "tx", None) for e in entries if type(e.what).__name__ == "Decided"]
+    for tx in (*found, *decided):
+        yield f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx", tx in found
+    has_counted = any(one.counted for one in found.values())
+    missing = (gap for _, gap in missing_evidence(records, found, failure_free))
+    if has_counted or NO_COUNTED in missing:
+        yield f"after an abort without a no vote, AC4 needs {NO_COUNTED.needs}", has_counted
 
 
 def _validate_answer(observation: object) -> None:
@@ -211,14 +229,14 @@ def _history_property(
     """Wrap the history checker ``judge`` as an invariant over all reachable histories."""
     from splitbrain.sim.check.linearizable import ModelError
 
-    def problem(entries: Entries) -> str | None:
+    def problem(entries: Entries) -> str | Unknown | None:
         try:
             found = judge(entries)
         except ModelError as error:
             allowed = "a check whose model can evaluate every history"
             raise FieldError(name, allowed, path=("checks",), hint=str(error)) from error
-        if not isinstance(found, Violated):
-            return None
-        return found.counterexample.explanation or found.why
+        if isinstance(found, Violated):
+            return found.counterexample.explanation or found.why
+        return found if isinstance(found, Unknown) else None
 
     return always(name, problem, stable=True, memory=memory)

@@ -74,12 +74,15 @@ class HistoryVariable:
         ordered: Whether the order of two entries matters to the property.
         ready: Whether a history contains enough to be checked.
         missing: The message to report if no history is ever ready.
+        gaps: Yields (reason, refuted) for evidence that a history lacks or supplies. The verdict is
+            Unknown if some history has a gap that no history refutes.
     """
 
     read: Callable[[Step], Iterable[Entry]]
     ordered: Callable[[Entry, Entry], bool]
     ready: Callable[[Entries], bool]
     missing: str
+    gaps: Callable[[Entries], Iterable[tuple[str, bool]]] | None = None
 
 
 class HistoryTable:

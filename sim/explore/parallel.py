@@ -203,4 +203,5 @@ class _Coordinator:
         checked = sum(r.counts[one.name] for r in reports)
         if one.kind == "each":  # two processes may have met the same local state
             checked = len(self.held)
-        return verdict_without_discovery(one, checked, search)
+        gaps = {gap for report in reports for gap in report.gaps}
+        return verdict_without_discovery(one, checked, search, gaps)

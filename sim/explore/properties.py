@@ -33,7 +33,7 @@ class Property:
             reduction can check only stable and ``each`` properties.
         fair: For ``eventually``, ignore executions that delay a message or timer forever.
         memory: A history variable. The predicate then receives its entries instead of the state,
-            once per distinct history.
+            once per distinct history, and may return Unknown.
         at_end: Check terminal states only.
     """
 

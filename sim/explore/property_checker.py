@@ -7,6 +7,8 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from splitbrain.sim.check.invariants import problem_of
+from splitbrain.sim.check.result import Unknown
+from splitbrain.sim.explore.history_variables import Entries, HistoryVariable
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.state import MESSAGES, NODES, State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
@@ -27,6 +29,14 @@ class Discovery(NamedTuple):
     why: str
     step: int | None = None
     after: EncodedState | None = None
+
+
+class Gap(NamedTuple):
+    """A reason why a history leaves the property ``name`` undecided, or its refutation."""
+
+    name: str
+    why: str
+    refuted: bool
 
 
 class PropertyChecker:
@@ -54,6 +64,7 @@ class PropertyChecker:
         self._read = NODES  # how much of the state the predicates have read so far
         self._passed: set[Any] = set()  # those parts, for states that passed
         self.counts = {p.name: 0 for p in properties}
+        self.gaps: set[Gap] = set()
         self.whole_steps = bool(self._steps)
 
     @property
@@ -108,12 +119,24 @@ class PropertyChecker:
         for one, place in self._history_properties:
             if (place, histories[place]) not in fresh:
                 continue
-            entries = worlds.remembered[place].history(histories[place])
-            if worlds.remembered[place].memory.ready(entries):
-                self.counts[one.name] += 1
-                why = problem_of(one.predicate(entries))
-                if why is not None:
-                    self._record_violation(one, Discovery(code, why))
+            table = worlds.remembered[place]
+            why = self._check_history(one, table.memory, table.history(histories[place]))
+            if why is not None:
+                self._record_violation(one, Discovery(code, why))
+
+    def _check_history(
+        self, one: Property, memory: HistoryVariable, entries: Entries
+    ) -> str | None:
+        if memory.gaps is not None:
+            self.gaps.update(Gap(one.name, *gap) for gap in memory.gaps(entries))
+        if not memory.ready(entries):
+            return None
+        self.counts[one.name] += 1
+        answer = one.predicate(entries)
+        if isinstance(answer, Unknown):
+            self.gaps.add(Gap(one.name, answer.why, refuted=False))
+            return None
+        return problem_of(answer)
 
     def _check_global(self, code: EncodedState) -> None:
         """Check the cluster-wide invariants in a state.

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Set
+
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.explore.counterexample_paths import counterexample
 from splitbrain.sim.explore.properties import Property
+from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.result import Exploration, Path
 
 
@@ -17,11 +20,13 @@ def reached_verdict(steps: int) -> Ok:
     )
 
 
-def verdict_without_discovery(one: Property, asked: int, search: Exploration) -> Result:
+def verdict_without_discovery(
+    one: Property, asked: int, search: Exploration, gaps: Set[Gap] = frozenset()
+) -> Result:
     """Return the verdict for a property when the search found no example or counterexample.
 
     ``asked`` is the number of times that the property was evaluated. ``search`` supplies the
-    search's statistics and bounds.
+    search's statistics and bounds, and ``gaps`` the evidence that its histories lacked.
     """
     states = search.unique
     if not search.exhausted:
@@ -33,6 +38,9 @@ def verdict_without_discovery(one: Property, asked: int, search: Exploration) ->
     if one.kind == "sometimes":
         why = f"{one.name}: true in none of the {states} reachable states"
         return Violated(why, counterexample(Path(()), why))
+    reasons = [g.why for g in gaps if g.name == one.name and g._replace(refuted=True) not in gaps]
+    if reasons:
+        return Unknown(f"some executions cannot be checked: {min(reasons)}")
     if not asked and one.at_end:
         return Unknown(
             "no execution terminates within these bounds: a timer or message is always "

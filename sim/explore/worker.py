@@ -11,6 +11,7 @@ from typing import Any
 
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import start_watchdog
+from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.search import SearchState
 from splitbrain.sim.explore.state_space import EncodedState
 
@@ -40,6 +41,7 @@ class Report:
     broken: bool
     reached: tuple[str, ...]
     counts: dict[str, int]
+    gaps: frozenset[Gap]
 
 
 class ReportBuilder:
@@ -70,6 +72,7 @@ class ReportBuilder:
             judge.broken(),
             tuple(judge.found),
             dict(judge.counts),
+            frozenset(judge.gaps),
         )
 
     def restart(self) -> None:

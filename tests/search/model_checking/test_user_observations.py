@@ -3,11 +3,11 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.protocols.machines.kv import Get
-from splitbrain.sim.explore.history_properties import commit_alike, counted
+from splitbrain.protocols.machines.kv import Get, Put
+from splitbrain.sim.explore.history_properties import commit_alike, consistent, counted
 from splitbrain.sim.explore.log_invariants import with_replicated_log
 from splitbrain.sim.validation import FieldError
-from tests.scenarios.checks.scripted import Actor, Mixed, Raft
+from tests.scenarios.checks.scripted import Actor, Mixed, Raft, value
 
 NODES = ("n1", "n2")
 
@@ -104,3 +104,88 @@ def test_client_field_named_chosen_does_not_disable_the_raft_invariants(monkeypa
 def test_log_without_a_state_machine_is_checked_beside_raft():
     nodes = {"n1": Raft(me="n1"), "w1": Amnesiac(), "w2": Amnesiac()}
     assert "for slot 1" in sb.explore(with_replicated_log(sb.Model(nodes=nodes))).verdict.why
+
+
+@sb.message
+class Phase:
+    name: str
+
+
+@sb.process
+class TwoPhase:
+    """n1 coordinates and n2 always votes yes. ``flaws`` names the deviations from the contract."""
+
+    me: sb.NodeId
+    flaws: tuple[str, ...]
+    decided: bool = sb.durable(False)
+
+    def on_start(self, ctx):
+        if self.me == "n1":
+            ctx.observe(value("Began", tx=1, participants=("n2",)))
+            ctx.send("n2", Phase("prepare"))
+            if "timeout" in self.flaws:
+                ctx.set_timer(Phase("timeout"), 1000)
+
+    @sb.on_timer(Phase)
+    def time_out(self, ctx, timer):
+        self.decide(ctx, False)
+
+    def decide(self, ctx, commit):
+        if not self.decided:
+            self.decided = True
+            ctx.observe(value("Decided", tx=1, commit=commit))
+            ctx.send("n2", Phase("commit" if commit else "abort"))
+
+    @sb.on(Phase)
+    def receive_phase(self, ctx, src, phase):
+        if phase.name == "prepare":
+            ctx.observe(value("Voted", tx=1, yes=True))
+            ctx.send(src, Phase("yes"))
+        elif phase.name == "yes":
+            if "uncounted" not in self.flaws:
+                ctx.observe(value("Counted", tx=1, participant=src))
+            self.decide(ctx, "aborts" not in self.flaws or ctx.choose((True, False)))
+        else:
+            tx = ctx.choose((1, 2)) if "wrong-tx" in self.flaws else 1
+            ctx.observe(value("Decided", tx=tx, commit=phase.name == "commit"))
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+@pytest.mark.parametrize(
+    ("flaws", "expected", "why"),
+    [
+        (("uncounted",), "ok", ""),
+        (("timeout",), "ok", ""),
+        (("aborts",), "violated", "AC4"),
+        (("aborts", "uncounted"), "unknown", "needs Counted"),
+        (("wrong-tx",), "unknown", "tx=2 needs Began"),
+    ],
+)
+def test_one_complete_commit_history_does_not_excuse_the_others(
+    monkeypatch, workers, flaws, expected, why
+):
+    monkeypatch.setattr("splitbrain.sim.explore.parallel.MIN_STATES_PER_WORKER", 1)
+    nodes = {node: TwoPhase(me=node, flaws=flaws) for node in NODES}
+    model = sb.Model(nodes=nodes, timeouts=1, properties=(commit_alike(failure_free=True),))
+    verdict = sb.explore(model, workers=workers).verdict
+    assert verdict.verdict == expected
+    assert why in verdict.why
+
+
+@sb.process
+class Inventor:
+    @sb.on_operation(Put)
+    def put(self, ctx, op, call):
+        ctx.reply(op, sb.ok())
+
+    @sb.on_operation(Get)
+    def get(self, ctx, op, call):
+        ctx.reply(op, sb.ok(1))
+
+
+@pytest.mark.parametrize(("first", "expected"), [(3, "violated"), (1, "unknown")])
+def test_history_that_the_checker_cannot_decide_does_not_hold(first, expected):
+    calls = {"n1": (Put("x", first), Put("x", 1), Put("x", 2), Get("x"))}
+    required = consistent("kv", "causal", 4)
+    model = sb.Model(nodes={"n1": Inventor()}, operations=calls, properties=(required,))
+    assert sb.explore(model).verdict.verdict == expected
