@@ -47,11 +47,9 @@ class AcceptorMonitor:
         self.broken: Violated | None = None
         self.cleared: dict[str, Violated] = {}  # server → its first reset of a promise to None
         self.servers = 0
-        self._collectors: set[type] = set()  # classes whose `promised` is not a ballot
+        self._collects: dict[type, bool] = {}  # class → whether `promised` is not a ballot
         self._last: dict[str, tuple[Any, Any]] = {}
-        self._promisers: dict[
-            str, Any
-        ] = {}  # server → its process, if its last step kept a promise
+        self._promisers: dict[str, Any] = {}  # server → its process, while it holds a promise
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.traitors else cluster.nodes.values():
             process = node.process  # multi-slot acceptors start with a non-None `accepted`
@@ -73,7 +71,7 @@ class AcceptorMonitor:
 
     def _check_restart(self, node: Node, event: int) -> None:
         """Report a volatile promise that a crash erased, even if the node had learned the value."""
-        collects = type(node.process) in self._collectors
+        collects = self._collects.get(type(node.process))
         lost = self._last.get(node.id, (None,))[0]
         durable = ("ballot" if collects else "promised") in node.spec.durable
         if self.servers and not durable and lost not in (None, ()):
@@ -82,9 +80,13 @@ class AcceptorMonitor:
     def _promised(self, process: Any) -> Any:
         """Return the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
         promised: Any = getattr(process, "promised", frozenset())
-        if _is_collection(promised):
-            self._collectors.add(type(process))  # remembered, because an empty tuple is ambiguous
-        return getattr(process, "ballot", None) if type(process) in self._collectors else promised
+        cls, accepted = type(process), process.accepted
+        # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
+        if promised and isinstance(accepted, tuple) and accepted[:1] == (promised,):
+            self._collects[cls] = False
+        elif _is_collection(promised):
+            self._collects.setdefault(cls, True)
+        return getattr(process, "ballot", None) if self._collects.get(cls) else promised
 
     def _stored(self, node: Node, event: int, ballot: Any, accepted: Any, decided: bool) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""

@@ -111,3 +111,14 @@ def test_log_without_a_state_machine_is_checked_beside_raft() -> None:
         nodes={"server": ["n1"], "worker": ["w1", "w2"]},
     )
     assert "for slot 1" in run.verdict.why
+
+
+@pytest.mark.parametrize("ballot", [("2", "n1"), ((2, 0), (1, 1))])
+def test_tuple_under_which_a_value_is_accepted_is_a_ballot(ballot) -> None:
+    script = [
+        ("n1", value("Proposed", value="v")),
+        ("n1", {"promised": ballot}),
+        ("n1", {"accepted": (ballot, "v")}),
+        ("n1", value("Chosen", value="v")),
+    ]
+    assert "no majority" in play(ForgetfulAcceptor, script, "agreement").verdict.why
