@@ -46,6 +46,8 @@ def problem_of(answer: Any) -> str | None:
             pass
         case tuple((False, why)):
             return str(why) if why else problem_of(False)
+        case tuple((holds, str(why))) if not holds:  # such as `leaders and unique, "message"`
+            return why or problem_of(False)
         case Coroutine():
             answer.close()
             raise ProtocolError(f"{_unexpected(answer)}: define it without async")

@@ -31,6 +31,7 @@ def test_false_with_a_message_is_a_violation(check):
 def test_flag_of_a_pair_decides_whatever_the_message():
     assert problem_of((True, "two leaders")) is None
     assert all(problem_of((False, why)) for why in ("", None, ["two leaders"]))
+    assert all(problem_of((flag, "no leader")) == "no leader" for flag in (0, None, []))
 
 
 @pytest.mark.parametrize("check", ["always", "finally"])
