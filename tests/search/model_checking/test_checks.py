@@ -106,6 +106,8 @@ def test_convergence_skips_nodes_without_the_field(monkeypatch: pytest.MonkeyPat
         "checks": [{"converged": {"field": "balance"}}],
     }
     assert verdicts(raw, timeouts=3) == {"converged": "ok", "balance changes": "unknown"}
+    raw["checks"].append("converged")
+    assert verdicts(raw, timeouts=3)["data converged"] == "ok"
 
 
 @sb.process

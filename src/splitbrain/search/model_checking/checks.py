@@ -113,7 +113,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
 
 
 def _convergence(model: Model, scenario: Scenario, field: str) -> Iterator[Property]:
-    nodes = scenario.nodes
+    nodes, taken = scenario.nodes, {one.name for one in model.properties}
     initial = {n: getattr(model.nodes[n], field) for n in nodes if hasattr(model.nodes[n], field)}
     if len(initial) < 2:
         raise ModelError(f"fewer than two nodes have the field {field!r}")
@@ -132,8 +132,9 @@ def _convergence(model: Model, scenario: Scenario, field: str) -> Iterator[Prope
     def changed(state: State) -> bool:
         return any(value not in (initial[n], booted()[n]) for n, value in copies(state).items())
 
-    yield at_end("converged", problem)
-    yield witness(f"{field} changes", changed)
+    if f"{field} changes" not in taken:  # another check of this field differs only in its timing
+        yield at_end(f"{field} converged" if "converged" in taken else "converged", problem)
+        yield witness(f"{field} changes", changed)
 
 
 def _is_data_operation(call: object) -> bool:
