@@ -75,14 +75,18 @@ def path_of_codes(
     return Path(tuple(shown), loop, start, tuple(moves))
 
 
-def follow(space: StateSpace, path: Path) -> list[tuple[Step | None, EncodedState]]:
+def follow(
+    space: StateSpace, path: Path, *, strict: bool = True
+) -> list[tuple[Step | None, EncodedState]]:
     """Replay a path in a fresh state space of the same model; return its steps and states.
 
-    Raises:
-        ValueError: If the path no longer exists because the model or protocol has changed.
+    If the path no longer exists because the model or protocol has changed, return the prefix that
+    does, or raise ValueError if ``strict``.
     """
     starts = space.initial()
     if path.start >= len(starts):
+        if not strict:
+            return [(None, starts[0])]
         raise ValueError(
             "cannot replay the path: the model has no such initial state (the path must "
             "start in one of the model's initial states)"
@@ -91,6 +95,8 @@ def follow(space: StateSpace, path: Path) -> list[tuple[Step | None, EncodedStat
     for number, move in enumerate(path.moves, 1):
         found = next(islice(space.moves(trail[-1][1]), move, None), None)
         if found is None:
+            if not strict:
+                break
             raise ValueError(f"step {number} of the path is not enabled in this model")
         trail.append((space.steps[found[0]], found[1]))
     return trail

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -268,3 +270,40 @@ def test_a_scenario_has_precedence_over_a_protocol_of_the_same_name(splitbrain: 
         "atomic-transactions",
     ]
     assert output["unique"] > 10
+
+
+ECHO = """
+import splitbrain as sb
+
+@sb.message
+class Ping:
+    pass
+
+@sb.process
+class Echo:
+    me: sb.NodeId
+    hops: int = sb.volatile(0)
+
+    def on_start(self, ctx):
+        if START:
+            ctx.send(self.me, Ping())
+
+    @sb.on(Ping)
+    def receive_ping(self, ctx, src, ping):
+        self.hops += 1
+
+def quiet(state):
+    return not any(p.hops for p in state.processes)
+"""
+
+
+def test_counterexample_that_a_fix_removed_replays_as_different(
+    splitbrain: Splitbrain, folder: Path
+) -> None:
+    (folder / "echoes.py").write_text(ECHO.replace("START", "True"))
+    words = ("explore", "echoes:Echo", "--invariant", "echoes:quiet", "--out", folder / "found")
+    assert splitbrain(*words).exit_code == 1
+    (folder / "echoes.py").write_text(ECHO.replace("START", "False"))
+    command = (sys.executable, "-m", "splitbrain", "replay", "found", "--json")
+    done = subprocess.run(command, cwd=folder, capture_output=True, check=False)
+    assert (done.returncode, json.loads(done.stdout)["outcome"]) == (1, "different-code")

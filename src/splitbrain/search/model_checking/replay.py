@@ -68,14 +68,16 @@ class ExploredRun(RunResult):
     on: ClassVar[str] = "explorer"
 
 
-def replay_path(scenario: Scenario, search: Search, path: Path) -> ExploredRun:
+def replay_path(
+    scenario: Scenario, search: Search, path: Path, *, strict: bool = True
+) -> ExploredRun:
     """Replay the steps of ``path`` as a run, and evaluate the scenario's checks.
 
     Raises:
-        ValueError: If the model has no such path.
+        ValueError: If the model has no such path. Without ``strict``, the run ends early instead.
     """
     space = StateSpace(search.model(scenario)[0])
-    steps = follow(space, path)
+    steps = follow(space, path, strict=strict)
     twins = space.model.twins
     faults = Plan((*(_twin(scenario, name) for name in twins.values()), *_faults(steps)))
     cluster = Cluster(seed=1, topology=scenario.topology)
@@ -97,9 +99,8 @@ def replay_path(scenario: Scenario, search: Search, path: Path) -> ExploredRun:
 def replay_from_header(scenario: Scenario, explored: Mapping[str, Any]) -> ExploredRun:
     """Reproduce a model-checker run from the ``explored`` entry of its trace header."""
     search = Search(explored["options"], tuple(explored["limits"]), tuple(explored["ignore"]))
-    return replay_path(
-        scenario, search, Path((), None, explored["start"], tuple(explored["moves"]))
-    )
+    path = Path((), None, explored["start"], tuple(explored["moves"]))
+    return replay_path(scenario, search, path, strict=False)  # a fix may have removed the path
 
 
 def _twin(scenario: Scenario, node: NodeId) -> Fault:
