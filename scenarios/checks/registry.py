@@ -51,6 +51,7 @@ from splitbrain.sim.check.replicated_log import watch_log
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.check.snapshots import total_balance
 from splitbrain.sim.check.suspicion_timeline import PairRecord
+from splitbrain.sim.programs.lifecycle import AppUsage
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -127,9 +128,16 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
         if isinstance(outcome, dict):
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
+            if "that" in spec.parameters and outcome.verdict == "ok" and _read_no_app(run):
+                outcome = Unknown("an invariant reads `app`, but no node ever assigned `node.app`")
             results.append((_name(spec.id, spec.parameters), outcome))
     run.known.clear()  # drop the cache: the run may continue and be checked again
     return results
+
+
+def _read_no_app(run: RunResult) -> bool:
+    usage = run.cluster.shared(AppUsage)
+    return usage.read and not usage.assigned
 
 
 def _from_monitor(check: str) -> Checker:

@@ -40,6 +40,13 @@ class AsyncioNode(ProgramNode):
     """Base of the programs that run in this interpreter, and so depend on its hash seed."""
 
 
+class AppUsage:
+    """Whether any node of a run assigned ``node.app``, and whether any invariant read it."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.assigned = self.read = False
+
+
 def guest_of(ctx: Context, create: Callable[[Node], G]) -> G:
     """Return the guest of the node whose handler is running, creating it on first use.
 

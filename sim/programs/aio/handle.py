@@ -86,6 +86,7 @@ class NodeHandle:
     @app.setter
     def app(self, value: Any) -> None:
         self._host.app = value
+        self._host.machine.app_usage.assigned |= value is not None
 
     def ip(self, name: str | None = None) -> str:
         """Return the IPv4 address of the node ``name``, by default of this one."""

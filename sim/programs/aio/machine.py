@@ -11,6 +11,7 @@ from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.aio.environment import finalize
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.world import World
+from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.programs.output import Output
 
 T = TypeVar("T")
@@ -31,6 +32,7 @@ class Machine:
         self.node, self.rng = node, node.rng
         self.world = node.cluster.shared(World)
         self.variables = self.world.variables_of(node.process)
+        self.app_usage = node.cluster.shared(AppUsage)
         self.host: Host | None = None
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine

@@ -67,7 +67,10 @@ class AsyncioProcess(_HostSlot):
     @property
     def app(self) -> Any:
         """The object that the program has assigned to ``node.app``, or None."""
-        return self._host.app if hasattr(self, "_host") and self._host.alive else None
+        if not hasattr(self, "_host"):
+            return None
+        self._host.machine.app_usage.read = True
+        return self._host.app if self._host.alive else None
 
     def read(self, function: Callable[[Any], T]) -> T | None:
         """Return ``function(app)`` under the node's clocks and globals; None if there is no app."""
