@@ -69,7 +69,7 @@ types: .venv/.dev ## type-check the source and a sample user protocol
 bench: .venv/.examples ## measure and compare with the targets
 	$(BIN)/python -m benchmarks
 
-bench-compare: .venv/.ready ## compare the working tree's speed with BASE=commit; ARGS=--help lists the options
+bench-compare: .venv/.ready ## compare the working tree's speed with BASE=commit (default HEAD); ARGS=--help lists the options
 	@$(BIN)/python -m benchmarks.compare $(or $(BASE),HEAD) $(ARGS)
 
 bench-peers: .venv-peers/.ready ## compare with happysim, simloop and SimPy; needs Python 3.13

@@ -89,7 +89,7 @@ def main(base: str, cases: tuple[str, ...], rounds: int, threshold: float, as_js
 
     The sides alternate, with the same interpreter and libraries and with cached bytecode. A case is
     SLOWER if it takes more CPU time in each of at least three rounds, and the median is beyond the
-    threshold. Repeat a "noisy" case on a quiet machine.
+    threshold. It is "noisy" if the rounds disagree; repeat it on a quiet machine.
 
     Exits with 1 if a case is slower, and with 2 if one could not be measured.
     """

@@ -26,7 +26,7 @@ from splitbrain.sim.cluster.recorder import Recorder
 
 Job = Callable[[int], int | dict[str, int]]
 """Runs one seed and returns the number of messages delivered, or counts by unit."""
-HEAD = ("workload", "baseline", "work per run", "CPU time per run", "our speed")
+HEAD = ("workload", "baseline", "work per run", "CPU time per run", "speed-up")
 EPILOG = """\b
 Examples:
   make bench-peers
