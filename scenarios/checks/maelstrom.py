@@ -152,7 +152,10 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
         if reason.startswith(MALFORMED):  # the workload's checker never saw this result
             return violated(reason, o)
     for (name, reason), _ in Counter((o.op, reason) for o, reason in others).most_common(1):
-        hint = "; a reply needs in_reply_to, a newline and a flush" * (reason == "timeout")
+        faults = "either the faults prevented it, or " * bool(run.plan)
+        hint = f"; {faults}the reply lacks in_reply_to, a newline or a flush" * (
+            reason == "timeout"
+        )
         return Unknown(f"no {name} succeeded ({reason}), which Maelstrom reports as invalid{hint}")
     if not history:
         nodes = (run.cluster.nodes[name].process for name in run.scenario.kinds.servers)

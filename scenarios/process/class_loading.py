@@ -9,7 +9,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import cache
 from importlib import import_module
-from inspect import iscoroutinefunction, signature
+from inspect import iscoroutinefunction, isfunction, signature
 from math import inf
 from os import getcwd
 from types import ModuleType
@@ -65,6 +65,9 @@ def _import(path: str) -> type:
             cls = process_class(cls)
         except TypeError as error:
             raise FieldError(path, "an asyncio program", hint=str(error)) from None
+    if isfunction(cls):
+        allowed = f"a class of {module.__name__}, or an async function"
+        raise FieldError(path, allowed, hint=f"for an asyncio program, write `async def {name}`")
     if not isinstance(cls, type):
         raise FieldError(path, f"a class of {module.__name__}", hint=_class_hint(module, name))
     try:

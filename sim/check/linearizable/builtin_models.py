@@ -132,6 +132,8 @@ def guess_model(
         fitting = [model for model in fitting if accepts(model)] or fitting
     if len(fitting) == 1:
         return fitting[0]
+    if not ops:
+        raise ModelError("cannot infer the model of the history: no operation was recorded")
     names = " or ".join(model.name for model in fitting)
     match_description = f"match {names}" if names else "match no built-in model"
     raise ModelError(

@@ -31,7 +31,8 @@ def resolve(program: Program) -> Program:
         if os.path.isfile(name):
             raise CannotRun(f"{name} is not executable; build it, or run `chmod +x {name}`")
         problem = "is a directory" if os.path.isdir(name) else "was not found"
-        raise CannotRun(f"{name} {problem}; expected an executable or a .wasm file")
+        hint = ", with its arguments as separate words" * (" " in name)
+        raise CannotRun(f"{name} {problem}; expected an executable or a .wasm file{hint}")
     head = _head(found)
     crlf = head.startswith(b"#!") and head.endswith(b"\r\n")
     if os.name != "nt" and (crlf or head.startswith(b"\xef\xbb\xbf#!")):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -107,7 +108,7 @@ def command(
     trial = ctx.with_resource(fix_trial(failure, kind, confidence, overrides, trust=trust))
     known, plan = trial.known, trial.plan
     if not quiet:
-        _warn(known, trial.needed, changed=trial.changed)
+        _warn(known, trial.needed, confidence, changed=trial.changed)
     path = out or runs_folder().resolve() / f"{plan.scenario.name}-fixed-{plan.digest}"
     folder, seeds = trial.open(path)
     if len(folder) and not quiet:
@@ -139,7 +140,7 @@ def command(
     ctx.exit(codes[result.outcome] if ended else INTERRUPTED)
 
 
-def _warn(known: KnownFailure, needed: int, *, changed: bool) -> None:
+def _warn(known: KnownFailure, needed: int, confidence: float, *, changed: bool) -> None:
     """Warn if the code has not changed since the campaign.
 
     Also warn if the campaign found so few failures that confirming a fix needs many seeds.
@@ -150,9 +151,11 @@ def _warn(known: KnownFailure, needed: int, *, changed: bool) -> None:
         note("the code is the same as in the campaign: nothing has been fixed yet")
     if known.failures < _FEW_FAILURES and needed > MIN_NEW_SEEDS:
         times = "once" if known.failures == 1 else "twice"
+        five = replace(known, failures=5, seeds=known.seeds * 5 // known.failures)
+        fewer = max(five.needed(confidence), MIN_NEW_SEEDS)
         note(
             f"the campaign saw this failure only {times}, so {needed:,} new seeds are needed. With "
-            f"five failures, fewer than {max(known.seeds * 5, MIN_NEW_SEEDS + 1):,} would do: "
+            f"five failures, about {fewer:,} would do: "
             "run campaign --resume --stop-after 5 on the old code"
         )
 
@@ -174,7 +177,9 @@ def _lines(known: KnownFailure, result: FixResult, rerun: str) -> Iterator[str]:
     if result.caveat is not None:
         yield f"This does not show that the bug is fixed: {result.caveat}."
         return
+    percent = 100 * result.passes_if_halved
+    often = "under 1" if percent < 1 else f"{percent:.0f}"
     yield (
         f"The failure rate has dropped, with {100 * result.confidence:.4g} % confidence. A fix "
-        f"that only halved it would pass {100 * result.passes_if_halved:.0f} % of the time."
+        f"that only halved it would pass {often} % of the time."
     )
