@@ -35,6 +35,8 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.machines.kv import Append, Get, Put
 from tests.grpc_demo.clusters import CALM, PATIENT, refused, solo
 
+FORGED_TERM = 10**6
+
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
@@ -60,7 +62,7 @@ def still_serves(cluster: LocalCluster, credentials: Credentials | None = None) 
 
 def vote_request(cluster: LocalCluster, source: str, shown: Credentials | None) -> grpc.RpcError:
     """Send n1 a high-term vote request as ``source`` and return the resulting error."""
-    payload = Codec.for_process(RaftServer).encode(RequestVote(10**6, 10**6, 10**6))
+    payload = Codec.for_process(RaftServer).encode(RequestVote(FORGED_TERM, 10**6, 10**6))
     frame = transport_pb2.Frame(
         version=1, cluster="splitbrain", source=source, destination="n1", payloads=[payload]
     )
@@ -71,13 +73,9 @@ def vote_request(cluster: LocalCluster, source: str, shown: Credentials | None) 
 
 
 def turned_away(cluster: LocalCluster, source: str, shown: Credentials | None) -> Any:
-    before = status(cluster).state
     error: Any = vote_request(cluster, source, shown)
-    after = status(cluster).state
-    assert (after["current_term"], after["voted_for"]) == (
-        before["current_term"],
-        before["voted_for"],
-    )
+    # The cluster may hold an election meanwhile. Granting the forged vote requires its term.
+    assert int(status(cluster).state["current_term"]) < FORGED_TERM
     still_serves(cluster)
     return error
 
