@@ -38,9 +38,11 @@ def verdict_without_discovery(
     if one.kind == "sometimes":
         why = f"{one.name}: true in none of the {states} reachable states"
         return Violated(why, counterexample(Path(()), why))
-    reasons = [g.why for g in gaps if g.name == one.name and g._replace(refuted=True) not in gaps]
+    reasons = [
+        g.why for g in sorted(gaps) if g.name == one.name and g._replace(refuted=True) not in gaps
+    ]
     if reasons:
-        return Unknown(f"some executions cannot be checked: {min(reasons)}")
+        return Unknown(f"some executions cannot be checked: {reasons[0]}")
     if not asked and one.at_end:
         return Unknown(
             "no execution terminates within these bounds: a timer or message is always "
