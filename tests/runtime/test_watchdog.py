@@ -10,6 +10,7 @@ import sys
 import threading
 import time
 import warnings
+import weakref
 from bdb import BdbQuit
 from collections.abc import Callable
 from contextlib import suppress
@@ -218,3 +219,17 @@ def test_quitting_pdb_is_not_blamed_on_the_protocol(monkeypatch: pytest.MonkeyPa
     with pytest.raises(BdbQuit):
         start_with(debugger.set_trace)
     sys.settrace(tracer)
+
+
+def test_samples_identify_a_call_without_keeping_its_locals_alive():
+    @watchdog.one_step
+    def sampled_step(before):
+        local, me = threading.Event(), threading.get_ident()
+        first = watchdog._steps_in({me: sys._getframe()}, before)
+        second = watchdog._steps_in({me: sys._getframe()}, first)
+        assert second[me] is first[me] is not before.get(me)
+        return second, weakref.ref(local)
+
+    steps, local = sampled_step({})
+    assert local() is None
+    sampled_step(steps)

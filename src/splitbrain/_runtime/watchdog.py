@@ -114,8 +114,8 @@ def kill_on_hang(file: IO[Any]) -> Iterator[None]:
 class _Deadline:
     """Tracks how long a monitored call may still run, and how often it has been interrupted."""
 
-    def __init__(self, left_s: float, frame: FrameType | None = None) -> None:
-        self.left_s, self.frame, self.interrupts = left_s, frame, 0
+    def __init__(self, left_s: float) -> None:
+        self.left_s, self.interrupts = left_s, 0
         self.started = time.monotonic()
 
 
@@ -175,8 +175,7 @@ def _monitor() -> None:
         _reset_kill_timer()
         now = time.monotonic()
         passed_s, sampled = min(now - sampled, 2 * _TICK_S), now  # ignore time spent suspended
-        stacks = sys._current_frames()
-        steps = _steps_in(stacks, steps)
+        steps = _steps_in(sys._current_frames(), steps)
         with _lock:
             for watched, error in ((steps, Overrun), (_calls, TimeUp)):
                 for thread, deadline in watched.items():
@@ -232,8 +231,11 @@ def _steps_in(
     for thread, inmost in stacks.items():
         frame = _step_of(inmost)
         if frame is not None:
-            same = thread in before and before[thread].frame is frame
-            found[thread] = before[thread] if same else _Deadline(_limit_s(), frame)
+            # Keeping the frame would keep a program's objects alive for a wall-clock time, and its
+            # id may be reused. So mark it, with a flag that only a tracer of this frame reads.
+            same = thread in before and not frame.f_trace_lines
+            frame.f_trace_lines = False
+            found[thread] = before[thread] if same else _Deadline(_limit_s())
     return found
 
 
