@@ -59,6 +59,14 @@ def test_running_in_the_campaigns_directory_needs_trust(
     assert (Path.cwd(), [*elsewhere.iterdir()]) == (elsewhere, [])
 
 
+def test_single_failure_gives_the_seeds_needed_with_five(splitbrain, tmp_path):
+    (tmp_path / "half.yaml").write_text(SCENARIO.replace("LOSS", "100%"))
+    splitbrain("campaign", "half.yaml", "--stop-after", 1, "--workers", 1, "--out", "once")
+    done = splitbrain("fixed", "once", "--workers", 1, "--confidence", "99.999%")
+    # Five failures in five seeds need (5 - 5/2) * (1e5 ** (1/5) - 1) = 23, below the minimum of 30.
+    assert "only once" in done.stderr and "With five failures, about 30 would" in done.stderr
+
+
 def test_new_adds_seeds_to_an_existing_campaign(splitbrain: Splitbrain, tiny: Path) -> None:
     splitbrain("campaign", tiny.name, "--seeds", 2, "--workers", 1)
     done = splitbrain("campaign", tiny.name, "--new", 3, "--workers", 1, "--json")

@@ -72,6 +72,14 @@ def test_run_without_operations_is_unknown(virtual_time: None) -> None:
 
 
 @pytest.mark.slow
+def test_timeout_under_faults_is_not_blamed_on_the_reply_alone(virtual_time: None) -> None:
+    crash = "--set 'faults=[{at: 500ms, crash: n0}]'"
+    call = "--set 'traffic.calls=[{at: 800ms, client: c1, echo: {echo: hello}}]'"
+    why = {c["check"]: c["why"] for c in maelstrom(f"{ECHO} {crash} {call}", 1)["checks"]}
+    assert "either the faults prevented it" in why["maelstrom[replies]"]
+
+
+@pytest.mark.slow
 def test_availability_counts_timeouts(virtual_time: None) -> None:
     line = "-w lin-kv --node-count 2 --bin lin_kv.py --time-limit 30 --nemesis pause"
     assert "unavailable" in maelstrom(f"{line} --availability total", 1)["why"]

@@ -186,6 +186,11 @@ def test_ambiguous_model_is_not_inferred() -> None:
         guess_model(("transfer",))
 
 
+def test_empty_history_is_not_reported_as_ambiguous() -> None:
+    with pytest.raises(ModelError, match="no operation was recorded"):
+        guess_model(())
+
+
 def test_a_misspelt_model_gets_a_hint() -> None:
     with pytest.raises(ModelError, match=r"unknown model 'register_'.*did you mean 'register'\?"):
         model_named("register_")

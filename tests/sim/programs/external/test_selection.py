@@ -37,6 +37,7 @@ def test_failed_self_test_falls_back_with_its_reason(monkeypatch):
     [
         (Program(()), "is empty"),
         (Program(("./no-such-node",)), "was not found"),
+        (Program(("./node --flag",)), "with its arguments as separate words"),
         (Program((".",)), "is a directory"),
         (Program((sys.executable,), "fast"), "got 'fast'"),
         (Program((sys.executable,), "wasm"), "expects a .wasm file"),
