@@ -147,9 +147,10 @@ def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Proper
 
 
 def _commit_gaps(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str, bool]]:
-    """Yield the observations that a history needs, and whether it has them.
+    """Yield a description of each observation that the check needs, and whether it was emitted.
 
-    A history may end before Began or time out before Counted, so another one can supply them.
+    A correct protocol may stop before Began or time out before Counted in some executions. An
+    observation therefore counts as missing only if no execution emits it.
     """
     records = _observation_records(entries)
     found = transactions(records)

@@ -32,7 +32,11 @@ class Discovery(NamedTuple):
 
 
 class Gap(NamedTuple):
-    """A reason why a history leaves the property ``name`` undecided, or its refutation."""
+    """Evidence, described by ``why``, that is needed to check the property ``name``.
+
+    ``refuted`` is false if a history lacks the evidence, and true if a history supplies it. The
+    property is unknown if some history lacks evidence that no history supplies.
+    """
 
     name: str
     why: str
