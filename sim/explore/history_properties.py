@@ -127,7 +127,8 @@ def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Proper
         return atomic_commit(found, end_us=len(entries), failure_free=failure_free)
 
     def read(step: Step) -> Iterator[Entry]:
-        for entry in _observations(*kinds)(step):
+        # A step's observations are simultaneous, so its votes count towards its decisions.
+        for entry in sorted(_observations(*kinds)(step), key=_is_decision):
             _validate_answer(entry.what)
             yield entry
 
@@ -146,17 +147,25 @@ def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Proper
     return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, judge)
 
 
+def _is_decision(entry: Entry) -> bool:
+    return type(entry.what).__name__ == "Decided"
+
+
 def _commit_gaps(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str, bool]]:
     """Yield a description of each observation that the check needs, and whether it was emitted.
 
     A correct protocol may stop before Began or time out before Counted in some executions. An
-    observation therefore counts as missing only if no execution emits it.
+    observation therefore counts as missing only if no execution emits it. A commit is the
+    exception: its own execution must name the participants whose votes it needs.
     """
     records = _observation_records(entries)
     found = transactions(records)
-    decided = [getattr(e.what, "tx", None) for e in entries if type(e.what).__name__ == "Decided"]
-    for tx in (*found, *decided):
+    decided = [(getattr(e.what, "tx", None), e.what) for e in entries if _is_decision(e)]
+    for tx in (*found, *(tx for tx, _ in decided)):
         yield f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx", tx in found
+    for tx, decision in decided:
+        if tx not in found and answer_of(decision.commit):
+            yield f"tx={tx!r} committed without Began(tx, participants)", False
     has_counted = any(one.counted for one in found.values())
     missing = (gap for _, gap in missing_evidence(records, found, failure_free))
     if has_counted or NO_COUNTED in missing:

@@ -120,7 +120,9 @@ class TwoPhase:
     decided: bool = sb.durable(False)
 
     def on_start(self, ctx):
-        if self.me == "n1":
+        if self.me == "n1" and "fast-path" in self.flaws and ctx.choose((True, False)):
+            self.decide(ctx, True)
+        elif self.me == "n1":
             ctx.observe(value("Began", tx=1, participants=("n2",)))
             ctx.send("n2", Phase("prepare"))
             if "timeout" in self.flaws:
@@ -142,9 +144,12 @@ class TwoPhase:
             ctx.observe(value("Voted", tx=1, yes=True))
             ctx.send(src, Phase("yes"))
         elif phase.name == "yes":
+            commit = "aborts" not in self.flaws or ctx.choose((True, False))
+            if "decides-first" in self.flaws:
+                self.decide(ctx, commit)
             if "uncounted" not in self.flaws:
                 ctx.observe(value("Counted", tx=1, participant=src))
-            self.decide(ctx, "aborts" not in self.flaws or ctx.choose((True, False)))
+            self.decide(ctx, commit)
         else:
             tx = ctx.choose((1, 2)) if "wrong-tx" in self.flaws else 1
             ctx.observe(value("Decided", tx=tx, commit=phase.name == "commit"))
@@ -157,6 +162,8 @@ class TwoPhase:
         (("uncounted",), "ok", ""),
         (("timeout",), "ok", ""),
         (("aborts",), "violated", "AC4"),
+        (("aborts", "decides-first"), "violated", "AC4"),
+        (("fast-path",), "unknown", "committed without Began"),
         (("aborts", "uncounted"), "unknown", "needs Counted"),
         (("wrong-tx",), "unknown", "tx=2 needs Began"),
     ],
