@@ -12,6 +12,7 @@ round)``. Acceptors are recognized by their fields ``promised`` (or ``ballot``) 
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping
+from copy import copy
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, violation
@@ -48,7 +49,8 @@ class AcceptorMonitor:
         self.cleared: dict[str, Violated] = {}  # server → its first reset of a promise to None
         self.servers = 0
         self._collects: dict[type, bool] = {}  # class → whether `promised` is not a ballot
-        self._last: dict[str, tuple[Any, Any]] = {}
+        # (server, field) → (ballot, accepted); ballots read from different fields do not compare
+        self._last: dict[tuple[str, str], tuple[Any, Any]] = {}
         self._promisers: dict[str, Any] = {}  # server → its process, while it holds a promise
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.traitors else cluster.nodes.values():
@@ -61,24 +63,26 @@ class AcceptorMonitor:
     def after_step(self, node: Node) -> None:
         """Check a Paxos acceptor's promised ballot and accepted value once they are on disk."""
         process, event = node.process, node.step_cause
-        ballot, accepted = self._promised(process), process.accepted
+        field = self._promise_field(process)
+        ballot, accepted = getattr(process, field, None), process.accepted
         decided = getattr(process, "is_decided", False)
         if ballot is not None:
             self._promisers[node.id] = process
-        elif self._promisers.pop(node.id, process) is not process and not decided:
-            self._check_restart(node, event)
-        node.when_stored(lambda: self._stored(node, event, ballot, accepted, decided))
+        elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
+            self._check_restart(node, event, field, crashed)
+        node.when_stored(lambda: self._stored(node, event, field, ballot, accepted, decided))
 
-    def _check_restart(self, node: Node, event: int) -> None:
+    def _check_restart(self, node: Node, event: int, field: str, crashed: Any) -> None:
         """Report a volatile promise that a crash erased, even if the node had learned the value."""
-        collects = self._collects.get(type(node.process))
-        lost = self._last.get(node.id, (None,))[0]
-        durable = ("ballot" if collects else "promised") in node.spec.durable
-        if self.servers and not durable and lost not in (None, ()):
+        recovered = copy(crashed)  # `field` may be a property, so its declaration does not tell
+        for name in node.spec.volatile:
+            setattr(recovered, name, node.spec.defaults[name])
+        lost = self._last.get((node.id, field), (None,))[0]
+        if self.servers and getattr(recovered, field, None) is None and lost not in (None, ()):
             self._record_violation(node, event, f"went back from ballot {lost} to None")
 
-    def _promised(self, process: Any) -> Any:
-        """Return the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
+    def _promise_field(self, process: Any) -> str:
+        """Name the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
         promised: Any = getattr(process, "promised", frozenset())
         cls, accepted = type(process), process.accepted
         # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
@@ -86,11 +90,13 @@ class AcceptorMonitor:
             self._collects[cls] = False
         elif _is_collection(promised):
             self._collects.setdefault(cls, True)
-        return getattr(process, "ballot", None) if self._collects.get(cls) else promised
+        return "ballot" if self._collects.get(cls) else "promised"
 
-    def _stored(self, node: Node, event: int, ballot: Any, accepted: Any, decided: bool) -> None:
+    def _stored(
+        self, node: Node, event: int, field: str, ballot: Any, accepted: Any, decided: bool
+    ) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""
-        before = self._last.get(node.id)
+        before = self._last.get((node.id, field))
         if ballot is None and before is not None and before[0] not in (None, ()):
             ballot = before[0]  # the promise still binds the node
             if self.servers and not decided and node.id not in self.cleared:
@@ -100,7 +106,7 @@ class AcceptorMonitor:
             self.servers = 0  # majorities cannot be counted without this acceptor
         if not self.servers:
             return
-        self._last[node.id] = (ballot, accepted)
+        self._last[node.id, field] = (ballot, accepted)
         if before is not None and _decreased(before[0], ballot) and not decided:
             self._record_violation(node, event, f"went back from ballot {before[0]} to {ballot}")
         if accepted is not None and (before is None or accepted is not before[1]):

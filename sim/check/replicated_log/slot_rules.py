@@ -41,7 +41,7 @@ class ChosenLogInvariants:
         self._machines: dict[int, tuple[Any, Any]] = {}
         self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
         self._skipped: dict[Skipped, None] = {}
-        self._beside_raft = _has_raft(cluster)
+        self._raft = ReplicatedLogInvariants(cluster) if _has_raft(cluster) else None
         for node in cluster.correct.values():
             if _has_slots(node):
                 watch(node, self._after_step)
@@ -98,11 +98,13 @@ class ChosenLogInvariants:
         """Return the verdict after the run has ended."""
         if self.broken is not None:
             return self.broken
+        if self._raft is not None and isinstance(raft := self._raft.result(), Violated):
+            return raft
         skipped = tuple(self._skipped)
         if _SLOTS in skipped:
             return Unknown(f"cannot read the log: expected {_SLOTS.needs}", skipped=skipped)
-        if self._beside_raft:
-            return Unknown("only the Multi-Paxos servers were checked; run the Raft servers alone")
+        if self._raft is not None:
+            return Unknown("the Raft and Multi-Paxos logs were not compared; run each kind alone")
         if not self._chosen:
             return Unknown(
                 f"{self.steps} steps were checked, but nothing was ever chosen for any log "

@@ -31,6 +31,35 @@ class ForgetfulAcceptor(Actor):
 
 
 @sb.process
+class VolatileProperty(Actor):
+    highest: Any = sb.volatile(None)
+    accepted: Any = sb.durable(None)
+
+    @property
+    def promised(self):
+        return self.highest
+
+
+@sb.process
+class DurableProperty(Actor):
+    """Retires its promise on recovery, which is correct once it has learned the value."""
+
+    highest: Any = sb.durable(None)
+    accepted: Any = sb.durable(None)
+    promised = VolatileProperty.promised
+
+    def on_start(self, ctx):
+        self.highest = None
+        Actor.on_start(self, ctx)
+
+
+@sb.process
+class ProposingAcceptor(Proposer):
+    ballot: Any = sb.durable(None)
+    promised: Any = sb.durable(None)
+
+
+@sb.process
 class BareLearner(Actor):
     chosen: sb.Log = sb.durable(sb.Log())
 
@@ -56,6 +85,28 @@ def test_learning_does_not_excuse_a_promise_lost_in_a_crash(retired, disk) -> No
     crash = [{"at": "500ms", "until": "600ms", "crash": "n1"}]
     verdict = play(ForgetfulAcceptor, script, "agreement", faults=crash, **disk).verdict
     assert ("no other" if retired else "n1 went back from ballot 1 to None") in verdict.why
+
+
+@pytest.mark.parametrize(
+    ("acceptor", "why"), [(VolatileProperty, "went back"), (DurableProperty, "no other")]
+)
+def test_promise_behind_a_property_is_as_durable_as_its_field(acceptor, why) -> None:
+    crash = [{"at": "500ms", "until": "600ms", "crash": "n1"}]
+    run = play(acceptor, choose("highest", "n1", "n2"), "agreement", faults=crash)
+    assert why in run.verdict.why
+
+
+@pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "50ms"}}])
+def test_tuple_promise_is_not_compared_with_the_proposers_ballot(disk) -> None:
+    ballot = ("1", "n1")
+    script = [
+        ("n1", value("Proposed", value="v")),
+        ("n2", {"ballot": ("1", "n2"), "promised": ballot}),
+        *[(node, {"promised": ballot, "accepted": (ballot, "v")}) for node in ("n1", "n2")],
+        ("n1", value("Chosen", value="v")),
+    ]
+    verdict = play(ProposingAcceptor, script, "agreement", **disk).verdict
+    assert (verdict.verdict, verdict.skipped) == ("ok", ())
 
 
 def test_volatile_tuple_can_be_a_ballot() -> None:
@@ -111,6 +162,17 @@ def test_log_without_a_state_machine_is_checked_beside_raft() -> None:
         nodes={"server": ["n1"], "worker": ["w1", "w2"]},
     )
     assert "for slot 1" in run.verdict.why
+
+
+def test_raft_servers_are_checked_beside_a_multi_paxos_log() -> None:
+    run = play(
+        Raft,
+        [(node, {"current_term": 1, "voted_for": node, "role": "leader"}) for node in ("n1", "n2")],
+        "replicated-log",
+        protocol={"server": f"{Raft.__module__}:Raft", "worker": f"{__name__}:BareLearner"},
+        nodes={"server": ["n1", "n2"], "worker": ["w1"]},
+    )
+    assert run.verdict.verdict == "violated"
 
 
 @pytest.mark.parametrize("ballot", [("2", "n1"), ((2, 0), (1, 1))])
