@@ -133,7 +133,8 @@ EACH_SIZE = [
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("hash_seed", [pytest.param("0", marks=pytest.mark.long), "4711"])
+@pytest.mark.long  # CI covers this Python, with a random hash seed, in the next test
+@pytest.mark.parametrize("hash_seed", ["0", "4711"])
 @pytest.mark.parametrize("names", EACH_SIZE)
 def test_fingerprints_match_in_another_process(names: list[str], hash_seed: str) -> None:
     """A different hash seed changes the iteration order of sets of strings."""

@@ -41,13 +41,7 @@ def test_scenario_has_a_description_checks_and_metrics(name: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(name, marks=[pytest.mark.slow] if name == "detectors-five-regions" else [])
-        for name in library()
-    ],
-)
+@pytest.mark.parametrize("name", library())
 def test_scenario_has_the_expected_verdict_and_every_fault_takes_effect(name: str) -> None:
     scenario = load(name)
     result = run(name, scenario.seeds[0])
@@ -61,8 +55,8 @@ def test_scenario_has_the_expected_verdict_and_every_fault_takes_effect(name: st
 @pytest.mark.parametrize("name", library())
 def test_verdict_is_the_same_for_several_seeds(name: str) -> None:
     expected = "violated" if name in BREAKING else "ok"
-    verdicts = [run(name, seed).verdict.verdict for seed in range(1, 5)]
-    assert verdicts == [expected] * 4
+    seeds = [seed for seed in range(1, 5) if seed != load(name).seeds[0]]  # tested above
+    assert {run(name, seed).verdict.verdict for seed in seeds} == {expected}
 
 
 def test_two_runs_leave_the_same_trace() -> None:
