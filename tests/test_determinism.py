@@ -17,7 +17,7 @@ from splitbrain.scenarios.loader import library, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.trace.read import parse_trace
-from tests.interpreters import ROOT
+from tests.interpreters import ROOT, VERSIONS
 
 QUICK = ("anti-entropy-partition", "gc-pause-local-pause-guard", "rumor-push-pull")
 """Short scenarios of three protocols, which are not marked slow."""
@@ -133,7 +133,7 @@ EACH_SIZE = [
 
 
 @pytest.mark.slow
-@pytest.mark.long  # CI covers this Python, with a random hash seed, in the next test
+@pytest.mark.long  # CI runs the next test, which has a random hash seed
 @pytest.mark.parametrize("hash_seed", ["0", "4711"])
 @pytest.mark.parametrize("names", EACH_SIZE)
 def test_fingerprints_match_in_another_process(names: list[str], hash_seed: str) -> None:
@@ -144,7 +144,21 @@ def test_fingerprints_match_in_another_process(names: list[str], hash_seed: str)
 
 
 @pytest.mark.slow  # each Python needs an environment of its own
-@pytest.mark.parametrize("names", EACH_SIZE)
+@pytest.mark.parametrize(
+    ("every_interpreter", "names"),
+    [
+        pytest.param(
+            version,
+            *size.values,
+            id=f"{version}-{size.id}",
+            # CI runs the whole library only on the newest Python, where changes accumulate.
+            marks=() if size.id == "quick" or version == VERSIONS[-1] else pytest.mark.long,
+        )
+        for version in VERSIONS
+        for size in EACH_SIZE
+    ],
+    indirect=["every_interpreter"],
+)
 def test_fingerprints_match_on_every_supported_python(
     every_interpreter: Path, names: list[str]
 ) -> None:

@@ -22,6 +22,7 @@ def test_bug_depths_match_the_published_ones() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_remaining_bug_depths_match_the_published_ones() -> None:
     rows = search_rows([name for name in PUBLISHED if name not in AT_ONCE])
     assert wrong(rows) == []

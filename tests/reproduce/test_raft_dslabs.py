@@ -57,6 +57,7 @@ def test_pending_operations_count_towards_the_longest_wait(monkeypatch: pytest.M
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_all_dslabs_limits_hold() -> None:
     rows = list(dslabs_rows())
     assert len(rows) == 3

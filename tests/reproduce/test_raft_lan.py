@@ -89,6 +89,7 @@ def test_the_figure_is_drawn(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_figure_16_matches_at_full_size() -> None:
     rows = [*raft_lan.text_rows(), *raft_lan.curve_rows()]
     assert wrong(rows) == []

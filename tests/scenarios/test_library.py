@@ -52,6 +52,7 @@ def test_scenario_has_the_expected_verdict_and_every_fault_takes_effect(name: st
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("name", library())
 def test_verdict_is_the_same_for_several_seeds(name: str) -> None:
     expected = "violated" if name in BREAKING else "ok"
