@@ -233,3 +233,38 @@ def test_samples_identify_a_call_without_keeping_its_locals_alive():
     steps, local = sampled_step({})
     assert local() is None
     sampled_step(steps)
+
+
+STRESS = """
+import gc, random, sys, threading, time
+from splitbrain._runtime import watchdog
+
+def on_collection(phase, info):
+    if threading.current_thread() is watchdog._thread and random.random() < 0.1:
+        time.sleep(0.0002)  # releases the GIL, so the main thread pops the sampled frames
+
+def narrow(depth):
+    return narrow(depth - 1) if depth else sum(range(200))
+
+def wide(depth, a=1, b=2, c=3):
+    return wide(depth - 1) if depth else 0
+
+samples = []
+random.seed(1)
+watchdog._TICK_S = 0.0005
+watchdog._reset_kill_timer = lambda: samples.append(None)
+gc.callbacks.append(on_collection)
+gc.set_threshold(1)
+sys.setswitchinterval(0.0001)
+watchdog.start_watchdog()
+while len(samples) < 300:
+    assert watchdog._thread.is_alive()
+    narrow(20), wide(25)
+"""
+
+
+def test_sampling_survives_garbage_collection_in_the_watchdog_thread():
+    done = subprocess.run(
+        [sys.executable, "-c", STRESS], capture_output=True, text=True, timeout=120, check=False
+    )
+    assert (done.returncode, done.stderr) == (0, "")

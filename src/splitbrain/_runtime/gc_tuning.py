@@ -1,14 +1,18 @@
-"""Reduce garbage collection overhead during runs and searches.
+"""Control when the garbage collector runs.
 
-These allocate many small objects but almost no cycles, so reference counting frees nearly all.
-The collector stays enabled, because users' handlers and invariants may create cycles.
+Runs and searches allocate many small objects but almost no cycles, so reference counting frees
+nearly all. The collector stays enabled, because users' handlers and invariants may create cycles.
 """
 
 from __future__ import annotations
 
 import gc
-from collections.abc import Iterator
+import operator
+import sys
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
+from typing import Any
 
 _GC_THRESHOLD = 10_000
 
@@ -29,3 +33,21 @@ def rare_gc(threshold: int = _GC_THRESHOLD) -> Iterator[None]:
         yield
     finally:
         gc.set_threshold(was)
+
+
+def call_without_gc(builtin: Callable[..., Any], *args: object) -> Any:
+    """Call a function written in C so that no garbage collection starts inside it.
+
+    Python 3.11 may collect at any allocation; later versions collect only between bytecodes.
+    """
+    if sys.version_info >= (3, 12):
+        return builtin(*args)
+    # The threshold, because asyncio programs' determinism depends on the `gc.disable` flag. With
+    # `map`, no bytecode runs between the two calls, so no thread switch exposes the change.
+    calls = map(operator.call, [partial(gc.set_threshold, 0), partial(builtin, *args)])
+    was = gc.get_threshold()[0]
+    try:
+        _, result = calls
+    finally:
+        gc.set_threshold(was)
+    return result

@@ -18,6 +18,7 @@ from contextlib import contextmanager, suppress
 from types import CodeType, FrameType
 from typing import IO, Any, TypeVar
 
+from splitbrain._runtime.gc_tuning import call_without_gc
 from splitbrain._runtime.limits import HANDLER_S, handler_s
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -175,7 +176,7 @@ def _monitor() -> None:
         _reset_kill_timer()
         now = time.monotonic()
         passed_s, sampled = min(now - sampled, 2 * _TICK_S), now  # ignore time spent suspended
-        steps = _steps_in(sys._current_frames(), steps)
+        steps = _steps_in(call_without_gc(sys._current_frames), steps)
         with _lock:
             for watched, error in ((steps, Overrun), (_calls, TimeUp)):
                 for thread, deadline in watched.items():
@@ -252,5 +253,7 @@ def _step_of(frame: FrameType | None) -> FrameType | None:
             step = frame
         elif str(frame.f_globals.get("__name__")).partition(".")[0] in _DEBUGGERS:
             return None
-        frame = frame.f_back
+        # This allocates a frame object. A collection there could release the GIL in a callback
+        # or finalizer, and the sampled thread would free the frame that is being read.
+        frame = call_without_gc(getattr, frame, "f_back")
     return step
