@@ -46,11 +46,17 @@ def faults(page: Any, least_px: int) -> list[str]:
 
 
 QUICK = "two-generals"
-LESSONS = [QUICK, *(pytest.param(one, marks=pytest.mark.slow) for one in NAMES if one != QUICK)]
 
 
-@pytest.mark.parametrize("size", SIZES)
-@pytest.mark.parametrize("name", LESSONS)
+def layout_case(name, size):
+    """Run one lesson at every size in CI, and the others at the narrowest."""
+    marks = [pytest.mark.slow] if size == "phone" else [pytest.mark.slow, pytest.mark.long]
+    return pytest.param(name, size, marks=() if name == QUICK else marks)
+
+
+@pytest.mark.parametrize(
+    ("name", "size"), [layout_case(name, size) for name in NAMES for size in SIZES]
+)
 def test_chapter_text_is_legible_and_controls_are_reachable(
     open_page: Open, name: str, size: str
 ) -> None:

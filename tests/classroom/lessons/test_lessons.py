@@ -31,6 +31,7 @@ def test_lesson_run_demonstrates_the_claim(name: str) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @every_lesson
 def test_claim_holds_for_other_seeds(name: str) -> None:
     """Details of a lesson's run may depend on the seed, but its claim must not."""
