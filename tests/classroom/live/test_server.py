@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import ExitStack
 from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 from threading import BoundedSemaphore, Thread
@@ -146,10 +147,17 @@ def test_student_token_is_read_only(server: Server) -> None:
     assert server.room.state() == before
 
 
-def events(server: Server, token: str) -> tuple[HTTPConnection, HTTPResponse]:
-    connection = HTTPConnection(*server.server_address[:2], timeout=20)
-    connection.request("GET", f"/events?token={token}")
-    return connection, connection.getresponse()
+@pytest.fixture
+def events(server):
+    """Open event streams. Each response owns its socket, so closing the connection would leak."""
+    with ExitStack() as streams:
+
+        def open_stream(token):
+            connection = HTTPConnection(*server.server_address[:2], timeout=20)
+            connection.request("GET", f"/events?token={token}")
+            return streams.enter_context(connection.getresponse())
+
+        yield open_stream
 
 
 def next_event(answer: HTTPResponse, name: str) -> Any:
@@ -159,9 +167,9 @@ def next_event(answer: HTTPResponse, name: str) -> Any:
     raise AssertionError(f"the stream ended without {name}")
 
 
-def test_event_stream_delivers_updates_until_shutdown(server: Server) -> None:
+def test_event_stream_delivers_updates_until_shutdown(server, events):
     wait_for_end(server)
-    connection, answer = events(server, server.follower)
+    answer = events(server.follower)
     assert next_event(answer, "state")["branch"] == "as written"
     do(server, {"do": "look", "us": 1_200_000})
     while next_event(answer, "look") != {"us": 1_200_000}:
@@ -175,12 +183,10 @@ def test_event_stream_delivers_updates_until_shutdown(server: Server) -> None:
     assert state["branch"].startswith("n3 crashes at ")
     server.room.close()
     assert next_event(answer, "end") == {}
-    connection.close()
 
 
-def test_answer_tally_goes_only_to_the_teacher(server: Server) -> None:
-    student, looks = events(server, server.follower)
-    teacher, news = events(server, server.teacher)
+def test_answer_tally_goes_only_to_the_teacher(server, events):
+    looks, news = events(server.follower), events(server.teacher)
     for page, option in (("x", 0), ("y", 1), ("x", 1)):  # who answers again is counted once
         body = json.dumps({"page": page, "answers": {"The vote": option}}).encode()
         assert ask(server, path="/answer", body=body, token=server.follower) == (200, {})
@@ -190,21 +196,17 @@ def test_answer_tally_goes_only_to_the_teacher(server: Server) -> None:
     assert (status, "missing required field `answers`" in told["allowed"]) == (400, True)
     server.room.close()
     assert b"answers" not in looks.read()
-    student.close()
-    teacher.close()
 
 
-def test_teacher_always_gets_a_slot_and_slots_are_released(server: Server) -> None:
+def test_teacher_always_gets_a_slot_and_slots_are_released(server, events):
     server.places._listeners = BoundedSemaphore(2)
-    pages = [events(server, server.follower) for _ in range(3)]
-    assert [answer.status for _, answer in pages] == [200, 200, 503]
-    teacher, news = events(server, server.teacher)
+    pages = [events(server.follower) for _ in range(3)]
+    assert [answer.status for answer in pages] == [200, 200, 503]
+    news = events(server.teacher)
     assert next_event(news, "state")["branch"] == "as written"
-    for connection, answer in pages:
+    for answer in pages:
         answer.close()
-        connection.close()
     assert server.places._listeners.acquire(timeout=10)
-    teacher.close()
 
 
 def test_idle_connections_do_not_lock_out_the_teacher(
@@ -467,8 +469,8 @@ def test_dual_stack_server_accepts_ipv4_hosts(unchanged: Server) -> None:
     try:
         connection = HTTPConnection("127.0.0.2", server.server_address[1], timeout=20)
         connection.request("GET", f"/scenario?token={server.follower}")
-        assert connection.getresponse().status == 200
-        connection.close()
+        with connection.getresponse() as answer:
+            assert answer.status == 200
     finally:
         server.shutdown()
         server.server_close()
