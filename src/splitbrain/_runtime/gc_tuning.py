@@ -42,8 +42,9 @@ def call_without_gc(builtin: Callable[..., Any], *args: object) -> Any:
     """
     if sys.version_info >= (3, 12):
         return builtin(*args)
-    # The threshold, because asyncio programs' determinism depends on the `gc.disable` flag. With
-    # `map`, no bytecode runs between the two calls, so no thread switch exposes the change.
+    # Zero the threshold instead of calling `gc.disable`: another thread may toggle that flag to
+    # keep an asyncio program deterministic. `map` runs no bytecode between the two calls, so the
+    # GIL is not released between them.
     calls = map(operator.call, [partial(gc.set_threshold, 0), partial(builtin, *args)])
     was = gc.get_threshold()[0]
     try:
