@@ -13,6 +13,8 @@ from opcode import opmap
 from types import CodeType, FunctionType
 from typing import Any, Literal
 
+from splitbrain._compat import members as former_names
+
 _MISSING = object()
 _RESERVED = "__splitbrain__"
 _STORE, _EXTENDED = opmap["STORE_ATTR"], opmap["EXTENDED_ARG"]
@@ -86,6 +88,10 @@ class Spec:
         self.read_fields = _reader(self.fields)
         self.write_fields = _writer(self.fields)
         self.write_all = _writer((*self.params, *self.fields))
+        for name in (*self.fields, *self.inner):  # from now on, only instances have them
+            if name in cls.__dict__:
+                delattr(cls, name)
+        former_names.link(cls)
         tables = _handler_tables(cls)
         self.handlers: dict[type, Callable[..., None]] = tables["on"]
         self.timers: dict[type, Callable[..., None]] = tables["on_timer"]
@@ -166,9 +172,6 @@ def install(cls: Any, *, clock: bool, client: type | None) -> Any:
         clock=clock or any(base.clock for base in bases),
         client=client or next(clients, None),
     )
-    for name in (*spec.fields, *spec.inner):
-        if name in cls.__dict__:
-            delattr(cls, name)
     setattr(cls, _RESERVED, spec)
     cls.__init__ = _init
     cls.__repr__ = _repr
@@ -247,7 +250,7 @@ def _handler_tables(cls: type) -> dict[str, dict[type, Callable[..., None]]]:
     for base in reversed(cls.__mro__):
         for name, member in vars(base).items():
             for mark in getattr(member, "__handles__", ()):
-                names[mark] = name
+                names[mark] = former_names.handler_name(cls, base, name)
     kinds = ("on", "on_timer", "on_operation", "on_observation")
     tables: dict[str, dict[type, Callable[..., None]]] = {kind: {} for kind in kinds}
     for (kind, handled), name in names.items():

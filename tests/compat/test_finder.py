@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from importlib import import_module
+from inspect import signature, unwrap
 from types import ModuleType
 
 import pytest
@@ -16,6 +17,11 @@ def python(*arguments):
     done = subprocess.run([sys.executable, *arguments], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     return done.stdout
+
+
+def definition(value):
+    """Remove method binding and the translation of keywords."""
+    return unwrap(getattr(value, "__func__", value))
 
 
 def test_a_former_path_gives_the_current_module():
@@ -53,10 +59,18 @@ def test_a_former_name_gives_the_current_object():
         module = import_module(path)
         exported = getattr(module, "__all__", ())
         for old, new in renamed.items():
-            cls, _, member = old.rpartition(".")
+            name, _, keyword = old.removesuffix(")").partition("(")
+            cls, _, member = name.rpartition(".")
             owner = getattr(module, cls) if cls else module
-            assert getattr(owner, member) == getattr(owner, new), (path, old)
-            assert cls or (old in exported) == (new in exported)
+            home, _, current = new.rpartition(":")
+            if keyword:
+                assert new in signature(getattr(owner, member)).parameters, (path, old)
+            elif member.startswith("+"):
+                assert new in vars(owner), (path, old)
+            else:
+                value = getattr(import_module(home) if home else owner, current)
+                assert definition(getattr(owner, member)) == definition(value), (path, old)
+                assert cls or home or (old in exported) == (new in exported)
 
 
 def test_a_former_submodule_is_an_attribute_of_its_package():

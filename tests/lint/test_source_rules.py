@@ -103,7 +103,7 @@ def test_only_compatibility_tests_import_former_modules_and_names() -> None:
 
 @each_file_of("protocols")
 def test_a_protocol_imports_pure_standard_library_and_immutables(path: Path) -> None:
-    allowed = (sys.stdlib_module_names - IMPURE) | {"protocols", "immutables"}
+    allowed = (sys.stdlib_module_names - IMPURE) | {"protocols", "_compat", "immutables"}
     assert [name for name in imported(parse(path)) if top_package(name) not in allowed] == []
 
 

@@ -13,6 +13,7 @@ from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import CodeType, ModuleType
 
+from splitbrain._compat.keywords import translate_keywords
 from splitbrain._compat.tables import moved_modules, renamed_names
 
 
@@ -106,33 +107,32 @@ class _AliasingLoader(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
-        exported = vars(module).get("__all__", ())
-        for old, new in renamed_names().get(self.name, {}).items():
-            owner, _, member = old.rpartition(".")
-            if owner:
-                setattr(getattr(module, owner), member, _MemberAlias(new))
-            else:
-                setattr(module, old, getattr(module, new))
-                if new in exported:
-                    exported.append(old)
+        _bind_former_names(module, renamed_names().get(self.name, {}))
         if self.name in _former_submodules():
             _protect_exports(self.name, module)
             vars(module).setdefault("__getattr__", partial(_former_submodule, self.name))
 
 
-class _MemberAlias:
-    """A descriptor that forwards to another attribute of the same instance or class."""
+def _bind_former_names(module: ModuleType, renamed: dict[str, str]) -> None:
+    """Apply a module's rows of ``names.txt``, whose header explains their forms."""
+    keywords: dict[str, dict[str, dict[str, str]]] = {}  # by class, then by function
+    members: dict[str, dict[str, str]] = {}  # by class; "" stands for the module
+    for old, new in renamed.items():
+        path, _, keyword = old.removesuffix(")").partition("(")
+        owner, _, name = path.rpartition(".")
+        if keyword:
+            keywords.setdefault(owner, {}).setdefault(name, {})[keyword] = new
+        else:
+            members.setdefault(owner, {})[name.replace("+", "_bundled_")] = new
+    for name, names in keywords.pop("", {}).items():
+        setattr(module, name, translate_keywords(getattr(module, name), names))
+    exported = vars(module).get("__all__", ())
+    for old, new in members.pop("", {}).items():
+        home, _, name = new.rpartition(":")
+        setattr(module, old, getattr(import_module(home) if home else module, name))
+        if new in exported:
+            exported.append(old)
+    for owner in members | keywords:
+        from splitbrain._compat.members import register  # imports inspect, which is slow
 
-    def __init__(self, name: str) -> None:
-        self.name = name
-
-    def __get__(self, instance: object, owner: type) -> object:
-        if instance is None:
-            return getattr(owner, self.name, self)
-        return getattr(instance, self.name)
-
-    def __set__(self, instance: object, value: object) -> None:
-        setattr(instance, self.name, value)
-
-    def __delete__(self, instance: object) -> None:
-        delattr(instance, self.name)
+        register(getattr(module, owner), members.get(owner, {}), keywords.get(owner, {}))

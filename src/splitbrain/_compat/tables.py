@@ -23,8 +23,8 @@ def moved_modules() -> dict[str, str]:
 
 @cache
 def renamed_names() -> dict[str, dict[str, str]]:
-    """Map each module to its former names (``name`` or ``Class.member``) and the current ones."""
+    """Map each module to its former names, in the forms of ``names.txt``, and the current ones."""
     renamed: dict[str, dict[str, str]] = {}
     for module, old, new in rows("names.txt"):
-        renamed.setdefault(module, {})[old] = new
+        renamed.setdefault(module, {})[old + new if old.endswith("+") else old] = new
     return renamed

@@ -1,0 +1,224 @@
+"""Keeps the former names of methods working, in calls and in overrides.
+
+A former and a current name stand for one method. Every class that defines one of the two gets an
+alias under the other, so ``self.step_down``, ``self.lay_down`` and ``super().lay_down`` all walk
+the same chain of overrides. The aliases are added when a class is defined. Calls that use only
+current names never touch them, and cost nothing extra.
+"""
+
+from __future__ import annotations
+
+import inspect
+import sys
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from splitbrain._compat.keywords import translate_keywords
+
+_TABLE = "__former_names__"  # on a base class: the renames that it introduces
+_LINKED = "__linked_names__"  # on each subclass: the (former, current) pairs that apply to it
+_CLASHES = "__clashing_names__"  # likewise, the pairs whose current name the user had taken
+
+
+def register(cls: type, names: Mapping[str, str], keywords: Mapping[str, dict[str, str]]) -> None:
+    """Bind the former member names of ``cls``, in it and in its present and future subclasses.
+
+    Args:
+        cls: The base class that defines the members.
+        names: The current name for each former name.
+        keywords: For each method, by its current name, the same for its parameters.
+    """
+    methods = {}
+    for old, new in names.items():
+        member = inspect.getattr_static(cls, new, None)
+        is_method = inspect.isfunction(member) or isinstance(member, classmethod | staticmethod)
+        if is_method or (isinstance(member, property) and member.fset is None):
+            methods[old] = new
+        else:
+            setattr(cls, old, _AttributeAlias(new))
+    methods |= {name: name for name in keywords if name not in methods.values()}
+    if not methods:
+        return
+    table = tuple((old, new, tuple(keywords.get(new, {}).items())) for old, new in methods.items())
+    setattr(cls, _TABLE, table)
+    for one in _with_subclasses(cls):
+        link(one)
+    if "__splitbrain__" not in vars(cls):  # a process class links its subclasses itself
+        _link_future_subclasses(cls)
+
+
+def link(cls: type) -> None:
+    """Add the aliases that ``cls`` and its mixins need. Call this once the class is complete."""
+    if not hasattr(cls, _TABLE):
+        return
+    rows = [row for base in cls.__mro__ for row in vars(base).get(_TABLE, ())]
+    renames = frozenset((old, new) for old, new, _ in rows if old != new)
+    clashes = _find_clashes(cls, renames)
+    setattr(cls, _LINKED, renames)
+    setattr(cls, _CLASHES, clashes)
+    for old, new, keywords in rows:
+        for base in cls.__mro__[:-1]:
+            if old == new:
+                _accept_both_keywords(base, new, dict(keywords))
+            elif new in vars(base) and old not in vars(base):
+                setattr(base, old, _MethodAlias(base, (old, new), new, dict(keywords)))
+            elif old in vars(base) and new not in vars(base) and _can_override(base, old, cls):
+                reverse = {current: former for former, current in keywords}
+                setattr(base, new, _MethodAlias(base, (old, new), old, reverse))
+    for old, new in sorted(clashes):
+        _separate(cls, old, new)
+
+
+def handler_name(cls: type, base: type, name: str) -> str:
+    """Return the name under which ``cls`` has the handler that ``base`` defines as ``name``."""
+    former = (old for old, new in getattr(cls, _CLASHES, ()) if new == name and _is_bundled(base))
+    return min(former, default=name)
+
+
+def _is_bundled(cls: type) -> bool:
+    return cls.__module__.startswith("splitbrain.")
+
+
+def _can_override(base: type, name: str, cls: type) -> bool:
+    """Return False for a parameter that merely has the former name of a method."""
+    if name not in inspect.get_annotations(base) or callable(vars(base)[name]):
+        return True
+    bundled = next(one for one in cls.__mro__ if _is_bundled(one) and name in vars(one))
+    return not callable(getattr(bundled, name))
+
+
+def _with_subclasses(cls: type) -> Iterator[type]:
+    yield cls
+    for subclass in type.__subclasses__(cls):
+        yield from _with_subclasses(subclass)
+
+
+def _link_future_subclasses(cls: Any) -> None:
+    own_hook = vars(cls).get("__init_subclass__")
+
+    def hook(subclass: Any, /, **kwargs: object) -> None:
+        if own_hook is None:
+            super(cls, subclass).__init_subclass__(**kwargs)
+        else:
+            own_hook.__get__(None, subclass)(**kwargs)
+        link(subclass)
+
+    cls.__init_subclass__ = classmethod(hook)
+
+
+def _accept_both_keywords(cls: type, name: str, keywords: dict[str, str]) -> None:
+    """Wrap a method that kept its name, so that it takes either name of its parameters."""
+    method = vars(cls).get(name)
+    function = getattr(method, "__func__", method)
+    if inspect.isfunction(function):
+        has = inspect.signature(function).parameters
+        names = {old: new for old, new in keywords.items() if new in has and old not in has}
+        names |= {new: old for old, new in keywords.items() if old in has and new not in has}
+        if names and not names.keys() <= getattr(function, "__translates__", frozenset()):
+            wrapper = translate_keywords(method, names)
+            getattr(wrapper, "__func__", wrapper).__translates__ = frozenset(names)
+            setattr(cls, name, wrapper)
+
+
+def _find_clashes(cls: type, renames: frozenset[tuple[str, str]]) -> frozenset[tuple[str, str]]:
+    """Return the renames whose current name a user's class has for a member of its own."""
+    users = [base for base in cls.__mro__[:-1] if not _is_bundled(base)]
+    if not users:
+        return frozenset()
+    from splitbrain._compat.name_clashes import declares, is_own_member
+
+    bundled = [base for base in cls.__mro__ if _is_bundled(base)]
+    taken = {new for base in users for _, new in vars(base).get(_CLASHES, ())}
+    for name in sorted({new for _, new in renames} - taken):
+        declared = any(declares(base, name) for base in users)
+        if declared and is_own_member(name, renames, users, bundled):
+            taken.add(name)
+    return frozenset((old, new) for old, new in renames if new in taken)
+
+
+def _separate(cls: type, old: str, new: str) -> None:
+    """Give the name ``new`` one meaning in the user's code, and another in bundled code."""
+    members = (vars(base).get(new) for base in cls.__mro__ if not _is_bundled(base))
+    own = next((m for m in members if m is not None and not isinstance(m, _MethodAlias)), None)
+    if isinstance(own, _SharedName):
+        own = own.member
+    if inspect.isfunction(own):  # stays visible to code that scans the methods of a class
+        setattr(cls, f"_own_{new}", own)
+    modules = frozenset(base.__module__ for base in cls.__mro__ if _is_bundled(base))
+    setattr(cls, new, _SharedName(old, new, own, modules))
+
+
+def _bind(member: Any, instance: object, owner: type) -> object:
+    return member.__get__(instance, owner) if hasattr(member, "__get__") else member
+
+
+class _MethodAlias:
+    """The other name of one class's definition of a method.
+
+    It binds that very definition, as a second ``def`` would. Forwarding to ``self`` instead would
+    send an override's ``super()`` call back to the override.
+    """
+
+    def __init__(
+        self, cls: type, rename: tuple[str, str], target: str, keywords: dict[str, str]
+    ) -> None:
+        self.cls, self.rename, self.target, self.keywords = cls, rename, target, keywords
+        self.name = rename[target == rename[0]]
+
+    def __get__(self, instance: object, owner: type) -> object:
+        # A mixin may also serve classes to which the rename does not apply.
+        applies = self.rename in getattr(owner, _LINKED, ())
+        clashes = self.rename in getattr(owner, _CLASHES, ()) and not _is_bundled(self.cls)
+        member = vars(self.cls).get(self.target, self)
+        if not applies or clashes or member is self:
+            return getattr(super(self.cls, owner if instance is None else instance), self.name)
+        if instance is not None and not hasattr(member, "__get__"):
+            return getattr(instance, self.target)  # a parameter that overrides a property
+        return _bind(translate_keywords(member, self.keywords), instance, owner)
+
+
+class _SharedName:
+    """A name that means the user's own member, except in the methods of bundled base classes."""
+
+    def __init__(self, old: str, name: str, member: object, modules: frozenset[str]) -> None:
+        self.old, self.name, self.member, self.modules = old, name, member, modules
+
+    def __get__(self, instance: object, owner: type) -> object:
+        if instance is None:
+            return _bind(self.member, None, owner)
+        if sys._getframe(1).f_globals.get("__name__") in self.modules:
+            return _call_by_former_name(instance, self.old, self.name)
+        if self.name in vars(instance):
+            return vars(instance)[self.name]
+        return _bind(self.member, instance, owner)
+
+    def __set__(self, instance: object, value: object) -> None:
+        vars(instance)[self.name] = value
+
+
+def _call_by_former_name(instance: object, old: str, new: str) -> object:
+    """Look up a method by its former name, for a caller that uses the current keywords."""
+    rows = (row for base in type(instance).__mro__ for row in vars(base).get(_TABLE, ()))
+    keywords = {now: was for _, name, pairs in rows if name == new for was, now in pairs}
+    method = getattr(instance, old)
+    if keywords and inspect.ismethod(method):
+        return _bind(translate_keywords(method.__func__, keywords), instance, type(instance))
+    return method
+
+
+class _AttributeAlias:
+    """A descriptor that forwards to another attribute of the same instance or class."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def __get__(self, instance: object, owner: type) -> object:
+        if instance is None:
+            return getattr(owner, self.name, self)
+        return getattr(instance, self.name)
+
+    def __set__(self, instance: object, value: object) -> None:
+        setattr(instance, self.name, value)
+
+    def __delete__(self, instance: object) -> None:
+        delattr(instance, self.name)
