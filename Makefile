@@ -20,9 +20,10 @@ DEPENDENCY_TESTS := tests/sim/test_engine_conformance.py tests/sim/topology test
   tests/grpc_demo/interceptors tests/api tests/sim/testing tests/testing/test_assertions.py \
   tests/testing/test_pytest_plugin.py
 PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%)
+APART := -n 2 --dist loadfile $(EXTERNAL)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-slow test-long test-release test-lowest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
+.PHONY: help demo test test-slow test-long durations update-tiers test-release test-lowest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
 
 help: ## show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -31,16 +32,22 @@ demo: .venv/.ready ## run the first scenario: three failure detectors over five 
 	$(BIN)/splitbrain run detectors-five-regions
 
 test: .venv/.ready ## run the fast tests
-	$(TESTS) -m "not slow" $(PARALLEL); parallel=$$?; \
-	$(TESTS) -m "not slow" -n 2 --dist loadfile $(EXTERNAL) && exit $$parallel
+	$(TESTS) --tier fast --record fast $(PARALLEL); failed=$$?; \
+	$(TESTS) --tier fast --record fast-external $(APART) && exit $$failed
 
 test-slow: .venv/.examples ## run the slow tests
-	$(TESTS) -m "slow and not long" $(PARALLEL); failed=$$?; \
-	$(TESTS) -m "slow and not long and not realtime" -n 2 --dist loadfile $(EXTERNAL) || failed=1; \
-	$(TESTS) -m "realtime and not long" $(EXTERNAL) && exit $$failed
+	$(TESTS) --tier expensive --tier slow --record slow $(PARALLEL); failed=$$?; \
+	$(TESTS) --tier expensive --tier slow --record slow-external $(APART) || failed=1; \
+	$(TESTS) --tier realtime --record realtime && exit $$failed
 
 test-long: .venv/.examples ## run the longest tests: full-size reproductions, and every scenario with many seeds
-	$(TESTS) -m long -n auto --ignore=tests/release
+	$(TESTS) --tier long --record long -n auto --ignore=tests/release
+
+durations: .venv/.ready ## show the most expensive tests of the last test runs
+	@$(BIN)/python -m tests.tiers
+
+update-tiers: .venv/.ready ## move tests between test and test-slow, by their last recorded durations
+	$(BIN)/python -m tests.tiers --update
 
 test-release: .venv/.uv ## test installations by pip and uv, and a rolling upgrade; needs npm and git history
 	$(TESTS) -n 2 --dist loadfile -rP tests/release

@@ -1,4 +1,4 @@
-"""Shared test setup: Hypothesis profiles, time limits, interpreters and the summary of skips."""
+"""Shared test setup: tiers, Hypothesis profiles, time limits, interpreters and skip summaries."""
 
 from __future__ import annotations
 
@@ -12,12 +12,14 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
+from tests.durations import FOLDER, DurationRecorder
 from tests.interpreters import (
     VERSIONS,
     EnvironmentUnavailable,
     environment_for,
     find_interpreter,
 )
+from tests.tiers import TIERS, read_expensive, tier_of
 
 SLOW_SECONDS = 1800  # ten times what the slowest takes on a quiet machine
 
@@ -35,12 +37,40 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Extend the timeout of slow tests and of tests that may create a virtual environment."""
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--tier", action="append", choices=TIERS, help="run this tier; repeatable")
+    parser.addoption("--record", metavar="NAME", help="save the durations in build/durations")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if name := config.getoption("record"):
+        config.pluginmanager.register(DurationRecorder(FOLDER / f"{name}.jsonl"))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection():
+    """Suspend garbage collection while collecting, which creates little but lasting objects."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.collect()
+        gc.freeze()
+        gc.enable()
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Select by tier, and extend the timeout of slow tests and of those that need environments."""
+    expensive = read_expensive()
     for item in items:
-        patient = item.get_closest_marker("slow") or "every_interpreter" in _fixtures(item)
-        if patient and not item.get_closest_marker("timeout"):
+        markers = {marker.name for marker in item.iter_markers()}
+        item.tier = tier_of(item.originalname, markers, expensive)
+        patient = item.tier not in ("fast", "expensive") or "every_interpreter" in item.fixturenames
+        if patient and "timeout" not in markers:
             item.add_marker(pytest.mark.timeout(SLOW_SECONDS))
+    if tiers := config.getoption("tier"):
+        config.hook.pytest_deselected(items=[item for item in items if item.tier not in tiers])
+        items[:] = [item for item in items if item.tier in tiers]
 
 
 def pytest_terminal_summary(terminalreporter) -> None:
@@ -56,10 +86,6 @@ def freeze_garbage_collector() -> Iterator[None]:
     yield
     gc.collect()
     gc.freeze()
-
-
-def _fixtures(item: pytest.Item) -> list[str]:
-    return getattr(item, "fixturenames", [])
 
 
 @pytest.fixture(scope="session", params=VERSIONS)

@@ -23,6 +23,7 @@ QUICK = ("anti-entropy-partition", "gc-pause-local-pause-guard", "rumor-push-pul
 """Short scenarios of three protocols, which are not marked slow."""
 
 
+@cache
 def one_of_each() -> list[str]:
     """Return the first bundled scenario of each protocol."""
     first: dict[str, str] = {}

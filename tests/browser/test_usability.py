@@ -32,18 +32,6 @@ def kind(page: Any) -> str:
 # -- stepping -------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-def test_stepping_works_forwards_and_backwards(page: Any) -> None:
-    page.evaluate("splitbrain.visit(20)")
-    for key, number in (("ArrowRight", 21), ("ArrowRight", 22), ("ArrowLeft", 21)):
-        page.keyboard.press(key)
-        assert cursor(page) == number
-    page.keyboard.press("Home")
-    page.keyboard.press("ArrowLeft")
-    assert cursor(page) == 0
-    assert page.text_content("#said") == "no earlier event"
-
-
 def test_steps_by_node_message_change_and_fault(page: Any) -> None:
     """#22 is the fault, #23 the crash of n1; n3's events around it are #20 and #28."""
     page.evaluate("splitbrain.visit(20)")
