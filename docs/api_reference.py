@@ -24,7 +24,7 @@ SECTIONS = {
         on_timer on_operation on_observation Context ok fail info Outcome Map Log in_order NodeId
         Delay US MS SECOND MINUTE Signed inner inner_context Inner""",
     "Running and fuzzing": """load Scenario run RunResult campaign CampaignResult sweep SweepResult
-        BatchResult __version__""",
+        BatchResult set_limits __version__""",
     "Debugging": """shrink ShrinkResult decided RootCauseResult fixed FixResult ask QueryResult plot
         PlotResult""",
     "Verdicts": "Result Ok Violated Unknown Counterexample",

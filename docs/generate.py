@@ -13,6 +13,7 @@ from pathlib import Path
 
 from benchmarks.museum import list_tables, results_table
 from docs.api_reference import api_page, inline
+from splitbrain._runtime.parameters import key_aliases
 from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.cli.command_group import ALIASES, SECTIONS
 from splitbrain.protocols.spec import spec_of
@@ -62,7 +63,8 @@ def with_default(name: str, default: object) -> str:
 def protocol_sections() -> str:
     sections = []
     for name, protocol in sorted(PROTOCOLS.items()):
-        defaults = dict(spec_of(protocol.cls).params)
+        spec = spec_of(protocol.cls)
+        defaults = {spec.standard_name(field): value for field, value in spec.params.items()}
         if is_dataclass(defaults.get("options")):
             defaults |= asdict(defaults["options"])
         formatted = {k.removesuffix("_us"): with_default(k, v) for k, v in defaults.items()}
@@ -71,6 +73,9 @@ def protocol_sections() -> str:
             "Source": protocol.paper,
             "Class": f"`{protocol.path}`",
             "Parameters": ", ".join(formatted.get(k, f"`{k}`") for k in parameter_names(protocol)),
+            "Also accepted": ", ".join(
+                f"`{key}` for `{alias}`" for alias, key in key_aliases(protocol.cls).items()
+            ),
             "Operations": ", ".join(f"`{operation}`" for operation in operations_of(protocol.cls)),
         }
         items = (f"* {label}: {text}" for label, text in facts.items() if text)

@@ -32,20 +32,25 @@ def read_parameters(cls: type, written: Mapping[str, Any]) -> dict[str, Any]:
     Raises:
         ValueError: If a parameter is unknown or invalid.
     """
-    params, options = spec_of(cls).params, option_annotations(cls, _type_hints)
+    spec, options = spec_of(cls), option_annotations(cls, _type_hints)
+    params = spec.params
     known = parameter_annotations(cls, _type_hints)
     if "initial" in params:  # also when it has no default machine
         known["machine"] = Literal.__getitem__(tuple(MACHINES))
         known["initial"] = _type_hints(cls).get("initial", Any)
-    parsed = {}
+    parsed: dict[str, Any] = {}
+    keys: dict[str, str] = {}
     for key, value in written.items():
-        name = field_name(key, known) or key
+        spelled = field_name(key, {**known, **spec.aliases}) or key
+        name = spec.aliases.get(spelled, spelled)
         if name not in known:
-            names = ", ".join(map(written_name, known))
+            names = ", ".join(written_name(spec.standard_name(one)) for one in known)
             raise ValueError(f"unknown parameter {key!r}; expected one of: {names}")
+        if written_name(keys.setdefault(name, key)) != written_name(key):
+            raise ValueError(f"{keys[name]} and {key} are two names of one parameter; give one")
         default = getattr(params["options"], name) if name in options else params.get(name)
         try:
-            parsed[name] = _parse(value, known[name], default, duration=name != key)
+            parsed[name] = _parse(value, known[name], default, duration=spelled != key)
         except ValueError as error:
             raise ValueError(f"parameter {key}: {error}") from None
     return constructor_arguments(cls, parsed, options)

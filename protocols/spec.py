@@ -66,7 +66,8 @@ class Spec:
     """The parameters, state fields and handlers of one process class.
 
     ``fields`` names the state fields in declaration order. ``client`` is the process class of its
-    clients, or None for the default.
+    clients, or None for the default. ``aliases`` maps a parameter's standard name to its field, for
+    the fields that cannot be renamed because stored data refers to them.
     """
 
     def __init__(self, cls: type, *, clock: bool, client: type | None) -> None:
@@ -77,6 +78,7 @@ class Spec:
         self.params: dict[str, Any] = {
             n: d for n, d in declared.items() if not isinstance(d, FieldDeclaration)
         }
+        self.aliases = _parameter_aliases(cls, declared)
         kinds = {n: d.kind for n, d in declared.items() if isinstance(d, FieldDeclaration)}
         self.fields = tuple(n for n, kind in kinds.items() if kind != "inner")
         self.durable = tuple(n for n in self.fields if kinds[n] == "durable")
@@ -149,6 +151,10 @@ class Spec:
         if self._few and len(get_referents(process)) == self.size + 1:
             return True
         return len(process.__dict__) == self.size
+
+    def standard_name(self, parameter: str) -> str:
+        """Return the name that messages and the manual use for a parameter's field."""
+        return next((a for a, field in self.aliases.items() if field == parameter), parameter)
 
     def handled(self, kind: str) -> str:
         """Return the names of the classes in one handler table, for error messages."""
@@ -245,6 +251,22 @@ def _declarations(cls: type) -> dict[str, Any]:
     return found
 
 
+def _parameter_aliases(cls: type, declared: dict[str, Any]) -> dict[str, str]:
+    """Collect the ``__aliases__`` of a process class and its bases.
+
+    A subclass's own field takes precedence over an inherited alias, with or without the suffix
+    ``_us``, which scenarios omit.
+    """
+    taken = {name.removesuffix("_us") for name in declared}
+    return {
+        alias: field
+        for base in reversed(cls.__mro__)
+        for alias, field in vars(base).get("__aliases__", {}).items()
+        if alias.removesuffix("_us") not in taken
+        and not isinstance(declared.get(field), FieldDeclaration)
+    }
+
+
 def _handler_tables(cls: type) -> dict[str, dict[type, Callable[..., None]]]:
     names: dict[tuple[str, type], str] = {}
     for base in reversed(cls.__mro__):
@@ -325,11 +347,19 @@ def _writer(fields: tuple[str, ...]) -> Callable[[Any, tuple[object, ...]], None
 def _init(self: Any, **given: Any) -> None:
     spec = spec_of(type(self))
     spec.check_handlers()
+    for alias, field in spec.aliases.items():
+        if alias in given:
+            if field in given:
+                raise TypeError(
+                    f"{spec.cls.__name__} was given both {alias} and {field}, which are two names "
+                    "of one parameter"
+                )
+            given[field] = given.pop(alias)
     unknown = [n for n in given if n not in spec.params]
     if unknown:
         state = [n for n in unknown if n in spec.defaults]
         hint = f"; {', '.join(state)} is state, not a parameter" if state else ""
-        allowed = ", ".join(spec.params) or "none"
+        allowed = ", ".join(map(spec.standard_name, spec.params)) or "none"
         raise TypeError(
             f"{spec.cls.__name__} has no parameter {', '.join(unknown)} (it takes: {allowed}){hint}"
         )
@@ -359,4 +389,6 @@ def check_minimums(process: Any, **least: int) -> None:
     for name, lowest in least.items():
         value = getattr(process, name)
         if value is not None and value < lowest:
-            raise ValueError(f"{name} {value} is invalid, expected: at least {lowest}")
+            spec = getattr(process, _RESERVED, None)
+            shown = name if spec is None else spec.standard_name(name)
+            raise ValueError(f"{shown} {value} is invalid, expected: at least {lowest}")

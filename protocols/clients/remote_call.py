@@ -11,12 +11,14 @@ Left out
   Sessions, and hence expiry of the deduplication table: see
   :mod:`splitbrain.protocols.clients.session_client`.
 Invariants
-  ``done`` never decreases; with ``remembers`` it equals the number of distinct calls.
+  ``done`` never decreases; with ``deduplicate`` it equals the number of distinct calls.
 How to run it
   ``RemoteCall(me="n1")`` on each node, and ``Ask("n2")`` at n1.
 """
 
 from __future__ import annotations
+
+from typing import ClassVar
 
 from splitbrain.protocols.api import (
     SECOND,
@@ -73,13 +75,14 @@ class RemoteCall:
     """A node that is both RPC client and server.
 
     A call is tried up to ``attempts`` times, each with a timeout of ``timeout_us``. If
-    ``remembers`` is true, the server deduplicates requests.
+    ``deduplicate`` is true, the server deduplicates requests.
     """
 
     me: NodeId
     timeout_us: int = SECOND
     attempts: int = 1
     remembers: bool = False
+    __aliases__: ClassVar = {"deduplicate": "remembers"}
 
     waiting: Map[int, NodeId] = volatile(Map())
     done: int = durable(0)

@@ -1,8 +1,8 @@
 """Ben-Or's randomized binary consensus, which needs neither a leader nor clocks.
 
 Claim
-  Agreement and validity always hold. If at most ``bears`` servers crash, fewer than half, the rest
-  decide with probability 1 under arbitrary message delays. With ``coin=False`` they may never
+  Agreement and validity always hold. If at most ``tolerates`` servers crash, fewer than half, the
+  rest decide with probability 1 under arbitrary message delays. With ``coin=False`` they may never
   decide: every deterministic asynchronous protocol that tolerates a crash has a non-terminating run
   (Fischer, Lynch and Paterson, JACM 1985).
 Paper
@@ -22,6 +22,7 @@ How to run it
 from __future__ import annotations
 
 import warnings
+from typing import ClassVar
 
 from splitbrain.protocols.api import (
     Context,
@@ -96,7 +97,7 @@ class BenOr:
 
     Attributes:
         ones: The servers whose input is 1. The others start with 0.
-        bears: The number of crashes to tolerate, f.
+        tolerates: The number of crashes to tolerate, f.
         coin: Whether to flip a coin after a round in which no value was proposed.
         default: The value to adopt instead of flipping a coin; None keeps the current value.
     """
@@ -107,6 +108,7 @@ class BenOr:
     bears: int = 1
     coin: bool = True
     default: int | None = None
+    __aliases__: ClassVar = {"tolerates": "bears"}
 
     round: int = durable(0)
     value: int = durable(0)
@@ -124,8 +126,8 @@ class BenOr:
     def on_start(self, ctx: Context) -> None:
         """Start round 1, or resume after a crash.
 
-        Raises ValueError if ``bears``, the number of crashes to tolerate, is so large that a server
-        would wait for no messages from other servers.
+        Raises ValueError if ``tolerates``, the number of crashes to tolerate, is so large that a
+        server would wait for no messages from other servers.
         """
         _require_a_peer(self)
         if self.round:
@@ -251,7 +253,7 @@ def shared_parameters() -> tuple[str, ...]:
 
 
 def check_parameters(process: BenOr) -> None:
-    """Validate ``bears``, the number of crashes to tolerate.
+    """Validate ``tolerates``, the number of crashes to tolerate.
 
     Raise ValueError if a server would wait for no other server and so could loop forever. Warn if
     the servers may never decide.
@@ -259,7 +261,7 @@ def check_parameters(process: BenOr) -> None:
     _require_a_peer(process)
     most = (len(process.nodes) - 1) // 2
     if not 0 <= process.bears <= most:
-        text = f"with bears {process.bears} the servers may never decide; use 0 to {most}"
+        text = f"with tolerates {process.bears} the servers may never decide; use 0 to {most}"
         warnings.warn(text, stacklevel=2)
     if process.default not in (None, 0, 1):
         text = f"with default {process.default} the servers may never decide; use 0 or 1"
@@ -267,16 +269,16 @@ def check_parameters(process: BenOr) -> None:
 
 
 def _require_a_peer(process: BenOr) -> None:
-    """Raise ValueError if ``bears`` is so large that a server waits only for its own messages.
+    """Raise ValueError if ``tolerates`` is so large that a server waits only for its own messages.
 
     Such a server could run rounds forever without returning from its handler.
     """
     if process.bears and process.enough < 2:
         size = len(process.nodes)
         raise ValueError(
-            f"bears = {process.bears}: give less than half of {size} nodes. This parameter is the "
-            "number of crashes to tolerate, and Ben-Or's algorithm needs a majority of the nodes "
-            "to stay up"
+            f"tolerates = {process.bears}: give less than half of {size} nodes. This parameter is "
+            "the number of crashes to tolerate, and Ben-Or's algorithm needs a majority of the "
+            "nodes to stay up"
         )
 
 

@@ -24,7 +24,7 @@ from __future__ import annotations
 
 import warnings
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, ClassVar
 
 from splitbrain.protocols.api import (
     Context,
@@ -153,8 +153,8 @@ class Chosen:
 class PaxosServer:
     """A Paxos server, acting as proposer, acceptor and learner.
 
-    A proposer retries with a higher ballot after a random timeout between ``retry_least_us`` and
-    ``retry_most_us``. When a higher ballot preempts it, it retries after a random delay of up to
+    A proposer retries with a higher ballot after a random timeout between ``retry_min_us`` and
+    ``retry_max_us``. When a higher ballot preempts it, it retries after a random delay of up to
     ``backoff_us``. None disables either kind of retry.
     """
 
@@ -163,6 +163,7 @@ class PaxosServer:
     retry_least_us: int | None = None
     retry_most_us: int | None = None
     backoff_us: int | None = None
+    __aliases__: ClassVar = {"retry_min_us": "retry_least_us", "retry_max_us": "retry_most_us"}
 
     # Acceptor (§2.2): what was promised and accepted, on stable storage.
     ballot: Ballot = durable(NO_BALLOT)
@@ -336,15 +337,15 @@ def check_parameters(process: PaxosServer) -> None:
     least, most = process.retry_least_us, process.retry_most_us
     if least is None:
         if most is not None:
-            warnings.warn("retry_most_us has no effect without retry_least_us", stacklevel=2)
+            warnings.warn("retry_max_us has no effect without retry_min_us", stacklevel=2)
     elif most and most < least:
         raise ValueError(
-            f"retry_most_us {most} is invalid, expected: at least retry_least_us ({least} µs), "
+            f"retry_max_us {most} is invalid, expected: at least retry_min_us ({least} µs), "
             "because the longest retry delay cannot be below the shortest"
         )
     elif not least and not most:
         raise ValueError(
-            "retry_least_us 0 is invalid, expected: above 0, because it is the shortest delay "
+            "retry_min_us 0 is invalid, expected: above 0, because it is the shortest delay "
             "before a proposer retries; omit it for no retries"
         )
 

@@ -22,6 +22,7 @@ How to run it
 from __future__ import annotations
 
 import warnings
+from typing import ClassVar
 
 from splitbrain.protocols.api import (
     MS,
@@ -92,7 +93,7 @@ class Bully(Electing):
 
     Attributes:
         answer_timeout_us: The response timeout, which must exceed the round-trip time.
-        victor_timeout_us: How long to wait for Coordinator after an Answer. It must exceed
+        coordinator_timeout_us: How long to wait for Coordinator after an Answer. It must exceed
             ``answer_timeout_us`` plus two message delays.
         check_us: The interval between liveness probes to the leader; None disables them.
     """
@@ -100,6 +101,7 @@ class Bully(Electing):
     answer_timeout_us: int = 200 * MS
     victor_timeout_us: int = SECOND
     check_us: int | None = 500 * MS
+    __aliases__: ClassVar = {"coordinator_timeout_us": "victor_timeout_us"}
 
     def on_start(self, ctx: Context) -> None:
         """Start an election at boot and on recovery, since this node may rank highest."""
@@ -194,6 +196,7 @@ def check_parameters(process: Bully) -> None:
     """Warn if the timeouts are too short for an election, however fast the network is."""
     if not 0 < process.answer_timeout_us < process.victor_timeout_us:
         warnings.warn(
-            "elections time out before they can finish; choose 0 < answer_timeout < victor_timeout",
+            "elections time out before they can finish; "
+            "choose 0 < answer_timeout < coordinator_timeout",
             stacklevel=2,
         )

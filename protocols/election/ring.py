@@ -19,7 +19,7 @@ How to run it
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, ClassVar
 
 from splitbrain.protocols.api import Context, NodeId, message, on, process
 from splitbrain.protocols.election.leading import Electing, Role
@@ -46,12 +46,13 @@ class Elected:
 class ChangRoberts(Electing):
     """A node of the ring formed by ``members`` in order.
 
-    ``number`` is its unique id, by default its index in ``members``. If ``begins`` is false, it
+    ``number`` is its unique id, by default its index in ``members``. If ``initiator`` is false, it
     joins the election only when a message reaches it.
     """
 
     number: int | None = None
     begins: bool = True
+    __aliases__: ClassVar = {"initiator": "begins"}
 
     def on_start(self, ctx: Context) -> None:
         """Start an election if this node is an initiator."""

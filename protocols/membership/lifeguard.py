@@ -11,7 +11,7 @@ Assumptions
 Left out
   Nothing. ``probe``, ``slow_suspicion`` and ``buddy`` switch its three parts off one by one.
 Invariants
-  0 ≤ ``awareness`` < ``most_awareness``. A suspicion never expires before the minimum timeout.
+  0 ≤ ``awareness`` < ``max_awareness``. A suspicion never expires before the minimum timeout.
 How to run it
   ``Lifeguard(me="n1", members=("n1", "n2", "n3"))`` on three nodes.
 """
@@ -19,7 +19,7 @@ How to run it
 from __future__ import annotations
 
 from math import log
-from typing import Any
+from typing import Any, ClassVar
 
 from splitbrain.protocols.api import (
     Context,
@@ -66,9 +66,10 @@ class Lifeguard(Swim):
 
     Attributes:
         probe: Enables LHA-Probe (section IV-A): missed acks stretch the probe interval and timeout,
-            by a factor of up to ``most_awareness``.
-        slow_suspicion: Enables LHA-Suspicion (IV-B): the suspicion timeout starts at ``patience``
-            times the minimum, and shrinks to it with ``confirmations`` independent suspicions.
+            by a factor of up to ``max_awareness``.
+        slow_suspicion: Enables LHA-Suspicion (IV-B): the suspicion timeout starts at
+            ``max_suspicion_multiplier`` times the minimum, and shrinks to it with ``confirmations``
+            independent suspicions.
         buddy: Enables the Buddy System (IV-C): a ping to a suspect always carries the suspicion.
     """
 
@@ -79,6 +80,10 @@ class Lifeguard(Swim):
     confirmations: int = 3
     patience: int = 6
     detector: str = "lifeguard"
+    __aliases__: ClassVar = {
+        "max_awareness": "most_awareness",
+        "max_suspicion_multiplier": "patience",
+    }
 
     awareness: int = volatile(0)  # the Local Health Multiplier; 0 is healthy
     waiting: int = volatile(0)  # proxies that have not responded

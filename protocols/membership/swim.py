@@ -28,7 +28,7 @@ import warnings
 from collections.abc import Iterable
 from enum import Enum
 from math import ceil, gcd, log10
-from typing import Any
+from typing import Any, ClassVar
 
 from splitbrain.protocols.api import (
     MS,
@@ -175,11 +175,11 @@ class Swim:
     Attributes:
         interval_us: The protocol period.
         timeout_us: The timeout of a direct probe, after which indirect probes are sent.
-        proxies: The number of indirect probes, k.
+        indirect_probes: The number of indirect probes, k.
         suspicion: The suspicion timeout in periods, scaled by log10 of the group size. With 0, an
             unresponsive member is declared failed at once.
-        copies: The retransmit limit of an update, scaled by log10 of the group size.
-        most_news: Maximum number of updates piggybacked on one message.
+        retransmit_multiplier: The retransmit limit of an update, scaled by log10 of the group size.
+        max_piggyback: Maximum number of updates piggybacked on one message.
         exchange_us: The interval between full-state exchanges; None disables them.
         outside: The members that have not joined initially.
         detector: The name in observations. `Suspect` is emitted when a member is declared failed.
@@ -196,6 +196,11 @@ class Swim:
     exchange_us: int | None = 30 * SECOND
     outside: tuple[NodeId, ...] = ()
     detector: str = "swim"
+    __aliases__: ClassVar = {
+        "indirect_probes": "proxies",
+        "retransmit_multiplier": "copies",
+        "max_piggyback": "most_news",
+    }
 
     incarnation: int = volatile(0)
     gone: bool | None = durable(None)  # it has left, or not joined yet; None: at the first start

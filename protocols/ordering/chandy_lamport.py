@@ -23,6 +23,8 @@ How to run it
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from splitbrain.protocols.api import (
     MS,
     Context,
@@ -121,13 +123,14 @@ class Recorded:
 class Bank:
     """A bank node with an initial balance of 100.
 
-    Every ``pay_us`` (None: never) it pays a random peer a random amount of up to ``most``.
+    Every ``pay_us`` (None: never) it pays a random peer a random amount of up to ``max_amount``.
     """
 
     me: NodeId
     peers: tuple[NodeId, ...]
     pay_us: Delay | None = (10 * MS, 100 * MS)
     most: int = 20
+    __aliases__: ClassVar = {"max_amount": "most"}
 
     balance: int = durable(100)
     snapshots: int = durable(0)
@@ -244,6 +247,6 @@ def check_parameters(process: Bank) -> None:
         )
     if process.pay_us is not None and process.most < 0:
         raise ValueError(
-            f"most {process.most} is invalid, expected: at least 0; the parameter `most` is the "
+            f"max_amount {process.most} is invalid, expected: at least 0; this parameter is the "
             "largest amount of a random payment"
         )

@@ -16,6 +16,8 @@ How to run it
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from splitbrain.protocols.api import (
     MS,
     SECOND,
@@ -79,11 +81,12 @@ class Stamped:
 
 @process(clock=True)
 class Clocked:
-    """A node with three logical clocks. It messages a random peer every ``tell_us``, if set."""
+    """A node with three logical clocks. Every ``send_interval_us`` it messages a random peer."""
 
     me: NodeId
     peers: tuple[NodeId, ...]
     tell_us: Delay | None = (100 * MS, SECOND)
+    __aliases__: ClassVar = {"send_interval_us": "tell_us"}
 
     events: int = durable(0)
     lamport: LamportClock = durable(LamportClock())
@@ -137,6 +140,6 @@ def check_parameters(process: Clocked) -> None:
     """Raise ValueError if the interval between messages is always zero."""
     if process.tell_us in (0, (0, 0)):
         raise ValueError(
-            "tell_us 0 is invalid, expected: above 0, or null to send nothing; this parameter is "
-            "the interval between a node's messages"
+            "send_interval_us 0 is invalid, expected: above 0, or null to send nothing; this "
+            "parameter is the interval between a node's messages"
         )

@@ -12,7 +12,8 @@ Assumptions
   Crash-recovery with stable storage; messages may be lost, delayed, duplicated and reordered.
 Left out
   Retransmission: an operation whose messages are lost blocks its server's queue until it is
-  abandoned, with unknown effect, after ``give_up_us``. Also one-round reads and reconfiguration.
+  abandoned, with unknown effect, after ``request_timeout_us``. Also one-round reads and
+  reconfiguration.
 Invariants
   The tag of a register never decreases. No two writes have the same tag: one server runs its
   operations one by one, and its own copy is part of each of its majorities.
@@ -24,7 +25,7 @@ How to run it
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, ClassVar
 
 from splitbrain.protocols.api import (
     SECOND,
@@ -122,6 +123,7 @@ class AbdServer(RegisterServer):
 
     peers: tuple[NodeId, ...]
     give_up_us: int | None = 1 * SECOND
+    __aliases__: ClassVar = {"request_timeout_us": "give_up_us"}
 
     copies: Map[str, Copy] = durable(Map())
     boots: int = durable(0)

@@ -27,7 +27,7 @@ How to run it
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal
+from typing import Any, ClassVar, Literal
 
 from splitbrain.protocols.api import (
     MS,
@@ -101,7 +101,7 @@ class Dynamo(RegisterServer, DynamoCopies):
     """A Dynamo node, which stores replicas and coordinates its clients' requests.
 
     ``r`` and ``w`` are the read and write quorum sizes. With sloppy quorums, fallback nodes are
-    contacted after ``silence_us`` without a response.
+    contacted after ``fallback_timeout_us`` without a response.
     """
 
     r: int = 2
@@ -110,6 +110,10 @@ class Dynamo(RegisterServer, DynamoCopies):
     read_repair: bool = True
     silence_us: int = 50 * MS
     give_up_us: int = 250 * MS
+    __aliases__: ClassVar = {
+        "fallback_timeout_us": "silence_us",
+        "request_timeout_us": "give_up_us",
+    }
 
     boots: int = durable(0)
     latest_us: int = durable(0)

@@ -6,6 +6,7 @@ Section numbers are those of DeCandia et al., "Dynamo", SOSP 2007.
 from __future__ import annotations
 
 from functools import lru_cache
+from typing import ClassVar
 
 from splitbrain.protocols.api import (
     MS,
@@ -56,7 +57,7 @@ class DynamoCopies:
     Attributes:
         n: The replication factor.
         hand_off_us: The interval between hinted handoff attempts; None disables them.
-        compare_us: The interval between anti-entropy rounds; None disables them.
+        anti_entropy_interval_us: The interval between anti-entropy rounds; None disables them.
         tombstones_us: The tombstone retention time, or None to keep them forever.
     """
 
@@ -67,6 +68,7 @@ class DynamoCopies:
     compare_us: int | None = 1 * SECOND
     tombstones_us: int | None = None
     depth: int = 4
+    __aliases__: ClassVar = {"anti_entropy_interval_us": "compare_us"}
 
     copies: Copies = durable(Map())
     hints: Map[NodeId, Copies] = durable(Map())

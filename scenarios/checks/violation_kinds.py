@@ -35,6 +35,15 @@ def failure_kind(check: str, result: Violated) -> str:
     return f"{name}: {prefix[1].strip()}"
 
 
+def current_kind(kind: str) -> str:
+    """Return a failure kind that a user gave, or that was stored, with its rule's current name."""
+    from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
+
+    check, colon, rest = kind.partition(": ")
+    rule, bracket, citation = rest.partition(" (")
+    return f"{check}{colon}{current_rule_name(rule)}{bracket}{citation}"
+
+
 def error_kind(error: BaseException) -> str:
     """Return the label by which a run that raised an exception is grouped with similar failures.
 

@@ -6,7 +6,7 @@ text: |
   message loss, delay, duplication and reordering. The history must be linearizable, and operations
   must succeed once the faults have healed.
 protocol: abd
-parameters: {give_up: 100ms}
+parameters: {request_timeout: 100ms}
 nodes: 3
 link: {latency: 1ms..5ms, duplicate: 2%}
 traffic:

@@ -7,7 +7,7 @@ text: |
   only one value, and a majority must have accepted it. After the faults, every survivor proposes
   again and must learn that value. Retry timeouts can exceed two round trips, so that duels end.
 protocol: paxos
-parameters: {retry_least: 15ms, retry_most: 120ms}
+parameters: {retry_min: 15ms, retry_max: 120ms}
 nodes: 5
 link: {latency: 1ms..20ms, loss: 5%, duplicate: 5%}
 workload:
@@ -24,7 +24,7 @@ draw:
   parameters.backoff: [null, 200ms]
   link.duplicate: 0%..30%
   link.loss: 0%..25%
-  parameters.retry_most: 120ms..200ms
+  parameters.retry_max: 120ms..200ms
 nemesis:
   mode: liveness
   kinds:

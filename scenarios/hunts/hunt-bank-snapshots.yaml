@@ -10,7 +10,7 @@ nodes: 4
 link: {latency: 2ms..40ms, fifo: true}
 draw:
   nodes: 2..5
-  parameters.most: 1..100
+  parameters.max_amount: 1..100
   link.latency: [{uniform: [2ms, 40ms]}, {uniform: [1ms, 200ms]}]
   workload.0.every: 10ms..150ms
 workload:

@@ -6,7 +6,7 @@ text: |
   are dropped, duplicated and held. No event may have an earlier timestamp than its cause, and
   vector clocks must capture happened-before exactly.
 protocol: clocks
-parameters: {tell: 40ms..300ms}
+parameters: {send_interval: 40ms..300ms}
 nodes: 4
 link: {latency: 5ms..60ms, loss: 2%, duplicate: 5%}
 draw:

@@ -6,14 +6,14 @@ text: |
   holds and reorders messages, but none between live servers is lost. All survivors must eventually
   decide the same value.
 protocol: ben-or
-parameters: {ones: [n1, n2], bears: 2}
+parameters: {ones: [n1, n2], tolerates: 2}
 nodes: 5
 link: {latency: 1ms..20ms, duplicate: 10%}
 draw:
   size:
     one_of:
-      - {nodes: 4, parameters.bears: 1, nemesis.max_permanent: 1}
-      - {nodes: 3, parameters.bears: 1, nemesis.max_permanent: 1}
+      - {nodes: 4, parameters.tolerates: 1, nemesis.max_permanent: 1}
+      - {nodes: 3, parameters.tolerates: 1, nemesis.max_permanent: 1}
       - {}
   parameters.ones: [[n1], [n1, n2], [n1, n3], [n2, n3], [n1, n2, n3]]
 nemesis:

@@ -6,8 +6,8 @@ text: |
   20 s. After that, each key is read twice and must reflect its last put or delete.
 protocol: dynamo
 parameters:
-  {n: 3, r: 2, w: 2, quorum: sloppy, silence: 20ms, give_up: 200ms, compare: 500ms, depth: 2,
-   tombstones: 20s}
+  {n: 3, r: 2, w: 2, quorum: sloppy, fallback_timeout: 20ms, request_timeout: 200ms,
+   anti_entropy_interval: 500ms, depth: 2, tombstones: 20s}
 nodes: 5
 link: {latency: 1ms..10ms}
 traffic:

@@ -29,12 +29,12 @@ nemesis:
   start: 2s
   stop: 20s
 draw:
-  parameters.proxies: [3, 1]
+  parameters.indirect_probes: [3, 1]
   parameters.confirmations: [3, 1, 0]
-  parameters.most_awareness: [8, 4]
+  parameters.max_awareness: [8, 4]
   gossip:
     one_of:
-      - {parameters.copies: 8}
+      - {parameters.retransmit_multiplier: 8}
       # At the default, gossip may miss a member: two rounds of probes and a full suspicion.
       - {checks.0.eventually-perfect.bound: 40s, duration: 112s}
       - {nodes: 4, checks.0.eventually-perfect.bound: 11s}  # too few members to confirm

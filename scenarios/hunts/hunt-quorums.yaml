@@ -6,7 +6,7 @@ text: |
   duplication and reordering. The history must be linearizable, operations must succeed once the
   faults have healed, and all live replicas must agree at the end.
 protocol: dynamo
-parameters: {n: 3, r: 2, w: 2, give_up: 100ms, compare: 100ms, depth: 2}
+parameters: {n: 3, r: 2, w: 2, request_timeout: 100ms, anti_entropy_interval: 100ms, depth: 2}
 nodes: 4
 link: {latency: 1ms..10ms, duplicate: 1%}
 traffic:

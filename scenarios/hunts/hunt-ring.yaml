@@ -9,8 +9,8 @@ protocol: chang-roberts
 nodes: 8
 node_parameters:  # further nodes use their index as id
   n1: {number: 15}
-  n2: {number: 2, begins: false}
-  n3: {number: 18, begins: false}
+  n2: {number: 2, initiator: false}
+  n3: {number: 18, initiator: false}
 link: {latency: 5ms..20ms}
 nemesis:
   mode: liveness
@@ -30,7 +30,7 @@ draw:
   nodes: 3..8
   node_parameters.n1.number: [15, 0, 20]
   node_parameters.n2.number: [2, 16]
-  node_parameters.n2.begins: [false, true]
+  node_parameters.n2.initiator: [false, true]
   node_parameters.n3.number: [18, 1]
   link:
     - {latency: 5ms..20ms}

@@ -24,7 +24,7 @@ draw:
   faults.1.both: [false, true]
   gossip:
     one_of:
-      - {parameters.copies: 8}
+      - {parameters.retransmit_multiplier: 8}
       # At the default, gossip may miss a member: two rounds of probes and a full suspicion.
       - {checks.1.strong-completeness.bound: 40s, duration: 92s}
 checks:

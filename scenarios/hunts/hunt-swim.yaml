@@ -38,13 +38,13 @@ nemesis:
 draw:
   nodes: 6..9
   parameters.suspicion: [4, 2, 0]
-  parameters.copies: [4, 2]
-  parameters.most_news: [6, 2]
+  parameters.retransmit_multiplier: [4, 2]
+  parameters.max_piggyback: [6, 2]
   link.latency: [5ms, 5ms..50ms, 60ms..120ms]
   regime:
     one_of:
       - {}
-      - {parameters.proxies: 1}
+      - {parameters.indirect_probes: 1}
       - parameters.exchange: 10h
         faults: [{at: 0s, until: 22s, partition: {from: n3, to: n4}}]
         nemesis.kinds: ["crash:permanent", "link:duplicate"]

@@ -6,7 +6,7 @@ text: |
   timeouts, as the algorithm assumes. From three seconds after the last fault, all survivors must
   follow the highest of them.
 protocol: bully
-parameters: {answer_timeout: 100ms, victor_timeout: 400ms, check: 300ms}
+parameters: {answer_timeout: 100ms, coordinator_timeout: 400ms, check: 300ms}
 nodes: 7
 link: {latency: 5ms..40ms}
 nemesis:
@@ -24,7 +24,7 @@ nemesis:
   max_down: 5
 draw:
   parameters.answer_timeout: 100ms..250ms
-  parameters.victor_timeout: 400ms..800ms
+  parameters.coordinator_timeout: 400ms..800ms
   parameters.check: 100ms..600ms
   link.latency: [5ms, 5ms..40ms, 1ms..49ms]
   size:

@@ -5,7 +5,7 @@ text: |
   propose one that a majority holds. With two against two, each flips a coin, until enough coins
   agree. With --set parameters.coin=false each keeps its value, and they never decide.
 protocol: splitbrain.protocols.consensus.ben_or:BenOr
-parameters: {ones: [n1, n2], bears: 1}
+parameters: {ones: [n1, n2], tolerates: 1}
 nodes: 4
 link: {latency: 10ms}
 checks:

@@ -5,7 +5,7 @@ text: |
   n3 and n4 from the rest. c1 writes x = new; c2 then reads old and writes a conflicting version.
   With --set parameters.quorum=strict, c2's read gets no value instead.
 protocol: dynamo
-parameters: {n: 3, r: 2, w: 2, quorum: sloppy, silence: 20ms, give_up: 100ms}
+parameters: {n: 3, r: 2, w: 2, quorum: sloppy, fallback_timeout: 20ms, request_timeout: 100ms}
 nodes: 5
 link: {latency: 2ms..5ms}
 traffic:

@@ -5,7 +5,7 @@ text: |
   the earlier wall-clock timestamp. Lamport clocks order the two correctly. Vector clocks also show
   that n3's unrelated message to n1 is concurrent with both.
 protocol: clocks
-parameters: {tell: null}
+parameters: {send_interval: null}
 nodes: 3
 link: {latency: 600ms}
 clocks: {n2: {offset: -1s}}

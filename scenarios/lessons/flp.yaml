@@ -6,7 +6,7 @@ text: |
   server crashes. They decide soon after the delays end at 20 s. With --set parameters.coin=true
   they decide within a few rounds despite the delays.
 protocol: ben-or
-parameters: {ones: [n1, n2, n3], bears: 1, coin: false, default: 0}
+parameters: {ones: [n1, n2, n3], tolerates: 1, coin: false, default: 0}
 nodes: 4
 link: {latency: 80ms..120ms}
 faults:

@@ -5,7 +5,7 @@ text: |
   seconds, each replica sends the other its Merkle root. They descend into subtrees whose hashes
   differ, and exchange only the keys of differing leaves.
 protocol: dynamo
-parameters: {n: 2, r: 1, w: 1, read_repair: false, compare: 2s, depth: 4}
+parameters: {n: 2, r: 1, w: 1, read_repair: false, anti_entropy_interval: 2s, depth: 4}
 nodes: 2
 link: {latency: 5ms..20ms}
 traffic:

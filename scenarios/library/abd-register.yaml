@@ -6,7 +6,7 @@ text: |
   so that no later read finds an older value (Attiya, Bar-Noy, Dolev 1995). There is no leader to
   fail. Messages are not retransmitted: an operation that loses too many has an unknown outcome.
 protocol: abd
-parameters: {give_up: 200ms}
+parameters: {request_timeout: 200ms}
 nodes: 5
 link: {latency: 1ms..20ms, loss: 1%}
 traffic:

@@ -7,7 +7,7 @@ text: |
   Each server restarts once and recovers its data from disk. With volatile data, two restarts could
   lose a write: --mistake copies-not-durable.
 protocol: abd
-parameters: {give_up: 400ms}
+parameters: {request_timeout: 400ms}
 nodes: 3
 link: {latency: 1ms..50ms, loss: 10%}
 traffic:

@@ -8,7 +8,7 @@ text: |
   (--mistake decides-on-one-proposal) or counts a majority of the received reports instead of all
   servers (--mistake counts-only-reports).
 protocol: ben-or
-parameters: {ones: [n1, n2], bears: 2}
+parameters: {ones: [n1, n2], tolerates: 2}
 nodes: 5
 link: {latency: 1ms..20ms, duplicate: 10%}
 faults:

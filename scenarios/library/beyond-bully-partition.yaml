@@ -5,7 +5,7 @@ text: |
   n4 and n5. The three elect n3, while the other two keep n5. Healing changes nothing, because each
   follower only checks that its own leader is alive. Both leaders remain, and the check fails.
 protocol: bully
-parameters: {answer_timeout: 100ms, victor_timeout: 400ms, check: 500ms}
+parameters: {answer_timeout: 100ms, coordinator_timeout: 400ms, check: 500ms}
 nodes: 5
 link: {latency: 5ms..20ms}
 faults:

@@ -6,7 +6,7 @@ text: |
   copy with the same identity, which talks to n3. Each proposer gets a majority, and both red and
   blue are chosen. Paxos tolerates crashes but not Byzantine faults.
 protocol: paxos
-parameters: {retry_least: 100ms, retry_most: 300ms}
+parameters: {retry_min: 100ms, retry_max: 300ms}
 nodes: 3
 link: {latency: 1ms..5ms}
 workload:

@@ -5,7 +5,7 @@ text: |
   others notice within a second and elect n4, and n5 deposes n4 when it returns. A flapping node
   costs two elections per crash if it has the highest priority, and none if it has the lowest.
 protocol: bully
-parameters: {answer_timeout: 100ms, victor_timeout: 400ms, check: 500ms}
+parameters: {answer_timeout: 100ms, coordinator_timeout: 400ms, check: 500ms}
 nodes: 5
 link: {latency: 5ms..20ms}
 faults:

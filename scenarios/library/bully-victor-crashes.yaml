@@ -5,7 +5,7 @@ text: |
   take over, then crashes at 3.17 s while it is still waiting for n5. After 400 ms without a
   coordinator announcement, the remaining nodes start another election, which n3 wins.
 protocol: bully
-parameters: {answer_timeout: 100ms, victor_timeout: 400ms, check: 500ms}
+parameters: {answer_timeout: 100ms, coordinator_timeout: 400ms, check: 500ms}
 nodes: 5
 link: {latency: 5ms..20ms}
 faults:

@@ -7,7 +7,7 @@ text: |
   all requests succeed, but reads are stale and the two sides make conflicting writes. To compare
   them: splitbrain sweep cap-partition --vary parameters.quorum=strict,sloppy --seeds 1..10
 protocol: dynamo
-parameters: {n: 3, r: 2, w: 2, quorum: strict, silence: 20ms, give_up: 100ms}
+parameters: {n: 3, r: 2, w: 2, quorum: strict, fallback_timeout: 20ms, request_timeout: 100ms}
 nodes: 5
 link: {latency: 1ms..5ms}
 traffic:

@@ -9,7 +9,7 @@ nodes: 8
 node_parameters:
   n1: {number: 5}
   n2: {number: 2}
-  n3: {number: 8, begins: false}
+  n3: {number: 8, initiator: false}
   n4: {number: 1}
   n5: {number: 7}
   n6: {number: 3}

@@ -6,7 +6,7 @@ text: |
   and their tombstones are gone. If the tombstones expire before n1 recovers, its values look new
   and the keys reappear: --set parameters.tombstones=2s.
 protocol: dynamo
-parameters: {n: 3, r: 2, w: 2, compare: 300ms, tombstones: 10s}
+parameters: {n: 3, r: 2, w: 2, anti_entropy_interval: 300ms, tombstones: 10s}
 nodes: 4
 link: {latency: 1ms..20ms}
 traffic:

@@ -7,8 +7,8 @@ text: |
   converge.
 protocol: dynamo
 parameters:
-  {n: 3, r: 2, w: 2, quorum: sloppy, silence: 20ms, hand_off: 500ms, compare: null,
-   read_repair: false}
+  {n: 3, r: 2, w: 2, quorum: sloppy, fallback_timeout: 20ms, hand_off: 500ms,
+   anti_entropy_interval: null, read_repair: false}
 nodes: 5
 link: {latency: 1ms..5ms}
 traffic:

@@ -3,10 +3,10 @@ title: Merkle-tree anti-entropy restores a Dynamo replica that lost its disk
 text: |
   n3 crashes at 4 s and recovers with an empty disk. There are no hints for it, and read repair is
   off. Every 300 ms each node compares its Merkle tree with a peer's, descends where the hashes
-  differ, and sends only the keys in differing leaves. With --set parameters.compare=null n3 never
-  gets its data back.
+  differ, and sends only the keys in differing leaves. With --set
+  parameters.anti_entropy_interval=null n3 never gets its data back.
 protocol: dynamo
-parameters: {n: 3, r: 2, w: 2, compare: 300ms, depth: 5, read_repair: false}
+parameters: {n: 3, r: 2, w: 2, anti_entropy_interval: 300ms, depth: 5, read_repair: false}
 nodes: 5
 link: {latency: 1ms..5ms}
 traffic:

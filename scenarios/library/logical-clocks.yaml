@@ -7,7 +7,7 @@ text: |
   events. A hybrid logical clock stays close to physical time, following the clock that is furthest
   ahead until the others catch up.
 protocol: clocks
-parameters: {tell: 200ms..800ms}
+parameters: {send_interval: 200ms..800ms}
 nodes: 4
 link: {latency: 10ms..50ms}
 clocks: {n2: {offset: -800ms}}

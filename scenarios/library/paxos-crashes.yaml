@@ -7,7 +7,7 @@ text: |
   would also be chosen if an acceptor forgot its accepted value (--mistake accepted-not-durable) or
   a proposer preferred its own.
 protocol: paxos
-parameters: {retry_least: 100ms, retry_most: 300ms}
+parameters: {retry_min: 100ms, retry_max: 300ms}
 nodes: 5
 link: {latency: 10ms}
 workload:

@@ -8,7 +8,7 @@ text: |
   immediately and they livelock: nothing is chosen, and the verdict is unknown. No setting breaks
   agreement.
 protocol: paxos
-parameters: {retry_least: 30ms, retry_most: 90ms}
+parameters: {retry_min: 30ms, retry_max: 90ms}
 nodes: 5
 link: {latency: 10ms}
 workload:

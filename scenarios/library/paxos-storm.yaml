@@ -6,7 +6,7 @@ text: |
   Ballots overlap, so acceptors report different proposals, and a proposer must adopt the one with
   the highest ballot (Lamport 2001, section 2.2). Only one value is ever chosen and learned.
 protocol: paxos
-parameters: {retry_least: 15ms, retry_most: 90ms}
+parameters: {retry_min: 15ms, retry_max: 90ms}
 nodes: 5
 link: {latency: 1ms..40ms, loss: 20%, duplicate: 10%}
 workload:

@@ -25,9 +25,11 @@ from splitbrain.scenarios.process.parameter_types import check_nodes
 from splitbrain.scenarios.process.parameters import (
     by_kind,
     hook_of,
+    override_parameters,
     parameter_error,
     parse_parameters,
     read_parameter,
+    spellings,
     start_parameters,
 )
 from splitbrain.sim.topology.topology import GraphTopology, Topology
@@ -131,13 +133,15 @@ class ProcessFactory:
                     changed[key], "a parameter that can be set per node", path=(key,), hint=hint
                 )
         shared = hook_of(self._cls, "shared_parameters")
-        for key in () if shared is None else shared():
-            if key in changed and key not in exempt:
+        fixed = [name for name in (() if shared is None else shared()) if name not in exempt]
+        for key in (key for name in fixed for key in spellings(self._cls, name)):
+            if key in changed:
                 hint = f"all nodes need the same {key}; set it in the top-level `parameters`"
                 raise FieldError(
                     changed[key], "a parameter that can be set per node", path=(key,), hint=hint
                 )
-        return {**(self._raw if isinstance(self._raw, Mapping) else {}), **own, **changed}
+        common = self._raw if isinstance(self._raw, Mapping) else {}
+        return override_parameters(self._cls, override_parameters(self._cls, common, own), changed)
 
     def _read(self, raw: object) -> dict[str, Any]:
         given = parse_parameters(self._protocol, raw, self._kinds)
@@ -160,7 +164,7 @@ class ProcessFactory:
         except FieldError:
             raise
         except Exception as error:  # a user's code may fail in any way
-            raise parameter_error(error, spec_of(self._cls).params, raw) from error
+            raise parameter_error(error, spec_of(self._cls).params, raw, self._cls) from error
         return process
 
 

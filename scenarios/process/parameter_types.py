@@ -28,6 +28,7 @@ __all__ = [
     "Schema",
     "check_nodes",
     "field_name",
+    "given_twice",
     "parse_as",
     "read_named",
     "schema_as",
@@ -45,11 +46,13 @@ def read_named(
     missing: str,
     kind: str = "parameter",
     hint: Callable[[str], str] = lambda key: "",
+    aliases: Mapping[str, str] | None = None,
 ) -> dict[str, Any]:
     """Parse a mapping of named values from a scenario, such as a protocol's parameters.
 
     Each value is converted by calling ``read(name, value)``. The result uses the Python field names
-    in ``known``: for example, the scenario key ``timeout`` becomes ``timeout_us``.
+    in ``known``: for example, the scenario key ``timeout`` becomes ``timeout_us``. ``aliases``
+    maps standard names to the names in ``known`` that they stand for.
 
     Raises:
         FieldErrors: If a key is unknown, a value is invalid, or a name in ``needed`` is absent.
@@ -58,26 +61,39 @@ def read_named(
     """
     values: dict[str, Any] = {}
     errors: list[FieldError] = []
+    standard = {name: name for name in known} | {n: a for a, n in (aliases or {}).items()}
+    accepted = {spelling: name for name in known for spelling in (name, standard[name])}
+    keys: dict[str, str] = {}
     for key, value in raw.items():
-        name = field_name(str(key), known)
-        if name is None:
-            error = unknown_name(key, map(written_name, known), what, (str(key),))
-            as_time = f"write {written_name(str(key))}: with a duration" if key in known else ""
+        spelled = field_name(str(key), accepted)
+        if spelled is None:
+            error = unknown_name(key, map(written_name, standard.values()), what, (str(key),))
+            as_time = f"write {written_name(str(key))}: with a duration" if key in accepted else ""
             why = as_time or hint(str(key)) or error.hint
             errors.append(FieldError(key, error.allowed, path=error.path, hint=why))
+            continue
+        name = accepted[spelled]
+        if keys.setdefault(name, str(key)) != str(key):
+            errors.append(given_twice(keys[name], str(key), (str(key),)))
             continue
         try:
             values[name] = read(name, value)
         except FieldError as error:
             errors.append(error.under(str(key)))
     errors += [
-        FieldError(None, missing, path=(name,), hint=f"add this {kind}")
-        for name in map(written_name, needed)
-        if name not in raw
+        FieldError(None, missing, path=(written_name(standard[name]),), hint=f"add this {kind}")
+        for name in needed
+        if name not in keys
     ]
     if errors:
         raise FieldErrors(errors)
     return values
+
+
+def given_twice(first: str, second: str, path: Path) -> FieldError:
+    """Return the error for a parameter that is given under both of its names."""
+    hint = f"{first} and {second} are two names of one parameter"
+    return FieldError(second, f"either {first} or {second}, not both", path=path, hint=hint)
 
 
 def parse_as(annotation: Any, value: object, *, duration: bool = False) -> Any:

@@ -17,6 +17,7 @@ from typing import Any, TypeVar, get_type_hints
 
 from splitbrain._runtime.parameters import (
     constructor_arguments,
+    key_aliases,
     option_annotations,
     parameter_annotations,
 )
@@ -44,8 +45,27 @@ _POSITIVE = ("interval_us", "period_us")
 
 
 def parameter_names(protocol: Protocol) -> list[str]:
-    """Return the parameter keys that a scenario may set for ``protocol``."""
-    return [written_name(name) for name in _annotations(protocol.cls)]
+    """Return the standard key of each parameter that a scenario may set for ``protocol``."""
+    spec = spec_of(protocol.cls)
+    return [written_name(spec.standard_name(name)) for name in _annotations(protocol.cls)]
+
+
+def accepted_keys(protocol: Protocol) -> list[str]:
+    """Return the `parameter_names`, and the other spelling of each that has two."""
+    return [*parameter_names(protocol), *key_aliases(protocol.cls).values()]
+
+
+def spellings(cls: type, key: str) -> tuple[str, ...]:
+    """Return all keys that name the same parameter as ``key``, the standard one first."""
+    return next((pair for pair in key_aliases(cls).items() if key in pair), (key,))
+
+
+def override_parameters(
+    cls: type, base: Mapping[Any, Any], overrides: Mapping[Any, Any]
+) -> dict[Any, Any]:
+    """Merge two layers of parameters, which may use different names for the same parameter."""
+    replaced = {other for key in overrides for other in spellings(cls, key) if other != key}
+    return {**{key: value for key, value in base.items() if key not in replaced}, **overrides}
 
 
 def _annotations(cls: type) -> dict[str, Any]:
@@ -88,7 +108,7 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
         allowed = f"a mapping, with kind-specific parameters under {', '.join(kinds.named)}"
         raise FieldError(raw, allowed)
     having = {
-        kind.name: () if has_custom_parser(kind.protocol) else parameter_names(kind.protocol)
+        kind.name: () if has_custom_parser(kind.protocol) else accepted_keys(kind.protocol)
         for kind in kinds
     }
     common = {key: value for key, value in raw.items() if key not in having}
@@ -103,7 +123,7 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
             continue
         shared = {key: common[key] for key in common if key in having[kind.name]}
         try:
-            made.append(read(kind, {**shared, **own}))
+            made.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))
         except FieldError as error:
             of_all = shared.keys() - own.keys()
             errors += [
@@ -164,6 +184,7 @@ def _by_annotation(
         needed=[n for n in known if spec.params.get(n) is _MISSING],
         missing="a value, it has no default",
         hint=hint,
+        aliases=spec.aliases,
     )
     options = option_annotations(cls, hints_of)
     try:
@@ -212,9 +233,12 @@ def parameters_schema(protocol: Protocol) -> Schema:
         return {"type": "object"}
     params, known = spec_of(cls).params, _annotations(cls)
     needed = [written_name(name) for name in known if params.get(name) is _MISSING]
+    properties = {written_name(n): _schema(cls, n, hint) for n, hint in known.items()}
+    for alias, key in key_aliases(cls).items():
+        properties[alias] = properties[key]
     return {
         "type": "object",
-        "properties": {written_name(n): _schema(cls, n, hint) for n, hint in known.items()},
+        "properties": properties,
         "required": needed,
         "additionalProperties": False,
     }
@@ -232,14 +256,21 @@ def _schema(cls: type, field: str, annotation: Any) -> Schema:
     return schema_as(annotation, duration=field.endswith("_us"))
 
 
-def parameter_error(error: Exception, names: Iterable[str], raw: object) -> FieldError:
+def parameter_error(
+    error: Exception, names: Iterable[str], raw: object, cls: type | None = None
+) -> FieldError:
     """Convert an exception from a protocol's parameter validation to a FieldError.
 
     If the exception's message starts with a parameter name, the error points to that parameter.
+    Pass the process class as ``cls`` if the parameter may have an alias.
     """
     why = str(error)
+    if cls is not None:
+        names = (*names, *spec_of(cls).aliases)
     named = [name for name in names if why.startswith((f"{name}=", f"{name} "))]
     if not named or not isinstance(raw, Mapping):
         return FieldError(raw, f"valid protocol parameters ({type(error).__name__}: {why})")
     key = written_name(named[0])
+    if cls is not None:
+        key = next((one for one in spellings(cls, key) if one in raw), key)
     return FieldError(raw.get(key), why.partition(": ")[2] or why, path=(key,))

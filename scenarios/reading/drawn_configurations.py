@@ -20,7 +20,13 @@ from splitbrain.scenarios.reading.draw_syntax import Choices, Dimension, Range, 
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scenario import read_scenario
-from splitbrain.scenarios.reading.setting_paths import overlap, resolve_path, values_at, with_values
+from splitbrain.scenarios.reading.setting_paths import (
+    overlap,
+    resolve_path,
+    values_at,
+    with_values,
+    without_alias,
+)
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.validation import FieldError, FieldErrors, format_field_path
 from splitbrain.sim.validation import Path as FieldPath
@@ -57,9 +63,11 @@ class _ConfigurationSpace:
 
         Raise ScenarioError if the chosen combination is invalid.
         """
-        streams = Streams(seed)  # one per entry, so that pinning one does not shift the others
+        # Each entry has its own stream, so that pinning one does not shift the others. Both names
+        # of a parameter select the same stream.
+        streams, raw = Streams(seed), self.base.raw
         settings = _merge(
-            dimension[int(streams[f"draw/{name}"].random() * len(dimension))]
+            dimension[int(streams[f"draw/{without_alias(raw, name)}"].random() * len(dimension))]
             for name, dimension in self.dimensions.items()
         )
         try:

@@ -8,6 +8,7 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
+from splitbrain.scenarios.process.parameter_types import given_twice
 from splitbrain.scenarios.reading.draw_syntax import Choices, Dimension, Range, parse_draw
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.setting_paths import (
@@ -16,6 +17,7 @@ from splitbrain.scenarios.reading.setting_paths import (
     resolve_path,
     values_at,
     with_values,
+    without_alias,
 )
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
@@ -63,8 +65,11 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     """
     changed: Raw = deepcopy(dict(raw))
     errors: list[FieldError] = []
+    spelled: dict[str, str] = {}
     for path, value in sorted(changes.items(), key=lambda change: change[0] != "draw"):
         try:
+            if (first := spelled.setdefault(without_alias(changed, path), path)) != path:
+                raise given_twice(first, path, tuple(path.split(".")))
             changed = with_values(_pin(changed, path, value), {path: value})
         except FieldError as error:
             errors.append(error)

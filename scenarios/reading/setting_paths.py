@@ -2,7 +2,7 @@
 
 A path consists of keys and zero-based list indexes joined by dots (``faults.0.for``). A check can
 also be addressed by its id (``checks.strong-completeness.bound``). Only keys that are valid in a
-scenario file can be set.
+scenario file can be set. Both names of a protocol parameter address the same setting.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
+from splitbrain._runtime.parameters import key_aliases
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
 from splitbrain.scenarios.reading.scenario import KEYS
@@ -58,7 +59,30 @@ def resolve_path(raw: Mapping[str, Any], dotted: str) -> Path:
     Paths that name the same setting give the same tuple. For example, a check can be named by its
     id or by its index.
     """
-    return _locate(deepcopy({**raw, "draw": None}), dotted)[1]
+    path = _locate(deepcopy({**raw, "draw": None}), dotted)[1]
+    return (*path[:-1], _aliases(raw, path[:-1]).get(str(path[-1]), path[-1]))
+
+
+def without_alias(raw: Mapping[str, Any], dotted: str) -> str:
+    """Return a dotted path in which a protocol parameter is named after its field."""
+    *parents, last = dotted.split(".")
+    return ".".join([*parents, _aliases(raw, tuple(parents)).get(last, last)])
+
+
+def _aliases(raw: Mapping[str, Any], path: Path) -> dict[str, str]:
+    """Return the `key_aliases` that apply to the keys of the mapping at ``path``."""
+    match path:
+        case ("parameters",) | ("node_parameters", _) | ("faults", _, "parameters"):
+            only = None
+        case ("parameters", kind_name):
+            only = kind_name
+        case _:
+            return {}
+    try:
+        kinds = [kind for kind in parse_kinds(raw.get("protocol")) if only in (None, kind.name)]
+        return {a: key for kind in kinds for a, key in key_aliases(kind.protocol.cls).items()}
+    except FieldError:  # the loader reports an invalid protocol later
+        return {}
 
 
 def overlap(one: Path, other: Path) -> bool:
@@ -91,8 +115,16 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
     """Resolve one segment of an override path to a mapping key or list index."""
     if isinstance(container, list):
         return _index(container, path, step)
+    if step in container:
+        return step
+    if path == ("draw",):
+        wanted = without_alias(raw, step)
+        return next((key for key in container if without_alias(raw, str(key)) == wanted), step)
+    for names_of_one in _aliases(raw, path).items():
+        if step in names_of_one:
+            return next((key for key in names_of_one if key in container), step)
     known = _valid_keys(raw, path)
-    if step in container or known is None or step in known:
+    if known is None or step in known:
         return step
     names = dict.fromkeys((*container, *known))
     where = format_field_path(path) or "a scenario"

@@ -209,23 +209,25 @@ _ROLE = ("current_term", "role")
 _MACHINE = ("machine", "sessions")
 
 CLUSTER_RULES = (
-    Rule("votes are noted", "", ("current_term", "voted_for"), _note_vote),
-    Rule("losses are noted", "", (), _note_loss),
+    Rule("record votes", "", ("current_term", "voted_for"), _note_vote),
+    Rule("record lost entries", "", (), _note_loss),
     Rule("election safety", "§5.2", _ROLE, _election),
     Rule("leaders are elected by majorities", "§5.2", _ROLE, _elected, ("configuration",)),
-    Rule("followers follow who was elected", "§5.2", (*_ROLE, "leader"), _follows, ("leader",)),
+    Rule("followers follow the elected leader", "§5.2", (*_ROLE, "leader"), _follows, ("leader",)),
     Rule("log matching", "§5.3", ("log",), _matching),
     Rule("leader completeness", "§5.4", _ROLE, _completeness),
     Rule("state machine safety", "§5.4.3", ("commit_index", "log"), _machine_safety),
-    Rule("leaders commit by entries of their term", "§5.4.2", ("commit_index",), _commits_own_term),
     Rule(
-        "what a leader commits a majority holds",
+        "only current-term entries commit directly", "§5.4.2", ("commit_index",), _commits_own_term
+    ),
+    Rule(
+        "committed entries are on a majority",
         "§5.3",
         ("commit_index",),
         _commits_held,
         ("configuration",),
     ),
-    Rule("equal logs make equal machines", "§2", ("last_applied",), _machines, _MACHINE),
+    Rule("equal logs give equal states", "§2", ("last_applied",), _machines, _MACHINE),
     Rule("equal snapshots", "§7", ("snapshot",), _snapshots, ("snapshot", *_MACHINE)),
 )
 """The Raft invariants that relate the states of several servers."""

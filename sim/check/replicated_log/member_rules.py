@@ -87,7 +87,7 @@ _ROLE = ("current_term", "role")
 
 MEMBER_RULES = (
     Rule(
-        "the latest configuration counts",
+        "servers use the latest configuration",
         "diss. §4.1",
         (*_CONFIGURATIONS, "log"),
         _latest,
@@ -96,7 +96,7 @@ MEMBER_RULES = (
     Rule("one change at a time", "diss. §4.1", _CONFIGURATIONS, _one_change, _CONFIGURATIONS),
     Rule("only voters lead", "diss. §4.2.2", _ROLE, _voter, _CONFIGURATIONS),
     Rule(
-        "leases need a bound",
+        "leases need a clock drift bound",
         "diss. §6.4.1",
         ("lease_from_us",),
         _drift_bound_declared,

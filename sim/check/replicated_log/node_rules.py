@@ -210,15 +210,15 @@ NODE_RULES = (
     Rule("terms are monotone", "figure 2", ("current_term",), _term),
     Rule("one vote per term", "§5.2", ("current_term", "voted_for"), _vote),
     Rule("candidates vote for themselves", "§5.2", (*_ROLE, "voted_for"), _own_vote),
-    Rule("who leads knows it", "§5.1", (*_ROLE, "leader"), _own_leader, ("leader",)),
+    Rule("leader id matches role", "§5.1", (*_ROLE, "leader"), _own_leader, ("leader",)),
     Rule("commit is monotone", "figure 2", _COMMIT, _commit),
     Rule("applied is monotone", "figure 2", _APPLIED, _applied, _APPLIED),
     Rule("applied ≤ committed", "§5.3", (*_APPLIED, *_COMMIT), _applied_committed, _APPLIED),
     Rule("commit ≤ last index", "§5.3", (*_COMMIT, *_LOG), _commit_last),
     Rule("leader append-only", "§5.3", _LOG, _append_only),
     Rule("terms in a log are monotone", "§5.3", _LOG, _terms_in_log),
-    Rule("entries are not of the future", "§5.3", (*_LOG, "current_term"), _future),
-    Rule("times in a log are monotone", "diss. §6.3", _LOG, _times_in_log),
+    Rule("entry terms ≤ current term", "§5.3", (*_LOG, "current_term"), _future),
+    Rule("timestamps in a log are monotone", "diss. §6.3", _LOG, _times_in_log),
     Rule("snapshots are monotone", "§7", _SNAPSHOT, _snapshot_monotone, _SNAPSHOT),
     Rule(
         "a snapshot holds committed entries only",
@@ -231,10 +231,10 @@ NODE_RULES = (
     Rule("match ≤ last index", "figure 2", (*_PROGRESS, "role"), _match_last, _PROGRESS),
     Rule("match < next", "figure 2", _PROGRESS, _next_match, _PROGRESS),
     Rule("match is monotone", "figure 2", (*_PROGRESS, "role"), _match_monotone, _PROGRESS),
+    Rule("own match = last index", "figure 2", (*_LOG, *_PROGRESS, "role"), _own_match, _PROGRESS),
     Rule(
-        "a leader holds its own log", "figure 2", (*_LOG, *_PROGRESS, "role"), _own_match, _PROGRESS
+        "acknowledged round ≤ current round", "diss. §6.4", ("acked", "round"), _rounds, ("acked",)
     ),
-    Rule("acknowledged rounds have begun", "diss. §6.4", ("acked", "round"), _rounds, ("acked",)),
     Rule("sessions are monotone", "diss. §6.3", _APPLIED, _sessions, ("sessions",)),
 )
 """The Raft invariants that concern a single server."""

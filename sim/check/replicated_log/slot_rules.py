@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 FIELDS = ("chosen", "last_applied", "machine", "sessions")
-_MACHINES = Skipped("equal logs make equal machines", "the fields `last_applied` and `machine`")
+_MACHINES = Skipped("equal logs give equal states", "the fields `last_applied` and `machine`")
 _SLOTS = Skipped("one value per slot", "`chosen` as a Log, a tuple or a Map by slot")
 
 

@@ -304,7 +304,7 @@ class ReplicatedLogInvariants:
 
     def _compare_ends(self) -> None:
         """Check, after the run, that servers at the same applied index have equal states."""
-        name = "equal logs make equal machines"
+        name = "equal logs give equal states"
         rule = next((rule for rule in self.rules if rule.name == name), None)
         if rule is None or name in dict(self._skipped()):
             return

@@ -22,6 +22,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code, require_importable_by_workers
 from splitbrain._api.loading import assignments, dotted, load_with
 from splitbrain._api.multi_run_results import BatchResult
+from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
@@ -190,6 +191,7 @@ def first_failing_seed(result: CampaignResult, kind: str | None = None) -> int:
     """Return the lowest seed that failed (with ``kind``, if given), or raise NoFailureError."""
     if not result.failing_seeds:
         raise NoFailureError(f"the campaign found no failure: {result.verdict.why}")
+    kind = kind and current_kind(kind)
     if kind is not None and kind not in result.failures:
         raise NoFailureError(f"no failure of kind {kind!r}; found: {', '.join(result.failures)}")
     return (result.failing_seeds if kind is None else result.failures[kind])[0]

@@ -35,13 +35,18 @@ class RootCauseResult:
     decision: Decision
 
     @property
-    def answer(self) -> str:
+    def conclusion(self) -> str:
         """The conclusion of the analysis.
 
         ``"event"``: one event decided the failure. ``"bound to fail"``: it was likely from the
-        start. ``"shared"``: a few events decided it together. ``"creeps up"``: many events each
+        start. ``"shared"``: a few events decided it together. ``"gradual"``: many events each
         contributed a little. ``"stopped"``: the budget ran out, so the analysis is inconclusive.
         """
+        return self.decision.conclusion
+
+    @property
+    def answer(self) -> str:
+        """The same as `conclusion`, except that ``"gradual"`` is spelled ``"creeps up"``."""
         return self.decision.answer
 
     @property
@@ -55,7 +60,7 @@ class RootCauseResult:
         return click.unstyle("\n".join(root_cause_lines(self.decision, {})))
 
     def __repr__(self) -> str:
-        run, cause = self.decision.run, self.answer if self.event is None else self.event.text
+        run, cause = self.decision.run, self.conclusion if self.event is None else self.event.text
         return f"<RootCauseResult {run.scenario.name} seed {run.seed}: {cause}>"
 
     def _repr_html_(self) -> str:

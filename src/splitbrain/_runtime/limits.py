@@ -36,7 +36,12 @@ def events_at_once() -> int:
 
 
 def set_limits(*, handler_s: float | None = None, events_at_once: int | None = None) -> None:
-    """Set the given limits for this process and for child processes started later."""
+    """Set the limits that detect a hung run, for this process and for children started later.
+
+    Args:
+        handler_s: Wall-clock seconds per handler call; 0 for no limit.
+        events_at_once: Events at one node and one instant of simulated time; 0 for no limit.
+    """
     given = {HANDLER_TIME: handler_s, EVENTS_AT_ONCE: events_at_once}
     for name, limit in given.items():
         if limit is not None:

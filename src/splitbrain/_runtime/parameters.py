@@ -2,7 +2,8 @@
 
 Values are parsed according to the parameter's annotation. A parameter ``x_us`` is written ``x``
 and takes a duration. The fields of an ``options`` dataclass are written at the top level, and
-``machine`` selects the ``initial`` state machine by name.
+``machine`` selects the ``initial`` state machine by name. A parameter with an alias may be written
+under either name.
 """
 
 from __future__ import annotations
@@ -40,6 +41,11 @@ def field_name(written: str, known: Mapping[str, Any]) -> str | None:
     if f"{written}_us" in known:
         return f"{written}_us"
     return written if written in known and not written.endswith("_us") else None
+
+
+def key_aliases(cls: type) -> dict[str, str]:
+    """Map the standard key of each parameter that has an alias to the key of its field."""
+    return {written_name(a): written_name(field) for a, field in spec_of(cls).aliases.items()}
 
 
 def hook_of(cls: type, name: str) -> Callable[..., Any] | None:

@@ -133,11 +133,12 @@ def command(
                 heard=report.update,
             )
     except NotReproducibleError as error:
-        data = {"schema": SCHEMA, "scenario": scenario.name, "answer": "not repeatable"}
+        conclusion = dict.fromkeys(("conclusion", "answer"), "not repeatable")
+        data = {"schema": SCHEMA, "scenario": scenario.name, **conclusion}
         print_result(as_json, data, [f"NOT REPEATABLE: {scenario.name}, {error}"])
         ctx.exit(INCONCLUSIVE)
     report.show(found)
-    ctx.exit(INCONCLUSIVE if found.answer == "stopped" else 0)
+    ctx.exit(INCONCLUSIVE if found.conclusion == "stopped" else 0)
 
 
 @dataclass(slots=True)
@@ -192,7 +193,7 @@ def _next_step_hint(found: Decision) -> str:
         budget = "--time" if "time" in found.stopped else "--runs"
         more = "" if found.stopped == CTRL_C else f" with a larger {budget}"
         return f"stopped ({found.stopped}); repeat the command{more} to continue"
-    if found.answer == "bound to fail" and scenario.nemesis is None and len(scenario.faults):
+    if found.conclusion == "bound to fail" and scenario.nemesis is None and len(scenario.faults):
         return "add --other-faults to test whether the scenario's listed faults caused the failure"
     return ""
 

@@ -105,5 +105,5 @@ def test_hybrid_clock_receive_rule_matches_figure_5(now: int) -> None:
 
 
 def test_zero_message_interval_is_rejected() -> None:
-    with pytest.raises(ScenarioError, match="tell"):
-        load_scenario("logical-clocks", ["parameters.tell=0ms"])
+    with pytest.raises(ScenarioError, match="send_interval"):
+        load_scenario("logical-clocks", ["parameters.send_interval=0ms"])

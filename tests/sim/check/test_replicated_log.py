@@ -30,8 +30,8 @@ from splitbrain.sim.topology.topology import Topology
 
 NODES = ("n1", "n2", "n3")
 NOTES = (  # what other rules rest on
-    "votes are noted",
-    "losses are noted",
+    "record votes",
+    "record lost entries",
     "election safety",
     "state machine safety",
 )
@@ -233,15 +233,15 @@ WRONG: dict[str, tuple[Any, ...]] = {
     "terms are monotone": (follower(lambda p: put(p, "current_term", p.current_term - 1)),),
     "one vote per term": (follower(lambda p: put(p, "voted_for", "n9")),),
     "candidates vote for themselves": (KeepsNoVote,),
-    "who leads knows it": (leader(lambda p: put(p, "leader", None)),),
+    "leader id matches role": (leader(lambda p: put(p, "leader", None)),),
     "commit is monotone": (follower(lambda p: put(p, "commit_index", 20)),),
     "applied is monotone": (follower(lambda p: put(p, "last_applied", p.last_applied - 1)),),
     "applied ≤ committed": (follower(lambda p: put(p, "last_applied", p.commit_index + 1)),),
     "commit ≤ last index": (follower(lambda p: put(p, "commit_index", p.last_index + 1)),),
     "leader append-only": (leader(change_last),),
     "terms in a log are monotone": (follower(lambda p: add(p, term=0)),),
-    "entries are not of the future": (follower(lambda p: add(p, term=p.current_term + 1)),),
-    "times in a log are monotone": (follower(lambda p: add(p, time_us=0)),),
+    "entry terms ≤ current term": (follower(lambda p: add(p, term=p.current_term + 1)),),
+    "timestamps in a log are monotone": (follower(lambda p: add(p, time_us=0)),),
     "snapshots are monotone": (
         follower(lambda p: put(p, "snapshot", replace(p.snapshot, last_index=5))),
     ),
@@ -258,33 +258,33 @@ WRONG: dict[str, tuple[Any, ...]] = {
         leader(lambda p: put(p, "next_index", p.next_index.set(peer(p), p.match_index[peer(p)]))),
     ),
     "match is monotone": (leader(lambda p: put(p, "match_index", p.match_index.set(peer(p), 3))),),
-    "a leader holds its own log": (
+    "own match = last index": (
         leader(lambda p: put(p, "match_index", p.match_index.delete(p.me))),
     ),
-    "acknowledged rounds have begun": (
+    "acknowledged round ≤ current round": (
         leader(lambda p: put(p, "acked", p.acked.set(peer(p), p.round + 1))),
     ),
     "sessions are monotone": (follower(older_sessions),),
     "election safety": (LeadsAtOnce, None, {"election_timeout_us": (150 * MS, 150 * MS)}),
     "leaders are elected by majorities": (LeadsAtOnce,),
-    "followers follow who was elected": (
+    "followers follow the elected leader": (
         follower(lambda p: put(p, "leader", next(n for n in NODES if n not in (p.me, p.leader)))),
     ),
     "log matching": (follower(change_last),),
     "leader completeness": (LosesItsLog, crash_leader, {"snapshot_every": 0}),
     "state machine safety": (StoresOther, None, {"seed": 2}),
-    "leaders commit by entries of their term": (CommitsAll, crash_leader, {"noop": False}),
-    "what a leader commits a majority holds": (CommitsAlone,),
-    "equal logs make equal machines": (
+    "only current-term entries commit directly": (CommitsAll, crash_leader, {"noop": False}),
+    "committed entries are on a majority": (CommitsAlone,),
+    "equal logs give equal states": (
         follower(lambda p: put(p, "machine", p.machine.apply(Append("y", "!"), 0)[0])),
     ),
     "equal snapshots": (SpoilsSnapshots,),
-    "the latest configuration counts": (
+    "servers use the latest configuration": (
         follower(lambda p: put(p, "configuration", Configuration(["n1"]))),
     ),
     "one change at a time": (ChangesAtWill, two_changes, {"catch_up_rounds": 0}),
     "only voters lead": (LearnerLeads, None, {"learners": ("n3",)}),
-    "leases need a bound": (leader(lambda p: put(p, "lease_from_us", 0)),),
+    "leases need a clock drift bound": (leader(lambda p: put(p, "lease_from_us", 0)),),
     "leases are exclusive": (
         KeepsLease,
         hand_over,
@@ -312,7 +312,7 @@ def test_a_log_may_be_compacted_up_to_what_is_committed() -> None:
 
 def test_a_leader_with_a_configuration_of_its_own_is_caught_without_snapshots() -> None:
     alone = leader(lambda p: put(p, "configuration", Configuration([p.me])))
-    assert caught(alone, snapshot_every=0).rule is BY_NAME["the latest configuration counts"]
+    assert caught(alone, snapshot_every=0).rule is BY_NAME["servers use the latest configuration"]
 
 
 def test_invalid_next_index_on_a_follower_is_reported() -> None:
@@ -321,7 +321,7 @@ def test_invalid_next_index_on_a_follower_is_reported() -> None:
 
 
 def test_every_rule_has_a_seeded_bug() -> None:
-    assert list(WRONG) == [name for name in BY_NAME if not name.endswith("are noted")]
+    assert list(WRONG) == [name for name in BY_NAME if not name.startswith("record ")]
     assert all(BY_NAME[name].source for name in WRONG)
     assert len(WRONG) >= 25
 

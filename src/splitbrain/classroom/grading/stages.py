@@ -22,6 +22,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw, describe_case
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario
+from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
 from splitbrain.sim.cluster import Cluster
 
 
@@ -106,11 +107,12 @@ def _failure(run: RunResult, spec: Spec, stage: Stage) -> Outcome | None:
         kind, violation = violations[0]
         reason = f"{run.error}\n{run.error.place}".strip() if run.error else violation.why
         return Outcome("failed", kind, reason)
+    may_skip = {current_rule_name(rule) for rule in (*spec.may_skip, *stage.may_skip)}
     for check, result in run.checks:
         if result.verdict != "ok":
             return Outcome("failed", check, f"inconclusive: {result.why}")
         for invariant, needs in result.skipped:
-            if invariant not in (*spec.may_skip, *stage.may_skip):
+            if invariant not in may_skip:
                 return Outcome("failed", f"{check}: {invariant}", f"not evaluated; needs {needs}")
     return None if run.passed else Outcome("failed", "inconclusive", run.verdict.why)
 

@@ -196,7 +196,7 @@ LESSON = Lesson(
             title="Try retries",
         ),
         Knob(
-            ("parameters.attempts=3", "parameters.remembers=true"),
+            ("parameters.attempts=3", "parameters.deduplicate=true"),
             Question(
                 """n1 still retries, but servers now record executed request ids on disk. How often
                 does n5 execute the request?""",

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
+from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
 from splitbrain.search.campaign.sweep import CampaignError
 from splitbrain.sim.campaign.result_store import Rows, decode_row
@@ -93,15 +94,16 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
     reasons: dict[str, str] = {}
     for place, row in enumerate(rows, 1):
         for failure in row["failures"]:
-            of_kind = places.setdefault(failure["kind"], [])
-            reasons.setdefault(failure["kind"], failure["why"])
+            name = current_kind(failure["kind"])
+            of_kind = places.setdefault(name, [])
+            reasons.setdefault(name, failure["why"])
             if of_kind[-1:] != [place]:
                 of_kind.append(place)
     if not places:
         raise CampaignError(
             f"{folder}: none of its {len(rows):,} seeds failed, so there is no fix to verify"
         )
-    kind = kind or max(places, key=lambda name: len(places[name]))
+    kind = current_kind(kind) if kind else max(places, key=lambda name: len(places[name]))
     if kind not in places:
         hint = did_you_mean(kind, places) or f"kinds found: {', '.join(places)}"
         raise CampaignError(f"{folder}: no failure of the kind {kind!r}; {hint}")

@@ -18,7 +18,7 @@ from splitbrain.sim.cluster.node import RunError
 SCHEMA = "splitbrain.decided/1"
 MAX_CONTINUATIONS = 2000
 """The default limit on continuations per analysis. A typical analysis needs about 150."""
-Answer = Literal["event", "bound to fail", "shared", "creeps up", "stopped", "not repeatable"]
+Conclusion = Literal["event", "bound to fail", "shared", "gradual", "stopped", "not repeatable"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,19 +76,19 @@ class Decision:
     of reruns that fail when they replay the run up to that point and then continue at random.
 
     Attributes:
-        answer: "event" if one event decided the failure; "bound to fail" if it was likely from the
-            start; "shared" if a few events together raise the failure rate by at least 0.5; "creeps
-            up" if the rate rises gradually; "stopped" if the budget ran out first.
+        conclusion: "event" if one event decided the failure; "bound to fail" if it was likely from
+            the start; "shared" if a few events together raise the failure rate by at least 0.5;
+            "gradual" if many events each raise it a little; "stopped" if the budget ran out first.
         curve: The failure rates at the start, around candidate events, and at the failure.
         event: The deciding event. ``before`` and ``after`` are the rates around it.
         by: "faults" if the fault schedule decided, "luck" if other randomness did, None if unknown.
-        span: For "creeps up", the points between which the rate rises most.
+        span: For "gradual", the points between which the rate rises most.
         steps: Without a deciding event, the main contributing events in time order.
         stopped: The exhausted budget, if one ended the search.
     """
 
     run: FailingRun
-    answer: Answer
+    conclusion: Conclusion
     runs: int
     curve: tuple[Point, ...]
     event: Event | None = None
@@ -98,6 +98,11 @@ class Decision:
     span: tuple[Point, Point] | None = None
     steps: tuple[Step, ...] = ()
     stopped: str = ""
+
+    @property
+    def answer(self) -> str:
+        """The `conclusion`, with "gradual" spelled "creeps up", which existing scripts expect."""
+        return "creeps up" if self.conclusion == "gradual" else self.conclusion
 
     @property
     def rise(self) -> float:
@@ -115,6 +120,7 @@ class Decision:
             "seed": run.seed,
             "kind": run.kind,
             "failed_us": run.time_us,
+            "conclusion": self.conclusion,
             "answer": self.answer,
             "event": self.event and self.event.to_json(),
             "before": self.before and self.before.to_json(),
@@ -174,7 +180,7 @@ def decision(search: Search) -> Decision:
         return Decision(run, "stopped", asked, curve, steps=steps, stopped=search.stopped)
     if sum(step.rise for step in steps) >= DECIDING_RISE:
         return Decision(run, "shared", asked, curve, steps=steps)
-    return Decision(run, "creeps up", asked, curve, span=steepest_span(curve), steps=steps)
+    return Decision(run, "gradual", asked, curve, span=steepest_span(curve), steps=steps)
 
 
 def _points(run: FailingRun, search: Search) -> dict[int, Point]:

@@ -44,13 +44,13 @@ def _conclusion(found: Decision) -> str:
             f"{found.event.text}. Before it {_percent(found.before.all_anew)} of all "
             f"continuations fail, after it {_percent(found.after.all_anew)}."
         )
-    if found.answer == "bound to fail":
+    if found.conclusion == "bound to fail":
         share = _percent(found.curve[0].all_anew)
         return (
             f"BOUND TO FAIL: {share} of all continuations fail from the start of the run. "
             "There is no deciding event."
         )
-    if found.answer == "shared":
+    if found.conclusion == "shared":
         these = "this event" if len(found.steps) == 1 else f"these {len(found.steps)} events"
         return (
             "SHARED by several events: none of them alone made the failure likely. The failure "
@@ -82,7 +82,7 @@ def _table(found: Decision) -> list[str]:
     curve = found.curve
     if not curve:
         return []
-    if found.answer == "shared":
+    if found.conclusion == "shared":
         curve = (curve[0], *(point for step in found.steps for point in (step.before, step.after)))
     # Adjacent steps share a point. Distinct points may be equal, so compare them by identity.
     rows = [*_timed_rows([point for point in found.curve if any(point is p for p in curve)])]

@@ -17,7 +17,7 @@ from typing import Any
 
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.report.failure_narrative import narrate_failure
-from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
@@ -159,7 +159,7 @@ def check_candidate_cache(file: Path) -> None:
 
 def _read(file: Path, kind: str) -> dict[str, int | None]:
     """Load the cached outcomes for a failure kind, skipping truncated or corrupt lines."""
-    answers = [row for row in recover_rows(file) if row.get("kind") == kind]
+    answers = [row for row in recover_rows(file) if current_kind(str(row.get("kind"))) == kind]
     return {
         str(row["case"]): row["at_us"]
         for row in answers

@@ -6,18 +6,18 @@ may_skip:  # these concern snapshots, or the internals of the bundled server
   - snapshots are monotone
   - a snapshot holds committed entries only
   - no gap between snapshot and log
-  - who leads knows it
-  - followers follow who was elected
-  - times in a log are monotone
+  - leader id matches role
+  - followers follow the elected leader
+  - timestamps in a log are monotone
   - match < next
-  - a leader holds its own log
-  - acknowledged rounds have begun
+  - own match = last index
+  - acknowledged round ≤ current round
   - sessions are monotone
   - equal snapshots
-  - the latest configuration counts
+  - servers use the latest configuration
   - one change at a time
   - only voters lead
-  - leases need a bound
+  - leases need a clock drift bound
   - leases are exclusive
   # A durable state machine is ahead of a volatile commit_index after a restart (dissertation, 3.8).
   - applied ≤ committed
