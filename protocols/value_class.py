@@ -21,7 +21,7 @@ def value_class(cls: C) -> C:
     has_hash, has_init = ("__hash__" in cls.__dict__, "__init__" in cls.__dict__)
     made: Any = dataclasses.dataclass(frozen=True, slots=True)(cls)
     fields = dataclasses.fields(made)
-    plain = all(f.init and not f.kw_only and f.default_factory is MISSING for f in fields)
+    plain = all(f.init and not f.kw_only for f in fields)
     if plain and not has_init and not hasattr(made, "__post_init__"):
         made.__init__ = _fast_init(made, fields)
     if not fields and not has_hash:  # most timers: the runtime looks them up all the time
@@ -31,17 +31,21 @@ def value_class(cls: C) -> C:
 
 def _fast_init(cls: type, fields: tuple[dataclasses.Field[Any], ...]) -> Callable[..., None]:
     """Generate an ``__init__`` that sets slots directly, twice as fast as the dataclass's own."""
-    scope: dict[str, Any] = {}
+    scope: dict[str, Any] = {"_MISSING": MISSING}
     params, lines = [], ["    pass"]
     for field in fields:
         owner = next(c for c in cls.__mro__ if field.name in c.__dict__)
         scope[f"_set_{field.name}"] = owner.__dict__[field.name].__set__
-        lines.append(f"    _set_{field.name}(self, {field.name})")
-        if field.default is MISSING:
+        if field.default_factory is not MISSING:
+            scope[f"_factory_{field.name}"] = field.default_factory
+            params.append(f"{field.name}=_MISSING")
+            lines.append(f"    if {field.name} is _MISSING: {field.name} = _factory_{field.name}()")
+        elif field.default is MISSING:
             params.append(field.name)
         else:
             scope[f"_default_{field.name}"] = field.default
             params.append(f"{field.name}=_default_{field.name}")
+        lines.append(f"    _set_{field.name}(self, {field.name})")
     exec(f"def __init__(self, {', '.join(params)}):\n" + "\n".join(lines), scope)
     init: Callable[..., None] = scope["__init__"]
     init.__qualname__ = f"{cls.__qualname__}.__init__"

@@ -21,15 +21,15 @@ class Locks:
 
     held: Map[Tx, LockSets] = field(default_factory=Map)
 
-    def free(self, tx: Tx, shared: Iterable[str], exclusive: Iterable[str]) -> bool:
+    def can_acquire(self, tx: Tx, shared: Iterable[str], exclusive: Iterable[str]) -> bool:
         """Return whether ``tx`` can acquire these locks without a conflict."""
         reads, writes = frozenset(shared), frozenset(exclusive)
         return not any(
-            other != tx and (writes & (theirs_shared | theirs) or reads & theirs)
-            for other, (theirs_shared, theirs) in self.held.raw_items()
+            other != tx and (writes & (other_reads | other_writes) or reads & other_writes)
+            for other, (other_reads, other_writes) in self.held.raw_items()
         )
 
-    def take(self, tx: Tx, shared: Iterable[str], exclusive: Iterable[str]) -> Locks:
+    def acquire(self, tx: Tx, shared: Iterable[str], exclusive: Iterable[str]) -> Locks:
         """Return the lock table with these locks granted to ``tx``."""
         return Locks(self.held.set(tx, (frozenset(shared), frozenset(exclusive))))
 

@@ -1,5 +1,16 @@
 """Paxos Commit: the votes of a transaction are agreed on by Paxos, so that no crash blocks it.
 
+Algorithm
+  1. Each participant's vote is the value of one instance of Paxos. The participant proposes it to
+     the acceptors in ballot 0 (`send_vote`).
+  2. An acceptor that has accepted every participant's vote forces them to its log and reports them
+     to the leader (`receive_2a`).
+  3. When a majority has reported in one ballot, the votes are chosen. The transaction commits if
+     all of them are yes (`learn`).
+  4. A node that times out runs both phases of Paxos in a higher ballot (`start_ballot`). It
+     proposes the votes that a majority reports, and no for any that is missing (`choose_vote`).
+
+  The outcome depends only on the chosen votes, so all leaders compute the same one.
 Claim
   Atomicity as in two-phase commit, under any message loss and crashes. If F + 1 of 2F + 1 acceptors
   can communicate for long enough, in-doubt participants learn the outcome even with the coordinator
@@ -11,7 +22,7 @@ Paper
 Assumptions
   Crash-recovery with stable storage; messages may be lost, delayed, duplicated and reordered.
   Termination needs a ballot (two round trips) to fit into ``MAX_BACKOFF`` timeouts.
-Chapters
+Modules
   Locks, log, votes and the store are those of ``two_phase``. Here: the participant, who proposes
   its own vote in ballot 0; the acceptors; the leaders of higher ballots; learning the outcome.
 Left out
@@ -149,26 +160,7 @@ class PaxosCommit(TwoPhaseCommit):
     backoffs: Map[Tx, Backoff] = volatile(Map())
     learned: Map[Tx, Map[NodeId, Ballot]] = volatile(Map())  # each acceptor's last 2b ballot
 
-    def quorum(self) -> tuple[tuple[NodeId, ...], int]:
-        """Return the acceptors and the size of a majority, F + 1."""
-        nodes = self.acceptors or self.members
-        return nodes, len(nodes) // 2 + 1
-
-    def acknowledged(self, commit: bool) -> bool:
-        """Return False: acks are unnecessary because the acceptors retain the outcome."""
-        return False
-
-    def forced(self, commit: bool) -> bool:
-        """Return whether the outcome must be forced to the log, which is true only for an abort.
-
-        Otherwise a participant could forget its no vote and propose a second vote in ballot 0.
-        """
-        return not commit
-
-    def record_decision(self, ctx: Context, record: Decision) -> None:
-        """Log nothing: the acceptors already have the votes on stable storage."""
-
-    # -- ballot 0: each participant proposes its own vote (§4.2) ------------------------------
+    # -- ballot 0: each participant proposes its own vote (§4.2) ---------------------------
 
     @on(Prepare)
     def receive_prepare(self, ctx: Context, src: NodeId, m: Prepare) -> None:
@@ -176,18 +168,23 @@ class PaxosCommit(TwoPhaseCommit):
         if m.tx not in self.outcomes:
             super().receive_prepare(ctx, src, m)
 
-    def cast(
+    def send_vote(
         self, ctx: Context, coordinator: NodeId, participants: tuple[NodeId, ...], vote: Vote
     ) -> None:
         """Send this participant's vote to the acceptors as a proposal in ballot 0.
 
         Ballot 0 is reserved for the participant, so Paxos phase 1 is skipped.
         """
-        nodes, majority = self.quorum()
+        nodes, majority = self.acceptors_and_majority()
         for node in nodes[:majority]:
-            self.post(ctx, node, Phase2a(vote.tx, FIRST, participants, Map({self.me: vote})))
+            self.send_to(ctx, node, Phase2a(vote.tx, FIRST, participants, Map({self.me: vote})))
 
-    # -- acceptor (§4.1) ----------------------------------------------------------------------
+    def acceptors_and_majority(self) -> tuple[tuple[NodeId, ...], int]:
+        """Return the acceptors and the size of a majority, F + 1."""
+        nodes = self.acceptors or self.members
+        return nodes, len(nodes) // 2 + 1
+
+    # -- acceptor (§4.1) -------------------------------------------------------------------
 
     @on(Phase1a)
     def receive_1a(self, ctx: Context, src: NodeId, m: Phase1a) -> None:
@@ -195,8 +192,8 @@ class PaxosCommit(TwoPhaseCommit):
         state = self.accepted.get(m.tx) or Accepted(m.tx)
         if m.ballot > state.ballot:
             state = replace(state, ballot=m.ballot)
-            self.remember(ctx, state)
-        self.post(ctx, src, Phase1b(m.tx, state.ballot, state.votes))
+            self.force_acceptor_state(ctx, state)
+        self.send_to(ctx, src, Phase1b(m.tx, state.ballot, state.votes))
 
     @on(Phase2a)
     def receive_2a(self, ctx: Context, src: NodeId, m: Phase2a) -> None:
@@ -211,60 +208,113 @@ class PaxosCommit(TwoPhaseCommit):
         state = Accepted(m.tx, m.ballot, votes)
         self.accepted = self.accepted.set(m.tx, state)
         if len(votes) == len(m.participants):
-            self.remember(ctx, state)
+            self.force_acceptor_state(ctx, state)
             response = Phase2b(
                 m.tx, m.ballot, Map({node: vote for node, (_, vote) in votes.items()})
             )
             leader = m.ballot[1] or m.tx[0]
             for node in dict.fromkeys((leader, *(m.participants if self.faster else ()))):
-                self.post(ctx, node, response)
+                self.send_to(ctx, node, response)
 
-    def remember(self, ctx: Context, state: Accepted) -> None:
+    def force_acceptor_state(self, ctx: Context, state: Accepted) -> None:
         """Update the acceptor's state and force it to the log."""
         self.accepted = self.accepted.set(state.tx, state)
         self.force(ctx, state)
 
-    # -- leader of a higher ballot (§4.1, §4.2) -----------------------------------------------
+    # -- learning the outcome (§4.2) -------------------------------------------------------
+
+    @on(Phase2b)
+    def receive_2b(self, ctx: Context, src: NodeId, m: Phase2b) -> None:
+        """Count a phase 2b message.
+
+        Decide the transaction once a majority of acceptors has accepted the participants' votes in
+        the same ballot.
+        """
+        if self.awaits_outcome(m.tx):
+            ballots = self.learned.get(m.tx, Map()).set(src, m.ballot)
+            self.learned = self.learned.set(m.tx, ballots)
+            if self.is_chosen(list(ballots.values()).count(m.ballot)):
+                self.learn(ctx, m.tx, m.votes)
+
+    def is_chosen(self, acceptors: int) -> bool:
+        """Return whether this number of acceptors is a majority."""
+        return acceptors >= self.acceptors_and_majority()[1]
+
+    def learn(self, ctx: Context, tx: Tx, votes: Votes) -> None:
+        """Decide the transaction from the votes that Paxos chose, and notify the participants.
+
+        The transaction commits only if every vote is yes. This is phase 3 of Paxos Commit.
+        """
+        commit, pending = all(vote.yes for vote in votes.values()), self.table.get(tx)
+        if pending is None:
+            self.send_decision(ctx, Decide(tx, commit), tuple(votes))
+        else:
+            self.table = self.table.set(tx, self.with_chosen_votes(ctx, pending, votes))
+            self.decide(ctx, tx, commit, "a participant voted no, or not in time")
+        self.discard_ballots(tx)
+
+    def with_chosen_votes(self, ctx: Context, pending: Pending, votes: Votes) -> Pending:
+        """Return the coordinator's transaction record with the chosen yes votes added.
+
+        Each yes vote also contributes the values that its participant read.
+        """
+        for node, vote in votes.items():
+            if vote.yes:
+                ctx.observe(Counted(vote.tx, node))
+                pending = pending.with_response(node, vote.found)
+        return pending
+
+    def send_decision(self, ctx: Context, outcome: Decide, nodes: tuple[NodeId, ...]) -> None:
+        """Send the commit or abort decision to ``nodes``.
+
+        In Faster Paxos Commit, skip remote nodes, which learn the decision from the acceptors.
+        """
+        super().send_decision(
+            ctx, outcome, tuple(n for n in nodes if n == self.me or not self.faster)
+        )
+
+    def apply_outcome(self, tx: Tx, commit: bool) -> None:
+        """Apply the outcome and discard the transaction's ballot state."""
+        super().apply_outcome(tx, commit)
+        self.discard_ballots(tx)
+
+    def discard_ballots(self, tx: Tx) -> None:
+        """Discard the phase 1b and 2b responses collected for ``tx``."""
+        if tx in self.leads:
+            self.leads = self.leads.delete(tx)
+        if tx in self.backoffs:
+            self.backoffs = self.backoffs.delete(tx)
+        if tx in self.learned:
+            self.learned = self.learned.delete(tx)
+
+    # -- leader of a higher ballot (§4.1, §4.2) --------------------------------------------
 
     @on_timer(VotesDue)
-    def votes_missing(self, ctx: Context, t: VotesDue) -> None:
+    def on_vote_timeout(self, ctx: Context, t: VotesDue) -> None:
         """Start a new ballot when the coordinator times out."""
-        ctx.set_timer(t, after=self.back_off(t.tx, self.vote_timeout_us))
-        self.lead(ctx, t.tx)
+        ctx.set_timer(t, after=self.next_ballot_timeout(t.tx, self.vote_timeout_us))
+        self.start_ballot(ctx, t.tx)
 
     @on_timer(StillInDoubt)
-    def ask(self, ctx: Context, t: StillInDoubt) -> None:
+    def on_decision_timeout(self, ctx: Context, t: StillInDoubt) -> None:
         """Start a new ballot when an in-doubt participant times out."""
         if t.tx in self.prepared:
-            ctx.set_timer(t, after=self.back_off(t.tx, self.inquire_us))
-            self.lead(ctx, t.tx)
+            ctx.set_timer(t, after=self.next_ballot_timeout(t.tx, self.inquire_us))
+            self.start_ballot(ctx, t.tx)
 
-    def back_off(self, tx: Tx, timeout_us: int) -> Delay:
-        """Return the timeout for the transaction's next ballot, applying exponential backoff.
-
-        Those ballots were preempted or abandoned too early. Without a majority a longer wait cannot
-        help, and would only delay the decision after a partition heals. Growth is slow and capped
-        because ballots also fail by message loss.
-        """
-        backoff = self.backoffs.get(tx, Backoff())
-        if len(backoff.answered) >= self.quorum()[1]:
-            backoff = Backoff(min(backoff.factor + 1, MAX_BACKOFF))
-            self.backoffs = self.backoffs.set(tx, backoff)
-        return backoff.factor * timeout_us, 2 * backoff.factor * timeout_us
-
-    def lead(self, ctx: Context, tx: Tx) -> None:
+    def start_ballot(self, ctx: Context, tx: Tx) -> None:
         """Send phase 1a for all Paxos instances of the transaction at once."""
         self.number += 1
         ballot = (self.number, self.me, self.boots)
         self.leads = self.leads.set(tx, Leading(ballot, Map()))
-        for node in self.quorum()[0]:
-            self.post(ctx, node, Phase1a(tx, ballot))
+        for node in self.acceptors_and_majority()[0]:
+            self.send_to(ctx, node, Phase1a(tx, ballot))
 
     @on(Phase1b)
     def receive_1b(self, ctx: Context, src: NodeId, m: Phase1b) -> None:
         """Record a promise, and send phase 2a once a majority has promised."""
         self.number = max(self.number, m.ballot[0])
-        leading, (nodes, majority) = self.leads.get(m.tx), self.quorum()
+        leading, (nodes, majority) = self.leads.get(m.tx), self.acceptors_and_majority()
         if leading is None:
             return
         backoff = self.backoffs.get(m.tx, Backoff())
@@ -274,87 +324,53 @@ class PaxosCommit(TwoPhaseCommit):
         leading = replace(leading, promises=leading.promises.set(src, m.votes))
         self.leads = self.leads.set(m.tx, leading)
         if len(leading.promises) == majority:
-            voters = self.voters(m.tx)
-            votes = Map({node: self.choose(leading, m.tx, node) for node in voters})
+            voters = self.participants_of(m.tx)
+            votes = Map({node: self.choose_vote(leading, m.tx, node) for node in voters})
             for node in nodes:
-                self.post(ctx, node, Phase2a(m.tx, m.ballot, voters, votes))
+                self.send_to(ctx, node, Phase2a(m.tx, m.ballot, voters, votes))
 
-    def choose(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
+    def choose_vote(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
         """Return the vote to propose for ``participant`` in phase 2a.
 
         This is the highest-ballot vote that the acceptors reported, or a no vote if they reported
         none.
         """
+        # A chosen vote was accepted by a majority, which overlaps the majority that promised. So if
+        # nobody reports a vote, none was chosen, and the promises keep it so in all lower ballots.
         reported = [
             votes[participant] for votes in leading.promises.values() if participant in votes
         ]
         return max(reported, key=lambda accepted: accepted[0])[1] if reported else Vote(tx, False)
 
-    # -- learning the outcome (§4.2) ----------------------------------------------------------
+    def next_ballot_timeout(self, tx: Tx, timeout_us: int) -> Delay:
+        """Return the timeout for the transaction's next ballot, with randomized backoff.
 
-    @on(Phase2b)
-    def receive_2b(self, ctx: Context, src: NodeId, m: Phase2b) -> None:
-        """Count a phase 2b message.
-
-        Decide the transaction once a majority of acceptors has accepted the participants' votes in
-        the same ballot.
+        The timeout grows only if a majority of acceptors has responded, which shows that the
+        earlier ballots were preempted or abandoned too early. Without a majority a longer wait
+        cannot help, and would only delay the decision after a partition heals. Growth is slow and
+        capped because ballots also fail by message loss.
         """
-        if self.is_open(m.tx):
-            ballots = self.learned.get(m.tx, Map()).set(src, m.ballot)
-            self.learned = self.learned.set(m.tx, ballots)
-            if self.is_chosen(list(ballots.values()).count(m.ballot)):
-                self.learn(ctx, m.tx, m.votes)
+        backoff = self.backoffs.get(tx, Backoff())
+        if len(backoff.answered) >= self.acceptors_and_majority()[1]:
+            backoff = Backoff(min(backoff.factor + 1, MAX_BACKOFF))
+            self.backoffs = self.backoffs.set(tx, backoff)
+        return backoff.factor * timeout_us, 2 * backoff.factor * timeout_us
 
-    def is_chosen(self, acceptors: int) -> bool:
-        """Return whether this number of acceptors is a majority."""
-        return acceptors >= self.quorum()[1]
+    # -- logging and recovery --------------------------------------------------------------
 
-    def learn(self, ctx: Context, tx: Tx, votes: Votes) -> None:
-        """Decide the transaction from the votes that Paxos chose, and notify the participants.
+    def needs_ack(self, commit: bool) -> bool:
+        """Return False: acks are unnecessary because the acceptors retain the outcome."""
+        return False
 
-        The transaction commits only if every vote is yes. This is phase 3 of Paxos Commit.
+    def must_force(self, commit: bool) -> bool:
+        """Return whether the outcome must be forced to the log, which is true only for an abort.
+
+        Otherwise a participant could forget its no vote and propose a second vote in ballot 0.
         """
-        commit, pending = all(vote.yes for vote in votes.values()), self.table.get(tx)
-        if pending is None:
-            self.tell(ctx, Decide(tx, commit), tuple(votes))
-        else:
-            self.table = self.table.set(tx, self.counted(ctx, pending, votes))
-            self.decide(ctx, tx, commit, "a participant voted no, or not in time")
-        self.forget(tx)
+        return not commit
 
-    def counted(self, ctx: Context, pending: Pending, votes: Votes) -> Pending:
-        """Return the coordinator's transaction record with the chosen yes votes added.
-
-        Each yes vote also contributes the values that its participant read.
-        """
-        for node, vote in votes.items():
-            if vote.yes:
-                ctx.observe(Counted(vote.tx, node))
-                pending = pending.heard(node, vote.found)
-        return pending
-
-    def tell(self, ctx: Context, outcome: Decide, nodes: tuple[NodeId, ...]) -> None:
-        """Send the commit or abort decision to ``nodes``.
-
-        In Faster Paxos Commit, skip remote nodes, which learn the decision from the acceptors.
-        """
-        super().tell(ctx, outcome, tuple(n for n in nodes if n == self.me or not self.faster))
-
-    def apply(self, tx: Tx, commit: bool) -> None:
-        """Apply the outcome and discard the transaction's ballot state."""
-        super().apply(tx, commit)
-        self.forget(tx)
-
-    def forget(self, tx: Tx) -> None:
-        """Discard the phase 1b and 2b responses collected for ``tx``."""
-        if tx in self.leads:
-            self.leads = self.leads.delete(tx)
-        if tx in self.backoffs:
-            self.backoffs = self.backoffs.delete(tx)
-        if tx in self.learned:
-            self.learned = self.learned.delete(tx)
-
-    # -- recovery -----------------------------------------------------------------------------
+    def record_decision(self, ctx: Context, record: Decision) -> None:
+        """Log nothing: the acceptors already have the votes on stable storage."""
 
     def redo(self, record: object) -> None:
         """Replay one log record into the acceptor's or participant's state."""

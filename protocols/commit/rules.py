@@ -44,22 +44,22 @@ class CommitNode(WriteAheadLog):
     inquire_us: int = 500 * MS
     resend_us: int = 1 * SECOND
 
-    def presumed(self) -> bool:
+    def presumes_commit(self) -> bool:
         """Return whether a forgotten transaction is presumed to have committed."""
         return self.presume == "commit"
 
-    def acknowledged(self, commit: bool) -> bool:
+    def needs_ack(self, commit: bool) -> bool:
         """Return whether participants must acknowledge the given decision (commit or abort)."""
-        return self.presume == "nothing" or commit != self.presumed()
+        return self.presume == "nothing" or commit != self.presumes_commit()
 
-    def forced(self, commit: bool) -> bool:
+    def must_force(self, commit: bool) -> bool:
         """Return whether participants must force the given decision to their logs.
 
         A decision must be forced before it is acknowledged.
         """
-        return self.acknowledged(commit)
+        return self.needs_ack(commit)
 
-    def post(self, ctx: Context, dst: NodeId, m: object) -> None:
+    def send_to(self, ctx: Context, dst: NodeId, m: object) -> None:
         """Send a message, or handle it immediately if it is addressed to this node."""
         if dst == self.me:
             dispatch(self, Receive(dst, m), ctx)

@@ -1,5 +1,16 @@
 """Three-phase commit: two-phase commit that does not block when its coordinator crashes.
 
+Algorithm
+  1. Participants vote as in two-phase commit.
+  2. If all vote yes, the coordinator sends PreCommit (`send_pre_commit`). A participant that
+     receives it is *committable*: it is no longer *uncertain* whether all voted yes.
+  3. The coordinator commits once each participant has acknowledged or timed out
+     (`end_pre_commit_phase`).
+  4. If the coordinator falls silent, a participant replaces it, collects the states of the others
+     and decides from them (`apply_termination_rules`).
+
+  The extra phase ensures that no node commits while an operational node is uncertain. Survivors
+  that are all uncertain can therefore abort, where two-phase commit would have to wait.
 Claim
   Atomicity as in two-phase commit. Unless every node of a transaction crashes (a total failure),
   the nodes that are up finish it without those that are down.
@@ -11,7 +22,7 @@ Assumptions
   Crash-recovery with stable storage. No message loss or partitions, and every message takes less
   than half of ``answer_timeout_us``. In a partition each side terminates independently, and one may
   commit while the other aborts.
-Chapters
+Modules
   Locks, log, votes and the store are those of ``two_phase``. This module adds the pre-commit phase
   and the termination protocol.
 Left out
@@ -131,7 +142,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
     states: Map[Tx, Map[NodeId, State]] = volatile(Map())  # state reports received so far
     awaited: Map[Tx, frozenset[NodeId]] = volatile(Map())  # whose PreCommitted is missing
 
-    def lists_participants(self) -> bool:
+    def must_log_participants(self) -> bool:
         """Return True, because three-phase commit always logs the participant list.
 
         A recovering coordinator needs the list to ask the participants for the outcome.
@@ -140,11 +151,11 @@ class ThreePhaseCommit(TwoPhaseCommit):
 
     # -- the pre-commit phase ---------------------------------------------------------------
 
-    def agreed(self, ctx: Context, tx: Tx) -> None:
+    def on_all_voted_yes(self, ctx: Context, tx: Tx) -> None:
         """Start the pre-commit phase after a unanimous yes vote."""
         ctx.cancel_timer(VotesDue(tx))
         self.committable = self.committable | {tx}
-        self.make_committable(ctx, tx, self.voters(tx))
+        self.send_pre_commit(ctx, tx, self.participants_of(tx))
 
     @on(Vote)
     def receive_vote(self, ctx: Context, src: NodeId, m: Vote) -> None:
@@ -156,13 +167,13 @@ class ThreePhaseCommit(TwoPhaseCommit):
         if m.tx not in self.back and m.tx not in self.committable:
             super().receive_vote(ctx, src, m)
 
-    def make_committable(self, ctx: Context, tx: Tx, nodes: Iterable[NodeId]) -> None:
+    def send_pre_commit(self, ctx: Context, tx: Tx, nodes: Iterable[NodeId]) -> None:
         """Send PreCommit to ``nodes`` and wait for their acknowledgements."""
-        some = sorted(nodes, key=lambda node: node == self.me)  # itself last, as it answers at once
-        self.awaited = self.awaited.set(tx, frozenset(some))
+        recipients = sorted(nodes, key=lambda node: node == self.me)  # this node answers at once
+        self.awaited = self.awaited.set(tx, frozenset(recipients))
         ctx.set_timer(PreCommitsDue(tx), after=self.answer_timeout_us)
-        for node in some:
-            self.post(ctx, node, PreCommit(tx))
+        for node in recipients:
+            self.send_to(ctx, node, PreCommit(tx))
 
     @on(PreCommit)
     def receive_pre_commit(self, ctx: Context, src: NodeId, m: PreCommit) -> None:
@@ -175,7 +186,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
             self.committable = self.committable | {m.tx}
             ctx.set_timer(StillInDoubt(m.tx), after=self.inquire_us)
         if m.tx in self.prepared or self.outcomes.get(m.tx):
-            self.post(ctx, src, PreCommitted(m.tx))
+            self.send_to(ctx, src, PreCommitted(m.tx))
 
     @on(PreCommitted)
     def receive_pre_committed(self, ctx: Context, src: NodeId, m: PreCommitted) -> None:
@@ -183,10 +194,10 @@ class ThreePhaseCommit(TwoPhaseCommit):
         if m.tx in self.awaited:
             self.awaited = self.awaited.set(m.tx, self.awaited[m.tx] - {src})
             if not self.awaited[m.tx]:
-                self.all_committable(ctx, PreCommitsDue(m.tx))
+                self.end_pre_commit_phase(ctx, PreCommitsDue(m.tx))
 
     @on_timer(PreCommitsDue)
-    def all_committable(self, ctx: Context, t: PreCommitsDue) -> None:
+    def end_pre_commit_phase(self, ctx: Context, t: PreCommitsDue) -> None:
         """Commit the transaction when all PreCommit acknowledgements have arrived or timed out.
 
         A node that did not acknowledge is assumed to be down, and asks for the outcome when it
@@ -194,12 +205,12 @@ class ThreePhaseCommit(TwoPhaseCommit):
         """
         ctx.cancel_timer(t)
         self.awaited = self.awaited.delete(t.tx)
-        self.finish(ctx, t.tx, True)
+        self.decide_and_broadcast(ctx, t.tx, True)
 
     # -- the termination protocol -----------------------------------------------------------
 
     @on_timer(StillInDoubt)
-    def ask(self, ctx: Context, t: StillInDoubt) -> None:
+    def on_decision_timeout(self, ctx: Context, t: StillInDoubt) -> None:
         """Ask the next participant to replace the transaction's unresponsive coordinator.
 
         A node that has not crashed finishes the transaction within ``inquire_us`` of being asked.
@@ -209,49 +220,49 @@ class ThreePhaseCommit(TwoPhaseCommit):
         If this node has itself recovered from a crash, it asks all nodes for the outcome instead,
         because it may have missed the decision and cannot infer a crash from silence.
         """
-        if self.is_passive(t.tx):
+        if self.is_recovered_in_doubt(t.tx):
             ctx.set_timer(t, after=self.inquire_us)
             self.collect_states(ctx, Inquire(t.tx))
-        elif self.is_open(t.tx):
-            order, turn = self.voters(t.tx), self.tried.get(t.tx, 0)
+        elif self.awaits_outcome(t.tx):
+            order, turn = self.participants_of(t.tx), self.tried.get(t.tx, 0)
             self.tried = self.tried.set(t.tx, turn + 1)
             ctx.set_timer(t, after=self.inquire_us)
-            self.post(ctx, order[turn % len(order)], TakeOver(t.tx))
+            self.send_to(ctx, order[turn % len(order)], TakeOver(t.tx))
 
     @on(TakeOver)
     def receive_take_over(self, ctx: Context, src: NodeId, m: TakeOver) -> None:
         """Reply with the outcome if it is known; otherwise request every node's state."""
         state = self.state_of(ctx, m.tx)
         if state in (State.COMMITTED, State.ABORTED):
-            self.post(ctx, src, Decide(m.tx, state is State.COMMITTED))
-        elif not (self.is_passive(m.tx) or m.tx in self.states or m.tx in self.awaited):
+            self.send_to(ctx, src, Decide(m.tx, state is State.COMMITTED))
+        elif not (self.is_recovered_in_doubt(m.tx) or m.tx in self.states or m.tx in self.awaited):
             self.collect_states(ctx, StateRequest(m.tx))
 
-    def is_passive(self, tx: Tx) -> bool:
+    def is_recovered_in_doubt(self, tx: Tx) -> bool:
         """Return whether this node must leave the termination protocol to other nodes.
 
         That is the case if it recovered from a crash without knowing the transaction's outcome.
         """
-        return tx in self.back and self.is_open(tx)
+        return tx in self.back and self.awaits_outcome(tx)
 
     def collect_states(self, ctx: Context, request: StateRequest | Inquire) -> None:
         """Send ``request`` to the transaction's other nodes and wait for their states."""
         tx = request.tx
         self.states = self.states.set(tx, Map({self.me: self.state_of(ctx, tx)}))
         ctx.set_timer(StatesDue(tx), after=self.answer_timeout_us)
-        for node in self.everybody(tx):
+        for node in self.nodes_of(tx):
             if node != self.me:
                 ctx.send(node, request)
 
-    def everybody(self, tx: Tx) -> tuple[NodeId, ...]:
+    def nodes_of(self, tx: Tx) -> tuple[NodeId, ...]:
         """Return the transaction's coordinator and participants."""
-        return tuple(dict.fromkeys((tx[0], *self.voters(tx))))
+        return tuple(dict.fromkeys((tx[0], *self.participants_of(tx))))
 
     @on(StateRequest)
     def receive_state_request(self, ctx: Context, src: NodeId, m: StateRequest) -> None:
         """Report this node's state and wait for the new coordinator."""
         self.receive_inquiry(ctx, src, Inquire(m.tx))
-        if self.is_open(m.tx):
+        if self.awaits_outcome(m.tx):
             ctx.set_timer(StillInDoubt(m.tx), after=self.inquire_us)
 
     @on(Inquire)
@@ -270,9 +281,9 @@ class ThreePhaseCommit(TwoPhaseCommit):
 
         A node that has not voted, or is still collecting votes, first aborts the transaction.
         """
-        if tx in self.back and self.is_open(tx):
+        if tx in self.back and self.awaits_outcome(tx):
             return State.BACK
-        if tx in self.committable and self.is_open(tx):
+        if tx in self.committable and self.awaits_outcome(tx):
             return State.COMMITTABLE
         if self.is_undecided(tx):
             self.decide(ctx, tx, False, "somebody has taken over")
@@ -280,7 +291,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
             return State.UNCERTAIN
         pending = self.table.get(tx)
         if tx not in self.outcomes and pending is None:
-            self.refuse_for_good(ctx, tx)
+            self.abort_unilaterally(ctx, tx)
         commit = self.outcomes.get(tx) if pending is None else pending.commit
         return State.COMMITTED if commit else State.ABORTED
 
@@ -289,11 +300,11 @@ class ThreePhaseCommit(TwoPhaseCommit):
         """Record a node's transaction state; apply the termination rules once all nodes reply."""
         if m.tx in self.states:
             self.states = self.states.set(m.tx, self.states[m.tx].set(src, m.state))
-            if len(self.states[m.tx]) == len(self.everybody(m.tx)):
-                self.terminate(ctx, StatesDue(m.tx))
+            if len(self.states[m.tx]) == len(self.nodes_of(m.tx)):
+                self.apply_termination_rules(ctx, StatesDue(m.tx))
 
     @on_timer(StatesDue)
-    def terminate(self, ctx: Context, t: StatesDue) -> None:
+    def apply_termination_rules(self, ctx: Context, t: StatesDue) -> None:
         """Decide how to finish a transaction from the states that the live nodes reported.
 
         This applies the termination rules TR1 to TR4 of three-phase commit.
@@ -301,31 +312,35 @@ class ThreePhaseCommit(TwoPhaseCommit):
         ctx.cancel_timer(t)
         reports = self.states[t.tx]
         self.states = self.states.delete(t.tx)
-        if not self.is_open(t.tx):
+        if not self.awaits_outcome(t.tx):
             return
         found = set(reports.values())
-        if State.ABORTED in found:
-            self.finish(ctx, t.tx, False)
-        elif State.COMMITTED in found:
-            self.finish(ctx, t.tx, True)
-        elif self.is_passive(t.tx) and found != {State.BACK}:
+        if State.ABORTED in found:  # TR1
+            self.decide_and_broadcast(ctx, t.tx, False)
+        elif State.COMMITTED in found:  # TR2
+            self.decide_and_broadcast(ctx, t.tx, True)
+        elif self.is_recovered_in_doubt(t.tx) and found != {State.BACK}:
             return  # the operational nodes will decide
         elif State.COMMITTABLE in found:
+            # TR4: all voted yes, and the old coordinator may have committed. Repeat the pre-commit
+            # phase first, or a crash of this node could leave only uncertain nodes, which abort.
             uncertain = [node for node, state in reports.items() if state is not State.COMMITTABLE]
-            self.make_committable(ctx, t.tx, uncertain or [self.me])
-        elif State.UNCERTAIN in found or len(reports) == len(self.everybody(t.tx)):
-            self.finish(ctx, t.tx, False)
+            self.send_pre_commit(ctx, t.tx, uncertain or [self.me])
+        elif State.UNCERTAIN in found or len(reports) == len(self.nodes_of(t.tx)):
+            # TR3: an operational node is uncertain, so no node has committed. The same holds if
+            # every node has answered and none has decided.
+            self.decide_and_broadcast(ctx, t.tx, False)
         # Otherwise all respondents have crashed since voting; a node still down may have decided.
 
     # -- the outcome ------------------------------------------------------------------------
 
-    def finish(self, ctx: Context, tx: Tx, commit: bool) -> None:
+    def decide_and_broadcast(self, ctx: Context, tx: Tx, commit: bool) -> None:
         """Decide locally and send the decision to all other nodes of the transaction."""
-        if not self.is_open(tx):
+        if not self.awaits_outcome(tx):
             return
-        others = [node for node in self.everybody(tx) if node != self.me]
+        others = [node for node in self.nodes_of(tx) if node != self.me]
         self.receive_decide(ctx, self.me, Decide(tx, commit))
-        if tx[0] != self.me:  # a coordinator has told the others by now
+        if tx[0] != self.me:  # the coordinator has already sent it, in `decide`
             for node in others:
                 ctx.send(node, Decide(tx, commit))
 
@@ -347,19 +362,19 @@ class ThreePhaseCommit(TwoPhaseCommit):
         super().on_start(ctx)
         self.back = frozenset((*self.prepared, *filter(self.is_undecided, self.table)))
 
-    def recollect(self, record: object) -> None:
+    def redo_as_coordinator(self, record: object) -> None:
         """Replay a log record, leaving a transaction without a decision record undecided."""
-        super().recollect(record)
+        super().redo_as_coordinator(record)
         if isinstance(record, Collecting):
             begun = replace(self.table[record.tx], commit=None)
             self.table = self.table.set(record.tx, begun)
 
-    def resume(self, ctx: Context, tx: Tx, pending: Pending) -> None:
+    def resume_transaction(self, ctx: Context, tx: Tx, pending: Pending) -> None:
         """Ask the participants for an undecided transaction's outcome, or resend the decision."""
         if pending.commit is None:
             ctx.set_timer(StillInDoubt(tx), after=0)
         else:
-            super().resume(ctx, tx, pending)
+            super().resume_transaction(ctx, tx, pending)
 
 
 def check_parameters(process: ThreePhaseCommit) -> None:

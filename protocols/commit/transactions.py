@@ -2,8 +2,8 @@
 
 Transactions are one-shot: the client submits all reads and writes together, and reads see the state
 before the writes. A participant can therefore acquire all its locks when it votes (strict two-phase
-locking: Bernstein,
-Hadzilacos, Goodman, "Concurrency Control and Recovery in Database Systems", 1987, §3.1).
+locking: Bernstein, Hadzilacos, Goodman, "Concurrency Control and Recovery in Database Systems",
+1987, §3.1).
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class Work:
     write: Pairs = ()
     add: tuple[tuple[str, int], ...] = ()
 
-    def result(self, data: Map[str, Any]) -> Pairs | None:
+    def new_values(self, data: Map[str, Any]) -> Pairs | None:
         """Return the values that this participant must write if the transaction commits.
 
         Return None if an increment applies to a non-integer or would give a negative result.
@@ -56,7 +56,7 @@ class Work:
             after[key] = held + amount
         return tuple(sorted(after.items()))
 
-    def found(self, data: Map[str, Any]) -> Pairs:
+    def read_values(self, data: Map[str, Any]) -> Pairs:
         """Return the current values of the keys in the read set."""
         return tuple((key, data.get(key)) for key in self.read)
 

@@ -1,12 +1,24 @@
 """Two-phase commit: every participant of a transaction commits it, or none does.
 
+Algorithm
+  1. The coordinator sends Prepare to every participant (`Coordinator.begin`).
+  2. A participant that can commit takes its locks, forces a prepare record to its log and votes
+     yes. Any other votes no and aborts (`Participant.receive_prepare`).
+  3. If all vote yes, the coordinator forces a commit record. That write is the commit point. A no
+     vote or a timeout aborts the transaction instead (`Coordinator.receive_vote`, `decide`).
+  4. The coordinator sends its decision, and each participant applies it and releases its locks
+     (`Participant.receive_decide`).
+  5. A participant that voted yes is *in doubt* until it learns the decision. It keeps its locks and
+     keeps asking (`Participant.on_decision_timeout`), which may take until the coordinator
+     recovers. This is why the protocol blocks.
+
+  The decisions agree because only the coordinator can decide to commit, and only with a yes from
+  every participant. A participant aborts by itself only if it has not voted yes.
 Claim
-  AC1 all decisions agree; AC2 no decision is reversed; AC3 commit only if all voted
-  yes; AC4 if all voted yes and nothing failed, commit; AC5 if every failure is repaired and none
-  follows for long enough, all decide (Bernstein, Hadzilacos, Goodman, "Concurrency Control and
-  Recovery in Database Systems", 1987, §7.3). The protocol blocks: a participant that voted yes is
-  *in doubt*, and keeps its locks, until it learns the outcome, which may take until the coordinator
-  recovers.
+  AC1 all decisions agree; AC2 no decision is reversed; AC3 commit only if all voted yes; AC4 if all
+  voted yes and nothing failed, commit; AC5 if every failure is repaired and none follows for long
+  enough, all decide (Bernstein, Hadzilacos, Goodman, "Concurrency Control and Recovery in Database
+  Systems", 1987, §7.3).
 Paper
   Gray, "Notes on Data Base Operating Systems", 1978 (two-phase commit); Mohan, Lindsay,
   Obermarck, "Transaction Management in the R* Distributed Database Management System", ACM TODS
@@ -14,16 +26,17 @@ Paper
   (cooperative termination).
 Assumptions
   Crash-recovery with stable storage; messages may be lost, delayed, duplicated and reordered.
-Chapters
-  ``transactions`` (operations and sharding), ``locks``, ``log``, ``rules`` (the three
-  presumptions), ``participant``, ``coordinator``.
+Modules
+  ``coordinator`` and ``participant`` are the algorithm, and `TwoPhaseCommit` puts both roles on one
+  node. They use ``log``, ``locks``, ``transactions`` (operations and sharding) and ``rules`` (the
+  parameters, and the three presumptions that save forced writes and acknowledgements).
 Left out
   Transactions of several rounds, waiting for locks, checkpoints of the log, transferring the
   coordinator, a tree of coordinators. And the read-only vote of R*: it lets a participant release
   its locks with its vote, which is safe only if all locks of the transaction were taken before the
   first vote was asked for; here they are taken with the votes.
 Invariants
-  A transaction is in doubt, settled or unknown at a participant, never two of these; one in doubt
+  A transaction is in doubt, decided or unknown at a participant, never two of these; one in doubt
   has its locks.
 How to run it
   ``TwoPhaseCommit(me="n1", members=("n1", "n2", "n3"))`` on three nodes, and
@@ -50,12 +63,14 @@ class TwoPhaseCommit(Participant, Coordinator):
 
     def on_start(self, ctx: Context) -> None:
         """Replay the log and resume unfinished transactions."""
+        # Participants remember the ids of earlier transactions, and would take a reused id for a
+        # duplicate. A new incarnation number makes every id from now on fresh.
         self.boots += 1
         for record in self.stable:
             self.redo(record)
-            self.recollect(record)
+            self.redo_as_coordinator(record)
         self.resume_in_doubt(ctx)
-        self.resume_telling(ctx)
+        self.resume_as_coordinator(ctx)
 
     @on(Inquire)
     def receive_inquiry(self, ctx: Context, src: NodeId, m: Inquire) -> None:
@@ -69,17 +84,17 @@ class TwoPhaseCommit(Participant, Coordinator):
         else:
             self.answer_as_participant(ctx, src, m.tx)
 
-    def voters(self, tx: Tx) -> tuple[NodeId, ...]:
-        """Return the participants of an open transaction."""
+    def participants_of(self, tx: Tx) -> tuple[NodeId, ...]:
+        """Return the participants of a transaction whose outcome this node awaits."""
         known = self.prepared.get(tx) or self.table.get(tx)
         return () if known is None else known.participants
 
-    def is_open(self, tx: Tx) -> bool:
+    def awaits_outcome(self, tx: Tx) -> bool:
         """Return whether this node is still waiting for the outcome of ``tx``."""
         return tx in self.prepared or self.is_undecided(tx)
 
     def is_undecided(self, tx: Tx) -> bool:
-        """Whether this node coordinates the transaction and has not decided."""
+        """Return whether this node coordinates the transaction and has not decided."""
         pending = self.table.get(tx)
         return pending is not None and pending.commit is None
 

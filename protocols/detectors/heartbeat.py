@@ -1,9 +1,15 @@
 """A push-style heartbeat failure detector that can run several estimators on the same arrivals.
 
+Algorithm
+  1. Every node sends a heartbeat to its peers once per interval (`send_heartbeats`).
+  2. On each heartbeat, the monitor trusts the sender and sets a timer for the deadline of the next
+     one (`receive_heartbeat`, `update_suspicion`).
+  3. If that timer fires, the monitor suspects the peer (`on_deadline`).
+
+  An `Estimator` computes the deadline: a fixed timeout, φ accrual, or Chen's freshness points.
 Claim
-  Every node sends periodic heartbeats. A monitor suspects a peer from its estimator's deadline
-  until the next heartbeat. A crashed peer is suspected permanently (completeness); a live one is
-  trusted again as soon as it is heard from (eventual accuracy).
+  A crashed peer is suspected permanently (completeness); a live one is trusted again as soon as it
+  is heard from (eventual accuracy).
 Paper
   Chandra, Toueg, "Unreliable failure detectors for reliable distributed systems", JACM 43(2),
   1996, §2 (properties) and figure 10 (heartbeats with a timeout); the estimators name theirs.
@@ -18,7 +24,7 @@ Beyond the papers, from detectors in use
   * Local pause guard (Cassandra, ``max_local_pause_us``): a timer that fires much too late says
     that *this* node was paused, so new suspicions are suppressed for ``max_local_pause_us``.
 Left out
-  Piggybacking on other traffic; telling others about a suspicion (that is membership).
+  Piggybacking on other traffic; disseminating suspicions (that is membership).
 Invariants
   Suspect and Trust alternate for each (detector, peer). While a peer is trusted and its estimator
   has a deadline, exactly one Expire timer is set for it.
@@ -139,7 +145,7 @@ class PushHeartbeat:
             for name, estimator in self.detectors:
                 if self.generation > 1:
                     ctx.observe(Trust(name, peer))  # clear the previous incarnation's suspicion
-                self.judge(ctx, name, peer, estimator)
+                self.update_suspicion(ctx, name, peer, estimator)
 
     @property
     def monitored(self) -> tuple[NodeId, ...]:
@@ -147,7 +153,7 @@ class PushHeartbeat:
         return self.peers if self.monitors is None else self.monitors
 
     @on_timer(BeatDue)
-    def beat(self, ctx: Context, t: BeatDue) -> None:
+    def send_heartbeats(self, ctx: Context, t: BeatDue) -> None:
         """Send a heartbeat to every peer and schedule the next.
 
         Intervals skipped during a pause still consume sequence numbers, because Chen's estimators
@@ -157,7 +163,7 @@ class PushHeartbeat:
         due = now if self.beat_due_us is None else self.beat_due_us
         if not self.sequence:
             due = min(due, now)  # the first one may come earlier
-        self.notice_pause(now, due)
+        self.detect_local_pause(now, due)
         self.sequence += 1 + max(0, now - due) // self.interval_us
         heartbeat = Heartbeat(self.generation, self.sequence)
         for peer in self.peers:
@@ -171,42 +177,43 @@ class PushHeartbeat:
         """Feed a heartbeat to the estimators unless it is stale."""
         watch = self.watched.get(src)
         number = (m.generation, m.sequence)
+        # A duplicate or overtaken heartbeat is no evidence that the peer is still alive. Counting
+        # it would revive a crashed peer, and put an interval that never was into the statistics.
         if watch is None or number <= watch.heard:
             return
-        self.count(ctx, src, watch, number, ctx.now())
+        self.record_heartbeat(ctx, src, watch, number, ctx.now())
 
-    def count(
+    def record_heartbeat(
         self, ctx: Context, src: NodeId, watch: Watch, number: tuple[int, int], now: int
     ) -> None:
         """Feed the heartbeat ``number``, which arrived at ``now``, to every detector."""
-        estimators, leap_us = watch.estimators, self.leap_us
+        estimators, limit_us = watch.estimators, self.reset_gap_us
         missed_us = (number[1] - watch.heard[1]) * self.interval_us
-        restarted = number[0] != watch.heard[0] or missed_us > leap_us
+        restarted = number[0] != watch.heard[0] or missed_us > limit_us
         for name, fresh in self.detectors:
             known = estimators[name]
             gap = 0 if known.last_us is None else now - known.last_us
-            if restarted or gap < 0 or (gap > leap_us and (name, src) not in self.suspected):
+            # Timers measure elapsed time, so a real gap this long normally causes a suspicion.
+            # Without one, assume that this node's clock jumped, which says nothing about the peer.
+            if restarted or gap < 0 or (gap > limit_us and (name, src) not in self.suspected):
                 known = fresh
             estimator = known.heartbeat(number[1], now)
             estimators = estimators.set(name, estimator)
-            self.judge(ctx, name, src, estimator)
+            self.update_suspicion(ctx, name, src, estimator)
         self.watched = self.watched.set(src, Watch(number, estimators))
 
-    @property
-    def leap_us(self) -> int:
-        """The gap between heartbeats above which an estimator is reset instead of updated."""
-        return _RESET_GAP_INTERVALS * self.interval_us
-
-    def judge(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
+    def update_suspicion(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
         """Trust ``peer`` until the estimator's deadline; suspect it if that has passed."""
         now, deadline = ctx.now(), estimator.deadline_us()
         if deadline is not None and deadline <= now:
             ctx.cancel_timer(Expire(name, peer))
-            self.convict(ctx, name, peer)
+            self.suspect(ctx, name, peer)
             return
         if self.suspected and (name, peer) in self.suspected:
             self.suspected = self.suspected - {(name, peer)}
             ctx.observe(Trust(name, peer))
+        # Completeness rests on this timer: a peer that crashes now sends nothing more, so no other
+        # event would ever make this node suspect it.
         if deadline is not None:
             ctx.set_timer(Expire(name, peer), after=deadline - now)
         elif estimator.last_us is None and self.initial_grace_us is not None:
@@ -215,25 +222,34 @@ class PushHeartbeat:
             ctx.cancel_timer(Expire(name, peer))
 
     @on_timer(Expire)
-    def expire(self, ctx: Context, t: Expire) -> None:
+    def on_deadline(self, ctx: Context, t: Expire) -> None:
         """Suspect a peer whose deadline has passed, unless this node was itself paused."""
         deadline = self.watched[t.peer].estimators[t.detector].deadline_us()
         if deadline is not None:
-            self.notice_pause(ctx.now(), max(deadline, self.lenient_until_us or deadline))
-        self.convict(ctx, t.detector, t.peer)
+            self.detect_local_pause(ctx.now(), max(deadline, self.lenient_until_us or deadline))
+        self.suspect(ctx, t.detector, t.peer)
 
-    def convict(self, ctx: Context, name: str, peer: NodeId) -> None:
+    def suspect(self, ctx: Context, name: str, peer: NodeId) -> None:
         """Suspect ``peer``, or postpone the suspicion if this node was itself recently paused."""
         if (name, peer) in self.suspected:
             return
-        wait = self.leniency_us(ctx.now())
+        wait = self.pause_guard_remaining_us(ctx.now())
         if wait:
+            # The silence may be this node's own, with the peer's heartbeats still queued. The
+            # suspicion is only postponed, so a peer that did crash is still detected.
             ctx.set_timer(Expire(name, peer), after=wait)
             return
         self.suspected = self.suspected | {(name, peer)}
         ctx.observe(Suspect(name, peer))
 
-    def notice_pause(self, now: int, due: int) -> None:
+    # -- beyond the papers: clock jumps, local pauses, and samples for plots ---------------
+
+    @property
+    def reset_gap_us(self) -> int:
+        """The gap between heartbeats above which an estimator is reset instead of updated."""
+        return _RESET_GAP_INTERVALS * self.interval_us
+
+    def detect_local_pause(self, now: int, due: int) -> None:
         """Detect that this node was paused, from a timer firing long after its time ``due``.
 
         After such a pause, new suspicions are postponed for a while.
@@ -242,7 +258,7 @@ class PushHeartbeat:
         if limit is not None and now - due > limit:
             self.lenient_until_us = now + limit
 
-    def leniency_us(self, now: int) -> int:
+    def pause_guard_remaining_us(self, now: int) -> int:
         """Return for how many more µs suspicions are postponed after this node's own pause.
 
         Return 0 if the clock has jumped backwards.
@@ -251,7 +267,7 @@ class PushHeartbeat:
         return left if 0 < left <= (self.max_local_pause_us or 0) else 0
 
     @on_timer(SampleDue)
-    def sample(self, ctx: Context, t: SampleDue) -> None:
+    def report_suspicion_levels(self, ctx: Context, t: SampleDue) -> None:
         """Emit each detector's current suspicion level for each peer."""
         now = ctx.now()
         for peer in self.monitored:

@@ -1,9 +1,13 @@
 """A ping-ack failure detector, which suspects a peer after several unanswered pings.
 
+Algorithm
+  1. Once per interval, ping every peer (`begin_round`).
+  2. If a ping times out, send another. Suspect the peer once ``retries + 1`` pings in a row remain
+     unanswered (`on_ack_timeout`).
+  3. Trust the peer again at its next ack (`receive_ack`).
 Claim
-  A peer is suspected once ``retries + 1`` pings in a row remain unanswered, each for its timeout;
-  it is trusted again at its next answer. A crash is noticed at most interval + (retries + 1)·
-  timeout after it, plus the delay of an ack that was in flight.
+  A crash is noticed at most interval + (retries + 1)·timeout after it, plus the delay of an ack
+  that was in flight.
 Paper
   The probe of SWIM (Das, Gupta, Motivala, DSN 2002, §3.1) without its indirect part; the adaptive
   timeout is Jacobson's (SIGCOMM 1988). One ping at a time is timed (RFC 6298, §3), until it or a
@@ -130,12 +134,13 @@ class PingAck:
     @on_timer(PingDue)
     def begin_round(self, ctx: Context, t: PingDue) -> None:
         """Ping every peer that has no probe in progress."""
+        # Suspected peers are pinged too: only an ack can correct a false suspicion.
         for peer in self.peers:
             if not self.probes[peer].tries:
-                self.ask(ctx, peer, self.probes[peer])
+                self.send_ping(ctx, peer, self.probes[peer])
         ctx.set_timer(t, after=self.interval_us)
 
-    def ask(self, ctx: Context, peer: NodeId, probe: Probe) -> None:
+    def send_ping(self, ctx: Context, peer: NodeId, probe: Probe) -> None:
         """Send the next ping to ``peer`` and start its timeout."""
         asked = replace(probe, asked=probe.asked + 1, tries=probe.tries + 1)
         if peer not in self.timed:
@@ -143,14 +148,7 @@ class PingAck:
             asked = replace(asked, sent_us=ctx.now())
         self.probes = self.probes.set(peer, asked)
         ctx.send(peer, Ping(self.generation, asked.asked))
-        ctx.set_timer(AnswerDue(peer), after=self.patience_us(probe.round_trip))
-
-    def patience_us(self, round_trip: RoundTrip) -> int:
-        """Return the ack timeout, either fixed or derived from the round-trip estimate."""
-        estimated = round_trip.timeout_us() if self.adaptive else None
-        if estimated is None:
-            return self.timeout_us
-        return min(max(estimated, self.timeout_min_us), self.timeout_us)
+        ctx.set_timer(AnswerDue(peer), after=self.ack_timeout_us(probe.round_trip))
 
     @on(Ping)
     def receive_ping(self, ctx: Context, src: NodeId, m: Ping) -> None:
@@ -165,6 +163,7 @@ class PingAck:
         if not probe.answered < m.number <= probe.asked:
             return
         timed = self.timed.get(src)
+        # The ack names its ping, so a retry cannot make the sample ambiguous, as it does in TCP.
         if m.number == timed:
             round_trip = probe.round_trip.sample(ctx.now() - probe.sent_us)
             probe = replace(probe, round_trip=round_trip)
@@ -177,16 +176,23 @@ class PingAck:
             ctx.observe(Trust(self.detector, src))
 
     @on_timer(AnswerDue)
-    def miss(self, ctx: Context, t: AnswerDue) -> None:
+    def on_ack_timeout(self, ctx: Context, t: AnswerDue) -> None:
         """Retry a timed-out ping, or suspect the peer after the last retry."""
         probe = self.probes[t.peer]
         if probe.tries <= self.retries:
-            self.ask(ctx, t.peer, probe)
+            self.send_ping(ctx, t.peer, probe)
             return
         self.probes = self.probes.set(t.peer, replace(probe, tries=0))
         if t.peer not in self.suspected:
             self.suspected = self.suspected | {t.peer}
             ctx.observe(Suspect(self.detector, t.peer))
+
+    def ack_timeout_us(self, round_trip: RoundTrip) -> int:
+        """Return the ack timeout, either fixed or derived from the round-trip estimate."""
+        estimated = round_trip.timeout_us() if self.adaptive else None
+        if estimated is None:
+            return self.timeout_us
+        return min(max(estimated, self.timeout_min_us), self.timeout_us)
 
 
 def check_parameters(process: PingAck) -> None:

@@ -1,29 +1,37 @@
 """Anti-entropy: every site regularly resolves all differences with another, picked at random.
 
-Claim: despite message loss, every update eventually reaches every site, in O(log n) periods. If a
-fraction p of sites lacks it, one more period leaves p^2 with pull and about p/e with push.
-
-Source: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", Xerox PARC
-CSL-89-1 (PODC 1987), §1.3 "Anti-entropy", §2 "Deletion and Death Certificates".
-
-``exchange`` "full" sends the whole database; "digest" sends keys and versions first, and then
-only what differs. ``mode`` push, pull or push-pull, as seen from the site that begins.
-
-Deletion writes a death certificate (tombstone), which spreads like any entry. Sites drop it
-``retention_us`` after its activation, except that its ``retention_sites`` keep it *dormant* for
-another ``dormant_us``: it is not spread, but is reactivated if an obsolete copy appears (§2.1). If
-it is dropped everywhere too early, a copy at a crashed site is resurrected. Dropping a certificate
-also loses its version, so with finite retention a write takes its version from the clock, which
-makes it newer than every earlier deletion.
-
-Assumptions: ``store`` is durable, since a writer that lost it would reuse version numbers.
-Retention compares different sites' clocks, so it should be much longer than their skew. Left out:
-checksums, recent-update lists and "peel back" (§1.3; replaced by the digest), Merkle trees, direct
-mail.
-
-Invariants: two sites never hold different values under one version and writer; while no
-certificate expires a site's entry of a key only ever becomes newer. Eventually (no more updates,
-no faults): all sites hold the same.
+Algorithm
+  1. A write gives its key a higher version (`put`).
+  2. Once per period, each site picks a random partner, and the two exchange their entries
+     (`resolve_differences`).
+  3. For each key, a site keeps the newer entry (`merge`).
+Claim
+  Despite message loss, every update eventually reaches every site, in O(log n) periods. If a
+  fraction p of sites lacks it, one more period leaves p^2 with pull and about p/e with push.
+Paper
+  Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", Xerox PARC CSL-89-1
+  (PODC 1987), §1.3 "Anti-entropy", §2 "Deletion and Death Certificates".
+Variants
+  * ``mode``: push, pull or push-pull, as seen from the site that begins.
+  * ``exchange``: "full" sends the whole database; "digest" sends keys and versions first, and then
+    only what differs.
+Deletion
+  Deletion writes a death certificate (tombstone), which spreads like any entry. Sites drop it
+  ``retention_us`` after its activation, except that its ``retention_sites`` keep it *dormant* for
+  another ``dormant_us``: it is not spread, but is reactivated if an obsolete copy appears (§2.1).
+  If it is dropped everywhere too early, a copy at a crashed site is resurrected. Dropping a
+  certificate also loses its version, so with finite retention a write takes its version from the
+  clock, which makes it newer than every earlier deletion.
+Assumptions
+  ``store`` is durable, since a writer that lost it would reuse version numbers. Retention compares
+  different sites' clocks, so it should be much longer than their skew.
+Left out
+  Checksums, recent-update lists and "peel back" (§1.3; replaced by the digest), Merkle trees,
+  direct mail.
+Invariants
+  Two sites never hold different values under one version and writer; while no certificate expires
+  a site's entry of a key only ever becomes newer. Eventually (no more updates, no faults): all
+  sites hold the same.
 """
 
 from __future__ import annotations
@@ -55,8 +63,15 @@ from splitbrain.protocols.dissemination.anti_entropy_messages import (
     Request,
     Updated,
 )
-from splitbrain.protocols.dissemination.entries import Age, Death, Entry, Stamp, newer, stamps
-from splitbrain.protocols.dissemination.partners import partners
+from splitbrain.protocols.dissemination.entries import (
+    Age,
+    Death,
+    Entry,
+    Stamp,
+    digest_of,
+    newer_entries,
+)
+from splitbrain.protocols.dissemination.partners import choose_partners
 
 __all__ = [
     "AntiEntropy",
@@ -97,11 +112,79 @@ class AntiEntropy:
         check_parameters(self)
         ctx.set_timer(ExchangeDue(), after=(1, self.period_us))
 
-    # -- operations -----------------------------------------------------------------------
+    # -- resolving differences (§1.3) ------------------------------------------------------
+
+    @on_timer(ExchangeDue)
+    def resolve_differences(self, ctx: Context, t: ExchangeDue) -> None:
+        """Drop expired death certificates, and start an exchange with a random partner."""
+        ctx.set_timer(t, after=self.period_us)
+        expired = [
+            k for k, entry in self.store.items() if self.certificate_age(ctx, entry) is Age.EXPIRED
+        ]
+        self.store = self.store_without(expired)
+        for partner in choose_partners(ctx, self.me, self.neighbours or self.members, 1):
+            ctx.send(partner, self.first_message(ctx))
+
+    def first_message(self, ctx: Context) -> Entries | Offer | Ask | Digest:
+        """Build the first message of an exchange, according to ``mode`` and ``exchange``."""
+        if self.exchange == "digest":
+            versions = digest_of(self.entries_to_spread(ctx))
+            return Digest(versions, push=self.mode != "pull", pull=self.mode != "push")
+        if self.mode == "pull":
+            return Ask()
+        return (Entries if self.mode == "push" else Offer)(self.entries_to_spread(ctx))
+
+    @on(Entries)
+    def receive_entries(self, ctx: Context, src: NodeId, m: Entries) -> None:
+        self.merge(ctx, m.entries)
+
+    @on(Offer)
+    def receive_offer(self, ctx: Context, src: NodeId, m: Offer) -> None:
+        self.merge(ctx, m.entries)
+        self.send_entries(
+            ctx, src, newer_entries(self.entries_to_spread(ctx), digest_of(m.entries))
+        )
+
+    @on(Ask)
+    def receive_ask(self, ctx: Context, src: NodeId, m: Ask) -> None:
+        self.send_entries(ctx, src, self.entries_to_spread(ctx))
+
+    def send_entries(self, ctx: Context, dst: NodeId, entries: Map[str, Entry]) -> None:
+        if entries:
+            ctx.send(dst, Entries(entries))
+
+    def merge(self, ctx: Context, entries: Mapping[str, Entry]) -> None:
+        """Keep the newer entry for each key."""
+        # Taking a maximum is commutative and idempotent, so duplicated and reordered messages do
+        # no harm, and a later exchange makes up for a lost one. Nothing needs an acknowledgement.
+        for key, entry in entries.items():
+            held = self.store.get(key)
+            if held is None:
+                if self.certificate_age(ctx, entry) is Age.ACTIVE:
+                    self.store_entry(ctx, key, entry)
+            elif self.supersedes(entry, held):
+                self.store_entry(ctx, key, entry)
+            else:
+                self.reactivate_certificate(ctx, key, entry.stamp)
+
+    def supersedes(self, new: Entry, held: Entry) -> bool:
+        """Return whether ``new`` supersedes ``held``, by version and then writer.
+
+        See Demers et al. 1987, §1.1.
+        """
+        # Concurrent writes can have the same version. Unless every site breaks the tie in the same
+        # way, each keeps its own value and they never converge.
+        return new.stamp > held.stamp
+
+    def store_entry(self, ctx: Context, key: str, entry: Entry) -> None:
+        self.store = self.store.set(key, entry)
+        ctx.observe(Updated(key, entry.version, entry.writer))
+
+    # -- client operations -----------------------------------------------------------------
 
     @on_operation(Put)
     def put(self, ctx: Context, id: int, op: Put) -> None:
-        self.keep(ctx, op.key, Entry(self.next_version(ctx, op.key), self.me, op.value))
+        self.store_entry(ctx, op.key, Entry(self.next_version(ctx, op.key), self.me, op.value))
         ctx.reply(id, ok())
 
     @on_operation(Get)
@@ -115,7 +198,7 @@ class AntiEntropy:
         if entry is None or entry.death is not None:
             ctx.reply(id, fail(f"{self.me} has no value for {op.key!r}"))
             return
-        self.erase(ctx, op.key)
+        self.write_death_certificate(ctx, op.key)
         ctx.reply(id, ok())
 
     def next_version(self, ctx: Context, key: str) -> int:
@@ -128,55 +211,14 @@ class AntiEntropy:
         version = 1 if entry is None else entry.version + 1
         return version if self.retention_us is None else max(version, ctx.now())
 
-    def erase(self, ctx: Context, key: str) -> None:
-        """Delete a key by replacing its entry with a death certificate (tombstone; §2)."""
-        others = self.neighbours or self.members
-        sites = tuple(sorted(partners(ctx, self.me, others, self.retention_sites)))
-        death = Death(ctx.now(), sites)
-        self.keep(ctx, key, Entry(self.next_version(ctx, key), self.me, None, death))
-
-    def keep(self, ctx: Context, key: str, entry: Entry) -> None:
-        self.store = self.store.set(key, entry)
-        ctx.observe(Updated(key, entry.version, entry.writer))
-
-    # -- one exchange ---------------------------------------------------------------------
-
-    @on_timer(ExchangeDue)
-    def resolve_differences(self, ctx: Context, t: ExchangeDue) -> None:
-        ctx.set_timer(t, after=self.period_us)
-        gone = [k for k, entry in self.store.items() if self.age(ctx, entry) is Age.EXPIRED]
-        self.store = self.without(gone)
-        for partner in partners(ctx, self.me, self.neighbours or self.members, 1):
-            ctx.send(partner, self.opening(ctx))
-
-    def opening(self, ctx: Context) -> Entries | Offer | Ask | Digest:
-        """Build the first message of an exchange, according to ``mode`` and ``exchange``."""
-        if self.exchange == "digest":
-            versions = stamps(self.offered(ctx))
-            return Digest(versions, push=self.mode != "pull", pull=self.mode != "push")
-        if self.mode == "pull":
-            return Ask()
-        return (Entries if self.mode == "push" else Offer)(self.offered(ctx))
-
-    @on(Entries)
-    def receive_entries(self, ctx: Context, src: NodeId, m: Entries) -> None:
-        self.merge(ctx, m.entries)
-
-    @on(Offer)
-    def receive_offer(self, ctx: Context, src: NodeId, m: Offer) -> None:
-        self.merge(ctx, m.entries)
-        self.send_entries(ctx, src, newer(self.offered(ctx), stamps(m.entries)))
-
-    @on(Ask)
-    def receive_ask(self, ctx: Context, src: NodeId, m: Ask) -> None:
-        self.send_entries(ctx, src, self.offered(ctx))
+    # -- exchanging digests instead of whole databases -------------------------------------
 
     @on(Digest)
     def receive_digest(self, ctx: Context, src: NodeId, m: Digest) -> None:
         for key, stamp in m.versions.items():
-            self.awaken(ctx, key, stamp)
+            self.reactivate_certificate(ctx, key, stamp)
         if m.pull:
-            self.send_entries(ctx, src, newer(self.offered(ctx), m.versions))
+            self.send_entries(ctx, src, newer_entries(self.entries_to_spread(ctx), m.versions))
         if m.push:
             keys = tuple(key for key, stamp in m.versions.items() if self.lacks(key, stamp))
             if keys:
@@ -184,41 +226,25 @@ class AntiEntropy:
 
     @on(Request)
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
-        offered = self.offered(ctx)
+        offered = self.entries_to_spread(ctx)
         self.send_entries(ctx, src, Map({k: offered[k] for k in m.keys if k in offered}))
-
-    def send_entries(self, ctx: Context, dst: NodeId, entries: Map[str, Entry]) -> None:
-        if entries:
-            ctx.send(dst, Entries(entries))
 
     def lacks(self, key: str, stamp: Stamp) -> bool:
         entry = self.store.get(key)
         return entry is None or entry.stamp < stamp
 
-    # -- merging --------------------------------------------------------------------------
+    # -- death certificates (§2) -----------------------------------------------------------
 
-    def merge(self, ctx: Context, entries: Mapping[str, Entry]) -> None:
-        """Keep the newer entry for each key. Merging is commutative and idempotent."""
-        for key, entry in entries.items():
-            held = self.store.get(key)
-            if held is None:
-                if self.age(ctx, entry) is Age.ACTIVE:
-                    self.keep(ctx, key, entry)
-            elif self.supersedes(entry, held):
-                self.keep(ctx, key, entry)
-            else:
-                self.awaken(ctx, key, entry.stamp)
+    def write_death_certificate(self, ctx: Context, key: str) -> None:
+        """Delete a key by replacing its entry with a death certificate (tombstone; §2)."""
+        # Simply removing the entry would look like a missed write, and the next exchange would
+        # bring the value back.
+        others = self.neighbours or self.members
+        sites = tuple(sorted(choose_partners(ctx, self.me, others, self.retention_sites)))
+        death = Death(ctx.now(), sites)
+        self.store_entry(ctx, key, Entry(self.next_version(ctx, key), self.me, None, death))
 
-    def supersedes(self, new: Entry, held: Entry) -> bool:
-        """Return whether ``new`` supersedes ``held``, by version and then writer.
-
-        See Demers et al. 1987, §1.1.
-        """
-        return new.stamp > held.stamp
-
-    # -- death certificates ---------------------------------------------------------------
-
-    def age(self, ctx: Context, entry: Entry) -> Age:
+    def certificate_age(self, ctx: Context, entry: Entry) -> Age:
         """Return whether a death certificate is active, dormant or expired at this site.
 
         An entry that has not been deleted is always active.
@@ -231,20 +257,24 @@ class AntiEntropy:
         dormant = self.me in entry.death.sites and over_us < self.dormant_us
         return Age.DORMANT if dormant else Age.EXPIRED
 
-    def offered(self, ctx: Context) -> Map[str, Entry]:
+    def entries_to_spread(self, ctx: Context) -> Map[str, Entry]:
         """Return the entries to spread: all except dormant and expired death certificates."""
         if self.retention_us is None:
             return self.store
-        hidden = [k for k, entry in self.store.items() if self.age(ctx, entry) is not Age.ACTIVE]
-        return self.without(hidden)
+        hidden = [
+            k
+            for k, entry in self.store.items()
+            if self.certificate_age(ctx, entry) is not Age.ACTIVE
+        ]
+        return self.store_without(hidden)
 
-    def without(self, keys: Iterable[str]) -> Map[str, Entry]:
+    def store_without(self, keys: Iterable[str]) -> Map[str, Entry]:
         store = self.store
         for key in keys:
             store = store.delete(key)
         return store
 
-    def awaken(self, ctx: Context, key: str, stamp: Stamp) -> None:
+    def reactivate_certificate(self, ctx: Context, key: str, stamp: Stamp) -> None:
         """Resume spreading a dormant death certificate (tombstone).
 
         This happens when an obsolete copy of the deleted entry arrives from another site (§2.1).
@@ -252,9 +282,11 @@ class AntiEntropy:
         held = self.store.get(key)
         if held is None or held.death is None or stamp[:2] >= held.stamp[:2]:
             return
-        if self.age(ctx, held) is Age.DORMANT:
+        if self.certificate_age(ctx, held) is Age.DORMANT:
+            # Only the activation time moves. With a new version, the certificate would also cancel
+            # a legitimate write that was made after the deletion.
             death = Death(ctx.now(), held.death.sites)
-            self.keep(ctx, key, Entry(held.version, held.writer, None, death))
+            self.store_entry(ctx, key, Entry(held.version, held.writer, None, death))
 
 
 def check_parameters(site: AntiEntropy) -> None:

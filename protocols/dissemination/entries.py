@@ -55,7 +55,7 @@ class Age(Enum):
     EXPIRED = "expired"
 
 
-def newer(store: Mapping[str, Entry], than: Mapping[str, Stamp]) -> Map[str, Entry]:
+def newer_entries(store: Mapping[str, Entry], than: Mapping[str, Stamp]) -> Map[str, Entry]:
     """Return the entries of ``store`` that another site lacks or has in an older version.
 
     ``than`` is the other site's digest, which gives its version of each key.
@@ -68,6 +68,6 @@ def newer(store: Mapping[str, Entry], than: Mapping[str, Stamp]) -> Map[str, Ent
     return Map(found)
 
 
-def stamps(store: Mapping[str, Entry]) -> Map[str, Stamp]:
+def digest_of(store: Mapping[str, Entry]) -> Map[str, Stamp]:
     """Return a digest of the store: each key's version stamp, without its value."""
     return Map({key: entry.stamp for key, entry in store.items()})

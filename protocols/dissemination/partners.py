@@ -8,7 +8,7 @@ SMALL_GROUP_SIZE = 64
 """The largest group sampled without rejection, so that the model checker's choices are finite."""
 
 
-def partners(
+def choose_partners(
     ctx: Context, me: NodeId, members: tuple[NodeId, ...], count: int
 ) -> tuple[NodeId, ...]:
     """Choose up to ``count`` distinct members other than ``me``, uniformly at random.

@@ -1,43 +1,46 @@
 """Rumor mongering: a site gossips an update until it finds that other sites already know it.
 
-Claim: after about log2 n + ln n gossip cycles nearly every site knows the rumor, at a cost of a few
-messages per site. A fraction s of the sites, the residue, never learns it. If each site sends m
-updates on average, s = e^-m for push, and s is smaller for pull.
+Algorithm
+  For each rumor, a site is *susceptible* (does not know it), *infective* (is spreading it: the
+  rumor is "hot") or *removed* (has stopped spreading it).
 
-Source: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", Xerox PARC
-CSL-89-1 (PODC 1987), §1.4 "Complex Epidemics". For each rumor, a site is *susceptible* (does not
-know it), *infective* (is spreading it: the rumor is "hot") or *removed* (has stopped spreading it).
-
-A contact with another site is *unnecessary* if the recipient already knew the rumor at the start of
-its cycle. Two pushes to one site in the same cycle may therefore both be necessary.
-
-Parameters select the variants of §1.4:
-
-* ``mode``: push, pull or push-pull.
-* ``removal``: which contacts count towards stopping. "feedback" counts only unnecessary contacts;
-  "blind" counts every contact, even a refused one.
-* ``counting``: "counter" stops spreading when the count reaches k; "coin" stops with probability
-  1/k each time.
-* ``connection_limit``: the number of contacts that a site accepts per cycle.
-* ``hunt_limit``: the number of other partners that a site tries after being refused.
-
-Cycles: the paper's cycles are synchronous; here each cycle lasts one period of a site's local
-clock. A site starts spreading a rumor in the cycle after learning it. At the end of a cycle, the
-rumor's counter is reset if any contact was necessary, and incremented otherwise. (This is the
-paper's rule for pull; for push to one partner it means k consecutive unnecessary contacts.) With
-``phase="aligned"``, synchronized clocks and latency far below the period, the protocol reproduces
-the paper's tables (:mod:`splitbrain.reproduce.gossip`). In push mode, a site without hot rumors has
-no timer set.
-
-Assumptions: sites fail by crashing, and messages may be lost. With feedback, an unanswered contact
-is not counted. If a ``connection_limit`` is set, ``fanout`` should be below the number of other
-sites; otherwise the site whose cycle begins last may be refused every time.
-
-Left out: the minimization of push-pull counters, the spatial distributions of §3 (use
-``neighbours`` instead), and anti-entropy as a fallback for missed rumors
-(:mod:`splitbrain.protocols.dissemination.anti_entropy`).
-
-Invariants: a hot rumor is known; a known rumor stays known; every known rumor was published.
+  1. A site that learns a rumor becomes infective (`learn`).
+  2. In each cycle, it pushes its hot rumors to a random partner (`gossip`).
+  3. The partner learns them, and reports which ones it needed (`learn_and_send_feedback`). The
+     contact was *unnecessary* if the partner knew the rumor at the start of its cycle.
+  4. After k unnecessary contacts in a row, the site loses interest and is removed (`end_cycle`).
+Claim
+  After about log2 n + ln n cycles nearly every site knows the rumor, at a cost of a few messages
+  per site. A fraction s of the sites, the residue, never learns it. If each site sends m updates on
+  average, s = e^-m for push, and s is smaller for pull.
+Paper
+  Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", Xerox PARC CSL-89-1
+  (PODC 1987), §1.4 "Complex Epidemics".
+Variants
+  * ``mode``: push, pull or push-pull.
+  * ``removal``: which contacts count towards stopping. "feedback" counts only unnecessary contacts;
+    "blind" counts every contact, even a refused one.
+  * ``counting``: "counter" stops spreading when the count reaches k; "coin" stops with probability
+    1/k each time.
+  * ``connection_limit``: the number of contacts that a site accepts per cycle.
+  * ``hunt_limit``: the number of other partners that a site tries after being refused.
+Cycles
+  The paper's cycles are synchronous; here each cycle lasts one period of a site's local clock. A
+  site starts spreading a rumor in the cycle after learning it. At the end of a cycle, the rumor's
+  counter is reset if any contact was necessary, and incremented otherwise, which is the paper's
+  rule for pull. With ``phase="aligned"``, synchronized clocks and latency far below the period, the
+  protocol reproduces the paper's tables (:mod:`splitbrain.reproduce.gossip`). In push mode, a site
+  without hot rumors has no timer set.
+Assumptions
+  Sites fail by crashing, and messages may be lost. If a ``connection_limit`` is set, ``fanout``
+  should be below the number of other sites; otherwise the site whose cycle begins last may be
+  refused every time.
+Left out
+  The minimization of push-pull counters, the spatial distributions of §3 (use ``neighbours``
+  instead), and anti-entropy as a fallback for missed rumors
+  (:mod:`splitbrain.protocols.dissemination.anti_entropy`).
+Invariants
+  A hot rumor is known; a known rumor stays known; every known rumor was published.
 """
 
 from __future__ import annotations
@@ -59,7 +62,7 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.client import ok
-from splitbrain.protocols.dissemination.partners import partners
+from splitbrain.protocols.dissemination.partners import choose_partners
 from splitbrain.protocols.dissemination.rumor_messages import (
     Answer,
     CycleDue,
@@ -152,6 +155,180 @@ class RumorMongering:
             return Status.SUSCEPTIBLE
         return Status.INFECTIVE if rumor in self.hot else Status.REMOVED
 
+    # -- spreading a rumor -----------------------------------------------------------------
+
+    @on_operation(Publish)
+    def publish(self, ctx: Context, id: int, op: Publish) -> None:
+        self.advance_cycle(ctx)
+        if op.rumor not in self.known:
+            self.learn(ctx, op.rumor)
+        ctx.reply(id, ok())
+
+    def learn(self, ctx: Context, rumor: str) -> None:
+        """Become infective for a new rumor."""
+        self.known = self.known.set(rumor, self.cycle)
+        self.hot = self.hot.set(rumor, Heat())
+        ctx.observe(Learned(rumor))
+        self.schedule_next_cycle(ctx)
+
+    @on_timer(CycleDue)
+    def gossip(self, ctx: Context, t: CycleDue) -> None:
+        """Begin a cycle, and contact ``fanout`` partners."""
+        self.advance_cycle(ctx, t.cycle)
+        if self.mode != "push" or self.hot:
+            self.contact_partners(ctx, self.fanout)
+        self.schedule_next_cycle(ctx)
+
+    def contact_partners(self, ctx: Context, count: int) -> None:
+        """Start a gossip exchange with ``count`` random partners."""
+        rumors = self.rumors_to_spread()
+        if self.mode == "push" and not rumors:
+            return
+        for partner in choose_partners(ctx, self.me, self.neighbours or self.members, count):
+            if self.mode == "pull":
+                ctx.send(partner, Pull(self.cycle))
+                continue
+            message = Push if self.mode == "push" else Exchange
+            ctx.send(partner, message(rumors, self.cycle))
+            self.on_rumors_sent(rumors)
+
+    def rumors_to_spread(self) -> tuple[str, ...]:
+        """Return the rumors to spread in this gossip cycle, except those learned during it."""
+        return tuple(rumor for rumor in self.hot if self.known[rumor] < self.cycle)
+
+    @on(Push)
+    def receive_push(self, ctx: Context, src: NodeId, m: Push) -> None:
+        if self.accept_connection(ctx, src, m.cycle):
+            self.learn_and_send_feedback(ctx, src, m)
+
+    def learn_and_send_feedback(
+        self, ctx: Context, src: NodeId, m: Push | Exchange | Answer
+    ) -> None:
+        """Learn the received rumors and send feedback.
+
+        The feedback says which rumors this site did not know at the start of the gossip cycle.
+        """
+        needed = tuple(rumor for rumor in m.rumors if self.needs_rumor(rumor))
+        for rumor in needed:
+            if rumor not in self.known:
+                self.learn(ctx, rumor)
+        if m.rumors and self.removal == "feedback" and self.k is not None:
+            known = tuple(r for r in m.rumors if r not in needed)
+            ctx.send(src, Feedback(m.cycle, needed, known))
+
+    def needs_rumor(self, rumor: str) -> bool:
+        """Return whether the rumor was unknown to this site at the start of the current cycle."""
+        # The paper's contacts within a cycle are simultaneous, so two pushes to one site may both
+        # be necessary. Going by arrival order would make senders lose interest too early.
+        return self.known.get(rumor, self.cycle) >= self.cycle
+
+    # -- losing interest -------------------------------------------------------------------
+
+    @on(Feedback)
+    def receive_feedback(self, ctx: Context, src: NodeId, m: Feedback) -> None:
+        self.advance_cycle(ctx)
+        if m.cycle == self.cycle:  # else too late: that cycle has been counted
+            self.record_contact(m.needed, needed=True)
+            self.record_contact(m.known, needed=False)
+
+    def on_rumors_sent(self, rumors: tuple[str, ...]) -> None:
+        """Count the contact as unnecessary under blind removal, which waits for no feedback."""
+        if self.removal == "blind" and self.k is not None:
+            self.record_contact(rumors, needed=False)
+
+    def record_contact(self, rumors: tuple[str, ...], *, needed: bool) -> None:
+        """Record whether these rumors were new to a contacted site.
+
+        The feedback is counted at the end of the gossip cycle.
+        """
+        for rumor in rumors:
+            heat = self.hot.get(rumor)
+            if heat is not None:
+                self.hot = self.hot.set(rumor, Heat(heat.counter, bool(heat.needed) or needed))
+
+    def end_cycle(self, ctx: Context) -> None:
+        """At the end of a gossip cycle, decide for each rumor whether to keep spreading it."""
+        for rumor, heat in self.hot.items():
+            # Silence is no evidence that others know the rumor. If unanswered contacts counted, a
+            # rumor that starts at an isolated site would die there.
+            if heat.needed is None:
+                continue
+            if self.loses_interest(ctx, heat):
+                self.hot = self.hot.delete(rumor)
+                ctx.observe(Removed(rumor))
+            else:
+                self.hot = self.hot.set(rumor, Heat(self.next_counter(heat)))
+
+    def loses_interest(self, ctx: Context, heat: Heat) -> bool:
+        """Decide whether to stop spreading a rumor, by its counter or by a random coin flip."""
+        if self.k is None:
+            return False
+        if self.counting == "counter":
+            return self.next_counter(heat) >= self.k
+        return not heat.needed and ctx.choose(range(self.k)) == 0
+
+    def next_counter(self, heat: Heat) -> int:
+        """Return the updated count of consecutive cycles in which a rumor reached no new site.
+
+        The count is reset if the rumor was new to a site contacted in this cycle, and incremented
+        otherwise. It is always 0 if ``counting`` is "coin".
+        """
+        return 0 if heat.needed or self.counting == "coin" else heat.counter + 1
+
+    # -- pull and push-pull ----------------------------------------------------------------
+
+    @on(Pull)
+    def receive_pull(self, ctx: Context, src: NodeId, m: Pull) -> None:
+        if self.accept_connection(ctx, src, m.cycle):
+            self.answer_pull(ctx, src, ())
+
+    @on(Exchange)
+    def receive_exchange(self, ctx: Context, src: NodeId, m: Exchange) -> None:
+        if self.accept_connection(ctx, src, m.cycle):
+            self.learn_and_send_feedback(ctx, src, m)
+            self.answer_pull(ctx, src, m.rumors)
+
+    def answer_pull(self, ctx: Context, src: NodeId, heard: tuple[str, ...]) -> None:
+        """Answer a pull request with the rumors that this site is spreading.
+
+        Omit the rumors that the requester has just sent.
+        """
+        rumors = tuple(r for r in self.rumors_to_spread() if r not in heard)
+        if rumors:
+            ctx.send(src, Answer(rumors, self.cycle))
+            self.on_rumors_sent(rumors)
+
+    @on(Answer)
+    def receive_answer(self, ctx: Context, src: NodeId, m: Answer) -> None:
+        self.advance_cycle(ctx)
+        self.learn_and_send_feedback(ctx, src, m)
+
+    # -- connection limit and hunting ------------------------------------------------------
+
+    def accept_connection(self, ctx: Context, src: NodeId, cycle: int) -> bool:
+        """Return whether this site accepts a gossip contact from ``src``.
+
+        If the site has reached its connection limit for this gossip cycle, it sends ``src`` a
+        refusal.
+        """
+        self.advance_cycle(ctx)
+        if self.connection_limit is None:
+            return True
+        if self.accepted >= self.connection_limit:
+            ctx.send(src, Refused(cycle))
+            return False
+        self.accepted += 1
+        return True
+
+    @on(Refused)
+    def receive_refused(self, ctx: Context, src: NodeId, m: Refused) -> None:
+        self.advance_cycle(ctx)
+        if m.cycle == self.cycle and self.hunted < self.hunt_limit:
+            self.hunted += 1
+            self.contact_partners(ctx, 1)
+
+    # -- cycles on the local clock ---------------------------------------------------------
+
     def on_start(self, ctx: Context) -> None:
         check_parameters(self)
         if self.k is None and self.known:  # a simple epidemic has no removed sites (§1.3)
@@ -161,7 +338,15 @@ class RumorMongering:
             return
         self.phase_us = 0
         self.cycle = self.first_cycle(ctx.now() // self.period_us)
-        self.expect_cycle(ctx)
+        self.schedule_next_cycle(ctx)
+
+    @on_timer(PhaseDrawn)
+    def start_cycles(self, ctx: Context, t: PhaseDrawn) -> None:
+        """Align this site's cycles with the random moment at which the timer fired."""
+        self.phase_us = ctx.now() % self.period_us
+        self.cycle = self.first_cycle(self.cycle)
+        self.advance_cycle(ctx)
+        self.schedule_next_cycle(ctx)
 
     def first_cycle(self, shown: int) -> int:
         """Return the number of the gossip cycle in which this site starts after booting.
@@ -173,29 +358,7 @@ class RumorMongering:
         last = max(self.known.values(), default=0)
         return last + 1 if last > shown else shown
 
-    @on_timer(PhaseDrawn)
-    def count_from_here(self, ctx: Context, t: PhaseDrawn) -> None:
-        self.phase_us = ctx.now() % self.period_us
-        self.cycle = self.first_cycle(self.cycle)
-        self.advance(ctx)
-        self.expect_cycle(ctx)
-
-    @on_operation(Publish)
-    def publish(self, ctx: Context, id: int, op: Publish) -> None:
-        self.advance(ctx)
-        if op.rumor not in self.known:
-            self.learn(ctx, op.rumor)
-        ctx.reply(id, ok())
-
-    def learn(self, ctx: Context, rumor: str) -> None:
-        self.known = self.known.set(rumor, self.cycle)
-        self.hot = self.hot.set(rumor, Heat())
-        ctx.observe(Learned(rumor))
-        self.expect_cycle(ctx)
-
-    # -- cycles ---------------------------------------------------------------------------
-
-    def expect_cycle(self, ctx: Context) -> None:
+    def schedule_next_cycle(self, ctx: Context) -> None:
         """Set the timer for the next gossip cycle, unless this site would be idle in it."""
         if self.phase_us is None or (self.mode == "push" and not self.hot):
             return
@@ -203,7 +366,7 @@ class RumorMongering:
         # More than a period only if the clock was set back: then don't wait for all of it.
         ctx.set_timer(CycleDue(self.cycle + 1), after=min(due_us, 2 * self.period_us))
 
-    def advance(self, ctx: Context, due: int | None = None) -> None:
+    def advance_cycle(self, ctx: Context, due: int | None = None) -> None:
         """Bring the current gossip cycle number up to date with the local clock.
 
         If ``due`` is given, advance at least to that cycle number. On entering a new cycle, decide
@@ -214,151 +377,7 @@ class RumorMongering:
             cycle = due
         if cycle > self.cycle:
             self.cycle, self.accepted, self.hunted = cycle, 0, 0
-            self.settle(ctx)
-
-    def settle(self, ctx: Context) -> None:
-        """At the end of a gossip cycle, decide for each rumor whether to keep spreading it."""
-        for rumor, heat in self.hot.items():
-            if heat.needed is None:
-                continue
-            if self.loses_interest(ctx, heat):
-                self.hot = self.hot.delete(rumor)
-                ctx.observe(Removed(rumor))
-            else:
-                self.hot = self.hot.set(rumor, Heat(self.counted(heat)))
-
-    def counted(self, heat: Heat) -> int:
-        """Return the updated count of consecutive cycles in which a rumor reached no new site.
-
-        The count is reset if the rumor was new to a site contacted in this cycle, and incremented
-        otherwise. It is always 0 if ``counting`` is "coin".
-        """
-        return 0 if heat.needed or self.counting == "coin" else heat.counter + 1
-
-    def loses_interest(self, ctx: Context, heat: Heat) -> bool:
-        """Decide whether to stop spreading a rumor, by its counter or by a random coin flip."""
-        if self.k is None:
-            return False
-        if self.counting == "counter":
-            return self.counted(heat) >= self.k
-        return not heat.needed and ctx.choose(range(self.k)) == 0
-
-    @on_timer(CycleDue)
-    def gossip(self, ctx: Context, t: CycleDue) -> None:
-        self.advance(ctx, t.cycle)
-        if self.mode != "push" or self.hot:
-            self.contact(ctx, self.fanout)
-        self.expect_cycle(ctx)
-
-    def contact(self, ctx: Context, count: int) -> None:
-        """Start a gossip exchange with ``count`` random partners."""
-        rumors = self.infective()
-        if self.mode == "push" and not rumors:
-            return
-        for partner in partners(ctx, self.me, self.neighbours or self.members, count):
-            if self.mode == "pull":
-                ctx.send(partner, Pull(self.cycle))
-                continue
-            message = Push if self.mode == "push" else Exchange
-            ctx.send(partner, message(rumors, self.cycle))
-            self.sent(rumors)
-
-    def infective(self) -> tuple[str, ...]:
-        """Return the rumors to spread in this gossip cycle, except those learned during it."""
-        return tuple(rumor for rumor in self.hot if self.known[rumor] < self.cycle)
-
-    def sent(self, rumors: tuple[str, ...]) -> None:
-        if self.removal == "blind" and self.k is not None:
-            self.note(rumors, needed=False)
-
-    def note(self, rumors: tuple[str, ...], *, needed: bool) -> None:
-        """Record whether these rumors were new to a contacted site.
-
-        The feedback is counted at the end of the gossip cycle.
-        """
-        for rumor in rumors:
-            heat = self.hot.get(rumor)
-            if heat is not None:
-                self.hot = self.hot.set(rumor, Heat(heat.counter, bool(heat.needed) or needed))
-
-    # -- contacts -------------------------------------------------------------------------
-
-    @on(Push)
-    def receive_push(self, ctx: Context, src: NodeId, m: Push) -> None:
-        if self.accepts(ctx, src, m.cycle):
-            self.take(ctx, src, m)
-
-    @on(Pull)
-    def receive_pull(self, ctx: Context, src: NodeId, m: Pull) -> None:
-        if self.accepts(ctx, src, m.cycle):
-            self.answer(ctx, src, ())
-
-    @on(Exchange)
-    def receive_exchange(self, ctx: Context, src: NodeId, m: Exchange) -> None:
-        if self.accepts(ctx, src, m.cycle):
-            self.take(ctx, src, m)
-            self.answer(ctx, src, m.rumors)
-
-    @on(Answer)
-    def receive_answer(self, ctx: Context, src: NodeId, m: Answer) -> None:
-        self.advance(ctx)
-        self.take(ctx, src, m)
-
-    def accepts(self, ctx: Context, src: NodeId, cycle: int) -> bool:
-        """Return whether this site accepts a gossip contact from ``src``.
-
-        If the site has reached its connection limit for this gossip cycle, it sends ``src`` a
-        refusal.
-        """
-        self.advance(ctx)
-        if self.connection_limit is None:
-            return True
-        if self.accepted >= self.connection_limit:
-            ctx.send(src, Refused(cycle))
-            return False
-        self.accepted += 1
-        return True
-
-    def take(self, ctx: Context, src: NodeId, m: Push | Exchange | Answer) -> None:
-        """Learn the received rumors and send feedback.
-
-        The feedback says which rumors this site did not know at the start of the gossip cycle.
-        """
-        needed = tuple(rumor for rumor in m.rumors if self.needs(rumor))
-        for rumor in needed:
-            if rumor not in self.known:
-                self.learn(ctx, rumor)
-        if m.rumors and self.removal == "feedback" and self.k is not None:
-            known = tuple(r for r in m.rumors if r not in needed)
-            ctx.send(src, Feedback(m.cycle, needed, known))
-
-    def needs(self, rumor: str) -> bool:
-        """Return whether the rumor was unknown to this site at the start of the current cycle."""
-        return self.known.get(rumor, self.cycle) >= self.cycle
-
-    def answer(self, ctx: Context, src: NodeId, heard: tuple[str, ...]) -> None:
-        """Answer a pull request with the rumors that this site is spreading.
-
-        Omit the rumors that the requester has just sent.
-        """
-        rumors = tuple(r for r in self.infective() if r not in heard)
-        if rumors:
-            ctx.send(src, Answer(rumors, self.cycle))
-            self.sent(rumors)
-
-    @on(Feedback)
-    def receive_feedback(self, ctx: Context, src: NodeId, m: Feedback) -> None:
-        self.advance(ctx)
-        if m.cycle == self.cycle:  # else too late: that cycle has been counted
-            self.note(m.needed, needed=True)
-            self.note(m.known, needed=False)
-
-    @on(Refused)
-    def receive_refused(self, ctx: Context, src: NodeId, m: Refused) -> None:
-        self.advance(ctx)
-        if m.cycle == self.cycle and self.hunted < self.hunt_limit:
-            self.hunted += 1
-            self.contact(ctx, 1)
+            self.end_cycle(ctx)
 
 
 def check_parameters(site: RumorMongering) -> None:

@@ -35,14 +35,14 @@ class Omega(PushHeartbeat, Electing):
         super().on_start(ctx)
         self.elect(ctx)
 
-    def judge(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
+    def update_suspicion(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
         """Update the suspicion of ``peer``, then re-evaluate the leader."""
-        super().judge(ctx, name, peer, estimator)
+        super().update_suspicion(ctx, name, peer, estimator)
         self.elect(ctx)
 
-    def convict(self, ctx: Context, name: str, peer: NodeId) -> None:
+    def suspect(self, ctx: Context, name: str, peer: NodeId) -> None:
         """Suspect ``peer``, then re-evaluate the leader."""
-        super().convict(ctx, name, peer)
+        super().suspect(ctx, name, peer)
         self.elect(ctx)
 
     def elect(self, ctx: Context) -> None:

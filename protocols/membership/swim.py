@@ -48,7 +48,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.detectors.observations import Suspect, Trust
-from splitbrain.protocols.dissemination.partners import SMALL_GROUP_SIZE, partners
+from splitbrain.protocols.dissemination.partners import SMALL_GROUP_SIZE, choose_partners
 from splitbrain.protocols.spec import check_minimums
 
 
@@ -324,12 +324,12 @@ class Swim:
         This node and the node passed as ``but`` are excluded.
         """
         if len(self.members) > SMALL_GROUP_SIZE:  # usually avoids a pass over the whole group
-            drawn = partners(ctx, self.me, self.members, 4 * many)
+            drawn = choose_partners(ctx, self.me, self.members, 4 * many)
             found = [one for one in drawn if one != but and self.is_here(one)]
             if len(found) >= many:
                 return found[:many]
         active = tuple(one for one in self.members if one != but and self.is_here(one))
-        return active if len(active) <= many else partners(ctx, self.me, active, many)
+        return active if len(active) <= many else choose_partners(ctx, self.me, active, many)
 
     def is_here(self, member: NodeId) -> bool:
         """Return whether ``member`` is another member that has neither failed nor left."""

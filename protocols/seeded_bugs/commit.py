@@ -54,7 +54,7 @@ class DecidesBeforeAllVotes(TwoPhaseCommit):
     yes.
     """
 
-    def enough(self, pending: Pending) -> bool:
+    def has_all_votes(self, pending: Pending) -> bool:
         return len(pending.waiting) < (len(pending.participants) + 1) // 2
 
 
@@ -67,7 +67,7 @@ class CountsSilenceAsYes(TwoPhaseCommit):
     """
 
     @on_timer(VotesDue)
-    def votes_missing(self, ctx: Context, t: VotesDue) -> None:
+    def on_vote_timeout(self, ctx: Context, t: VotesDue) -> None:
         pending = self.table.get(t.tx)
         if pending is not None and pending.commit is None:
             self.decide(ctx, t.tx, True)
@@ -82,9 +82,9 @@ class AbortsInDoubt(TwoPhaseCommit):
     """
 
     @on_timer(StillInDoubt)
-    def ask(self, ctx: Context, t: StillInDoubt) -> None:
+    def on_decision_timeout(self, ctx: Context, t: StillInDoubt) -> None:
         if t.tx in self.prepared:
-            self.settle(ctx, t.tx, False)
+            self.decide_locally(ctx, t.tx, False)
 
 
 @process
@@ -97,9 +97,9 @@ class AsksOnlyOthers(TwoPhaseCommit):
     """
 
     @on_timer(StillInDoubt)
-    def ask(self, ctx: Context, t: StillInDoubt) -> None:
+    def on_decision_timeout(self, ctx: Context, t: StillInDoubt) -> None:
         if self.prepared[t.tx].coordinator != self.me:
-            super().ask(ctx, t)
+            super().on_decision_timeout(ctx, t)
 
 
 @process
@@ -124,7 +124,7 @@ class ForgetsTooEarly(TwoPhaseCommit):
     decision.
     """
 
-    def retains(self, pending: Pending) -> bool:
+    def must_await_acks(self, pending: Pending) -> bool:
         return False
 
 
@@ -137,7 +137,7 @@ class ForgetsWhatItTold(TwoPhaseCommit):
     requires that all nodes reach the same decision.
     """
 
-    def keep_no(self, ctx: Context, tx: Tx) -> None:
+    def force_abort_record(self, ctx: Context, tx: Tx) -> None:
         pass
 
 
@@ -162,7 +162,7 @@ class ReadsWithoutLocks(TwoPhaseCommit):
     """
 
     def hold_locks(self, record: Prepared) -> None:
-        self.locks = self.locks.take(record.tx, (), dict(record.writes))
+        self.locks = self.locks.acquire(record.tx, (), dict(record.writes))
 
 
 @process
@@ -174,7 +174,7 @@ class ReadsUncommitted(TwoPhaseCommit):
     """
 
     def hold_locks(self, record: Prepared) -> None:
-        self.locks = self.locks.take(record.tx, dict(record.writes), ())
+        self.locks = self.locks.acquire(record.tx, dict(record.writes), ())
 
     def vote_yes(self, ctx: Context, record: Prepared, found: Pairs) -> None:
         dirty = {key: value for one in self.prepared.values() for key, value in one.writes}
@@ -231,7 +231,7 @@ class RetractsItsVote(TwoPhaseCommit):
 
     def answer_as_participant(self, ctx: Context, src: NodeId, tx: Tx) -> None:
         if tx in self.prepared:
-            self.settle(ctx, tx, False)
+            self.decide_locally(ctx, tx, False)
         super().answer_as_participant(ctx, src, tx)
 
 

@@ -85,7 +85,7 @@ class PauseRecorded(PhiAccrual):
 
     __slots__ = ()
 
-    def window_after(self, interval_us: int, now_us: int) -> Window:
+    def updated_window(self, interval_us: int, now_us: int) -> Window:
         return self.window.append(interval_us)
 
 
@@ -98,10 +98,10 @@ class SkipsSuspectedGaps(PhiAccrual):
 
     __slots__ = ()
 
-    def window_after(self, interval_us: int, now_us: int) -> Window:
+    def updated_window(self, interval_us: int, now_us: int) -> Window:
         if self.suspects(now_us):
             return self.window
-        return PhiAccrual.window_after(self, interval_us, now_us)
+        return PhiAccrual.updated_window(self, interval_us, now_us)
 
 
 class WaitsForSecondBeat(PhiAccrual):
@@ -112,8 +112,10 @@ class WaitsForSecondBeat(PhiAccrual):
 
     __slots__ = ()
 
-    def due_after(self, window: Window, last_us: int) -> int | None:
-        return None if self.last_us is None else PhiAccrual.due_after(self, window, last_us)
+    def compute_deadline_us(self, window: Window, last_us: int) -> int | None:
+        return (
+            None if self.last_us is None else PhiAccrual.compute_deadline_us(self, window, last_us)
+        )
 
     def phi(self, now_us: int) -> float:
         return 0.0 if self.due_us is None else PhiAccrual.phi(self, now_us)
@@ -135,7 +137,7 @@ class StaleCounted(PushHeartbeat):
 
     @on(Heartbeat)
     def receive_heartbeat(self, ctx: Context, src: NodeId, m: Heartbeat) -> None:
-        self.count(ctx, src, self.watched[src], (m.generation, m.sequence), ctx.now())
+        self.record_heartbeat(ctx, src, self.watched[src], (m.generation, m.sequence), ctx.now())
 
 
 @process(clock=True)
@@ -147,7 +149,7 @@ class LearnsFromSetClocks(PushHeartbeat):
     """
 
     @property
-    def leap_us(self) -> int:
+    def reset_gap_us(self) -> int:
         return 1 << 62
 
 
@@ -168,7 +170,7 @@ class SenderClockTrusted(PushHeartbeat):
     """
 
     @on_timer(BeatDue)
-    def beat(self, ctx: Context, t: BeatDue) -> None:
+    def send_heartbeats(self, ctx: Context, t: BeatDue) -> None:
         self.sequence += 1
         for peer in self.peers:
             ctx.send(peer, StampedHeartbeat(self.generation, self.sequence, ctx.now()))
@@ -178,7 +180,7 @@ class SenderClockTrusted(PushHeartbeat):
     def receive_stamped(self, ctx: Context, src: NodeId, m: StampedHeartbeat) -> None:
         watch, number = self.watched[src], (m.generation, m.sequence)
         if number > watch.heard:
-            self.count(ctx, src, watch, number, m.sent_us)
+            self.record_heartbeat(ctx, src, watch, number, m.sent_us)
 
 
 class PauseUnguarded(PushHeartbeat):
@@ -187,7 +189,7 @@ class PauseUnguarded(PushHeartbeat):
     Cassandra guards against this with max_local_pause_in_ms (palantir/cassandra #500).
     """
 
-    def notice_pause(self, now: int, due: int) -> None:
+    def detect_local_pause(self, now: int, due: int) -> None:
         """Do nothing, so that the node never notices its own pauses (the seeded bug)."""
 
 
@@ -197,8 +199,8 @@ class PauseForgives(PushHeartbeat):
     A node that pauses repeatedly never suspects a dead peer (similar to Hazelcast #6933).
     """
 
-    def notice_pause(self, now: int, due: int) -> None:
-        PushHeartbeat.notice_pause(self, now, due)
+    def detect_local_pause(self, now: int, due: int) -> None:
+        PushHeartbeat.detect_local_pause(self, now, due)
         if self.lenient_until_us == now + (self.max_local_pause_us or 0):
             for peer, watch in self.watched.items():
                 forgiven = Map(
@@ -208,12 +210,12 @@ class PauseForgives(PushHeartbeat):
                 self.watched = self.watched.set(peer, Watch(watch.heard, forgiven))
 
     @on_timer(Expire)
-    def expire(self, ctx: Context, t: Expire) -> None:
+    def on_deadline(self, ctx: Context, t: Expire) -> None:
         estimator = self.watched[t.peer].estimators[t.detector]
         if estimator.suspects(ctx.now()) or estimator.last_us is None:
-            PushHeartbeat.expire(self, ctx, t)
+            PushHeartbeat.on_deadline(self, ctx, t)
         else:
-            self.judge(ctx, t.detector, t.peer, estimator)
+            self.update_suspicion(ctx, t.detector, t.peer, estimator)
 
 
 class NeverTrustsAgain(PushHeartbeat):
@@ -222,9 +224,9 @@ class NeverTrustsAgain(PushHeartbeat):
     This violates eventual accuracy (Chandra and Toueg 1996, §2).
     """
 
-    def judge(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
+    def update_suspicion(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
         if (name, peer) not in self.suspected:
-            PushHeartbeat.judge(self, ctx, name, peer, estimator)
+            PushHeartbeat.update_suspicion(self, ctx, name, peer, estimator)
 
 
 class TimerNotRearmed(PushHeartbeat):
@@ -234,9 +236,9 @@ class TimerNotRearmed(PushHeartbeat):
     Toueg 1996, §2).
     """
 
-    def judge(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
+    def update_suspicion(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
         was_suspected = (name, peer) in self.suspected
-        PushHeartbeat.judge(self, ctx, name, peer, estimator)
+        PushHeartbeat.update_suspicion(self, ctx, name, peer, estimator)
         if was_suspected:
             ctx.cancel_timer(Expire(name, peer))
 
@@ -247,9 +249,9 @@ class AsksOnlyTheTrusted(PingAck):
     As with SWIM's final Confirm, a member that only paused is excluded forever.
     """
 
-    def ask(self, ctx: Context, peer: NodeId, probe: Probe) -> None:
+    def send_ping(self, ctx: Context, peer: NodeId, probe: Probe) -> None:
         if peer not in self.suspected:
-            super().ask(ctx, peer, probe)
+            super().send_ping(ctx, peer, probe)
 
 
 @process(clock=True)
@@ -260,7 +262,7 @@ class TimesOnlyTheLastPing(PingAck):
     a live peer that has slowed down is suspected repeatedly.
     """
 
-    def ask(self, ctx: Context, peer: NodeId, probe: Probe) -> None:
+    def send_ping(self, ctx: Context, peer: NodeId, probe: Probe) -> None:
         if peer in self.timed:
             self.timed = self.timed.delete(peer)
-        PingAck.ask(self, ctx, peer, probe)
+        PingAck.send_ping(self, ctx, peer, probe)

@@ -16,7 +16,7 @@ class NeverSetsBack(RumorMongering):
     traffic and, for k ≥ 2, about 1.3 to 1.5 times the published residue.
     """
 
-    def counted(self, heat: Heat) -> int:
+    def next_counter(self, heat: Heat) -> int:
         return heat.counter + (not heat.needed)
 
 
@@ -27,7 +27,7 @@ class CountsNeeded(RumorMongering):
     Sites stop spreading a rumor while it is still new, and spread it forever once all know it.
     """
 
-    def counted(self, heat: Heat) -> int:
+    def next_counter(self, heat: Heat) -> int:
         return heat.counter + 1 if heat.needed else 0
 
 
@@ -51,7 +51,7 @@ class JudgesOnArrival(RumorMongering):
     residue away from the published tables.
     """
 
-    def needs(self, rumor: str) -> bool:
+    def needs_rumor(self, rumor: str) -> bool:
         return rumor not in self.known
 
 
@@ -63,8 +63,8 @@ class SilenceIsNoNeed(RumorMongering):
     limit, which counts messages sent rather than received (issue 209).
     """
 
-    def sent(self, rumors: tuple[str, ...]) -> None:
-        self.note(rumors, needed=False)
+    def on_rumors_sent(self, rumors: tuple[str, ...]) -> None:
+        self.record_contact(rumors, needed=False)
 
 
 @process(clock=True)
@@ -74,7 +74,7 @@ class DeletesWithoutCertificate(AntiEntropy):
     Anti-entropy resurrects the key from the sites that still have it.
     """
 
-    def erase(self, ctx: Context, key: str) -> None:
+    def write_death_certificate(self, ctx: Context, key: str) -> None:
         self.store = self.store.delete(key)
 
 

@@ -25,7 +25,7 @@ class AbortsAtTakeover(PaxosCommit):
     has accepted a vote.
     """
 
-    def choose(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
+    def choose_vote(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
         return Vote(tx, False)
 
 
@@ -62,7 +62,7 @@ class PromisesNotForced(PaxosCommit):
     After a crash it forgets what it accepted, so two leaders can reach different decisions.
     """
 
-    def remember(self, ctx: Context, state: Accepted) -> None:
+    def force_acceptor_state(self, ctx: Context, state: Accepted) -> None:
         self.accepted = self.accepted.set(state.tx, state)
         self.write(ctx, state)
 
@@ -76,5 +76,5 @@ class FixedBallotPeriods(PaxosCommit):
     once failures are repaired.
     """
 
-    def back_off(self, tx: Tx, timeout_us: int) -> Delay:
+    def next_ballot_timeout(self, tx: Tx, timeout_us: int) -> Delay:
         return timeout_us

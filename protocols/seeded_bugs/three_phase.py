@@ -22,7 +22,7 @@ class SkipsPreCommit(ThreePhaseCommit):
     1987, §7.5).
     """
 
-    def agreed(self, ctx: Context, tx: Tx) -> None:
+    def on_all_voted_yes(self, ctx: Context, tx: Tx) -> None:
         self.decide(ctx, tx, True)
 
 
@@ -35,14 +35,14 @@ class AbortsCommittable(ThreePhaseCommit):
     """
 
     @on_timer(StatesDue)
-    def terminate(self, ctx: Context, t: StatesDue) -> None:
+    def apply_termination_rules(self, ctx: Context, t: StatesDue) -> None:
         reports = self.states[t.tx]
         if State.COMMITTED not in reports.values():
             doubt = {
                 node: State.UNCERTAIN for node in reports if reports[node] is State.COMMITTABLE
             }
             self.states = self.states.set(t.tx, reports.update(doubt))
-        super().terminate(ctx, t)
+        super().apply_termination_rules(ctx, t)
 
 
 @process
@@ -54,7 +54,7 @@ class TerminatesOnStaleStates(ThreePhaseCommit):
     is a termination rule of three-phase commit (Bernstein et al. 1987, §7.5).
     """
 
-    def is_passive(self, tx: Tx) -> bool:
+    def is_recovered_in_doubt(self, tx: Tx) -> bool:
         return False
 
     @on(PreCommit)

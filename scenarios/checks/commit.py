@@ -66,10 +66,10 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
 def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:
     read, write, add = call.value
     work = Work(tuple(sorted(dict.fromkeys(read))), tuple(write.items()), tuple(add.items()))
-    after = work.result(state)
+    after = work.new_values(state)
     if after is None:  # it could not have committed
         return state, None
-    return state.update(after), work.found(state)
+    return state.update(after), work.read_values(state)
 
 
 TRANSACTIONS = Model.machine(

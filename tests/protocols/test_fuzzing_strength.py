@@ -23,9 +23,9 @@ from splitbrain.scenarios.runner import run_scenario
 class RumorLimitNotReset(RumorMongering):
     """Resets the connection count only while it has a hot rumor."""
 
-    def advance(self, ctx: Context, due: int | None = None) -> None:
+    def advance_cycle(self, ctx: Context, due: int | None = None) -> None:
         n, idle = self.accepted, not self.hot
-        super().advance(ctx, due)
+        super().advance_cycle(ctx, due)
         if idle:
             self.accepted = n
 
@@ -56,7 +56,7 @@ class TpcRecoveryDropsReadLocks(TwoPhaseCommit):
     def resume_in_doubt(self, ctx: Context) -> None:
         super().resume_in_doubt(ctx)
         for tx, r in self.prepared.items():
-            self.locks = self.locks.take(tx, (), dict(r.writes))
+            self.locks = self.locks.acquire(tx, (), dict(r.writes))
 
 
 @process(clock=True, client=ChainClient)

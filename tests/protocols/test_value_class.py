@@ -1,6 +1,6 @@
 """Value classes behave as frozen dataclasses despite their optimizations."""
 
-from dataclasses import FrozenInstanceError, replace
+from dataclasses import FrozenInstanceError, field, replace
 
 import pytest
 
@@ -45,6 +45,17 @@ class Made:
 
 def test_custom_init_is_preserved() -> None:
     assert Made(1, 2) == Made(3)
+
+
+def test_default_factory_is_called_once_per_omitted_argument() -> None:
+    numbers = iter(range(10))
+
+    @value_class
+    class Numbered:
+        number: int | None = field(default_factory=numbers.__next__)
+
+    made = [Numbered(), Numbered(None), Numbered(number=7), Numbered()]
+    assert [one.number for one in made] == [0, None, 7, 1]
 
 
 def test_fieldless_classes_have_distinct_hashes() -> None:

@@ -14,8 +14,13 @@ from splitbrain.protocols.detectors.chen_qos import (
     qos_nfd_s,
 )
 from splitbrain.protocols.detectors.estimator import feed_heartbeats
-from splitbrain.protocols.detectors.phi_accrual import PhiAccrual, PhiOptions
-from splitbrain.protocols.detectors.phi_formulas import Form, phi, y_at
+from splitbrain.protocols.detectors.phi_accrual import (
+    Form,
+    PhiAccrual,
+    PhiOptions,
+    inverse_phi,
+    phi,
+)
 from splitbrain.protocols.detectors.phi_presets import akka, cassandra, greptime, pekko_remote_watch
 from splitbrain.protocols.detectors.window import Window
 from splitbrain.protocols.values import MS, SECOND
@@ -123,7 +128,7 @@ def thresholds() -> Iterator[Row]:
     for threshold, *published in _THRESHOLDS:
         for form, y in zip(_FORMS, published, strict=True):
             name = f"{form} y at phi {threshold:g}"
-            yield COMPUTED.row(name, y, y_at(form, threshold), 5.01e-5)
+            yield COMPUTED.row(name, y, inverse_phi(form, threshold), 5.01e-5)
 
 
 def silence_ms(detector: PhiAccrual, beats: int) -> float:

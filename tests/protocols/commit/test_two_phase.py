@@ -68,12 +68,12 @@ def test_keys_are_sharded_by_prefix_or_hash() -> None:
 
 
 def test_locks_share_reads_only() -> None:
-    locks = Locks().take(TX, ("r",), ("w",))
+    locks = Locks().acquire(TX, ("r",), ("w",))
     other = ("n1", 1, 2)
-    assert locks.free(other, ("r",), ())
-    assert not locks.free(other, ("w",), ())
-    assert not locks.free(other, (), ("r",))
-    assert locks.free(TX, (), ("r",)) and locks.release(TX).free(other, (), ("w",))
+    assert locks.can_acquire(other, ("r",), ())
+    assert not locks.can_acquire(other, ("w",), ())
+    assert not locks.can_acquire(other, (), ("r",))
+    assert locks.can_acquire(TX, (), ("r",)) and locks.release(TX).can_acquire(other, (), ("w",))
 
 
 def test_a_yes_is_on_the_log_before_it_is_sent() -> None:

@@ -309,8 +309,8 @@ def test_a_timer_is_believed_even_if_the_clock_was_set_back() -> None:
 def test_a_grace_ends_when_the_clock_is_set_back() -> None:
     node = guarded()
     node.pause(25 * SECOND)
-    assert node.process.leniency_us(26 * SECOND) == 4 * SECOND
-    assert node.process.leniency_us(-86_400 * SECOND) == 0
+    assert node.process.pause_guard_remaining_us(26 * SECOND) == 4 * SECOND
+    assert node.process.pause_guard_remaining_us(-86_400 * SECOND) == 0
 
 
 # --- samples ---------------------------------------------------------------------------------

@@ -7,13 +7,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.protocols.detectors.phi_formulas import (
+from splitbrain.protocols.detectors.phi_accrual import (
     FORMS,
     Form,
+    inverse_phi,
     phi,
     standard_logistic,
     standard_normal,
-    y_at,
 )
 
 FORM_NAMES: tuple[Form, ...] = ("normal", "logistic", "exponential", "ratio")
@@ -106,7 +106,7 @@ def test_no_deviation_at_all_is_a_step() -> None:
 
 @given(st.sampled_from(FORM_NAMES), st.floats(1e-6, 1e6))
 def test_y_at_is_the_least_float_that_reaches_the_threshold(form: Form, threshold: float) -> None:
-    y = y_at(form, threshold)
+    y = inverse_phi(form, threshold)
     assert FORMS[form](y) >= threshold > FORMS[form](nextafter(y, -99.0))
 
 

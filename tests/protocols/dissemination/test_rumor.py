@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.protocols.api import MS, SECOND, Map
 from splitbrain.protocols.client import ok
-from splitbrain.protocols.dissemination.partners import SMALL_GROUP_SIZE, partners
+from splitbrain.protocols.dissemination.partners import SMALL_GROUP_SIZE, choose_partners
 from splitbrain.protocols.dissemination.rumor import (
     Answer,
     CycleDue,
@@ -485,7 +485,7 @@ def test_small_group_partners_are_sampled_without_replacement() -> None:
         offered.append(options)
         return options[0]
 
-    assert partners(Recording(choose=choose), "n2", ALL, 5) == ("n1", "n3")
+    assert choose_partners(Recording(choose=choose), "n2", ALL, 5) == ("n1", "n3")
     assert offered == [("n1", "n3"), ("n3",)]
 
 
@@ -497,7 +497,7 @@ def test_large_group_sampling_rejects_the_site_itself() -> None:
         assert options is members  # the shared tuple, not a copy per site
         return next(draws)
 
-    assert partners(Recording(choose=choose), "n5", members, 2) == ("n7", "n9")
+    assert choose_partners(Recording(choose=choose), "n5", members, 2) == ("n7", "n9")
 
 
 @pytest.mark.parametrize(
