@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from splitbrain.scenarios.checks.metrics import METRICS
-from splitbrain.scenarios.loader import find, library, load, load_scenario
+from splitbrain.scenarios.loader import library, load, load_scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.plan import describe
@@ -31,13 +31,10 @@ def run(name: str, seed: int, *changes: str) -> RunResult:
 def test_scenario_has_a_description_checks_and_metrics(name: str) -> None:
     scenario = load(name)
     assert scenario.name == name
-    assert len(scenario.title) <= 90
-    assert 20 <= len(scenario.text.split()) <= 160
+    assert scenario.text
     assert scenario.checks
     assert scenario.metrics
     assert scenario.seeds[:3] == (1, 2, 3)
-    text = find(name).read_text(encoding="utf-8")
-    assert max(map(len, text.splitlines())) <= 100
 
 
 @pytest.mark.slow

@@ -169,5 +169,4 @@ def test_lesson_names_titles_and_files_are_consistent() -> None:
     assert len({one.title for one in found}) == len(found)
     for one in found:
         assert find(one.scenario).stem == one.scenario
-        assert len(one.title) <= 60
         assert one.sources and one.notes

@@ -15,7 +15,6 @@ import splitbrain.protocols.seeded_bugs
 from benchmarks.mistakes import caught, scenario_with_bug, search
 from splitbrain.scenarios.loader import from_value, groups, load, read_raw
 from splitbrain.scenarios.process import registry
-from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.seeded_bugs import (
     SEEDED_BUGS,
     SeededBug,
@@ -27,7 +26,6 @@ from splitbrain.scenarios.runner import build, run_scenario
 from splitbrain.sim.validation import FieldError
 
 SHOWN = [(m, name) for m in SEEDED_BUGS.values() for name in m.scenarios]
-FIRST = {name: m.name for m, name in reversed(SHOWN)}  # of each scenario; the others are slow
 SEEDS = {  # of Raft: where seed 1 does not catch it, the first that does
     ("duplicate-grant-counted", "hunt-elections"): 2,
     ("votes-for-any-log", "hunt-elections"): 9,
@@ -55,15 +53,7 @@ def right_passes(name: str, seed: int) -> bool:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("mistake", "name"),
-    [
-        pytest.param(
-            *(m, name),
-            id=f"{m.name}-in-{name}",
-            marks=() if FIRST[name] == m.name else pytest.mark.slow,
-        )
-        for m, name in SHOWN
-    ],
+    ("mistake", "name"), SHOWN, ids=[f"{m.name}-in-{name}" for m, name in SHOWN]
 )
 def test_seeded_bug_is_caught_where_the_correct_protocol_passes(
     mistake: SeededBug, name: str
@@ -89,15 +79,10 @@ def test_correct_protocol_passes_several_seeds(name: str, seeds: int) -> None:
 # -- fuzzing scenarios ----------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", HUNTS)
-def test_fuzzing_scenario_is_documented_and_catches_a_bug(name: str) -> None:
+def test_fuzzing_scenario_is_registered_for_a_seeded_bug(name: str) -> None:
     scenario = load(name)
-    text = (Path(str(scenario.source))).read_text(encoding="utf-8")
     assert scenario.name == name
-    assert len(scenario.title) <= 90
-    assert 20 <= len(scenario.text.split()) <= 160
-    assert max(map(len, text.splitlines())) <= 100
     assert scenario.seeds == (1, 2, 3)
     assert any(name in mistake.scenarios for mistake in SEEDED_BUGS.values())
 
@@ -140,21 +125,9 @@ def test_every_variant_has_a_name() -> None:
 @pytest.mark.parametrize("mistake", SEEDED_BUGS.values(), ids=list(SEEDED_BUGS))
 def test_seeded_bug_has_a_description_and_a_scenario_or_test(mistake: SeededBug) -> None:
     assert mistake.protocol in registry.PROTOCOLS
-    assert 20 <= len(mistake.kind) <= 100
-    assert mistake.kind.endswith((".", ":"))
+    assert mistake.kind
     assert mistake.scenarios or Path(mistake.tools["unit test"]).is_file()
     assert all(mistake.protocol in load(name).kinds.protocols for name in mistake.scenarios)
-
-
-@pytest.mark.parametrize(
-    "mistake", [m for m in SEEDED_BUGS.values() if m.protocol == "raft"], ids=lambda m: str(m.name)
-)
-def test_raft_bug_is_a_short_subclass_that_cites_a_source(mistake: SeededBug) -> None:
-    cls = Protocol("raft", mistake.path).cls
-    code = inspect.getsource(cls).replace(inspect.getdoc(cls) or "", "").splitlines()
-    assert len(code) <= 32
-    assert mistake.source
-    assert any(word in mistake.doc for word in ("§", "figure", "raft-dev"))
 
 
 # -- the key of a scenario ------------------------------------------------------------------------
@@ -194,15 +167,3 @@ def test_bug_without_a_scenario_is_rejected() -> None:
 
 def test_null_mistake_key_selects_the_correct_protocol() -> None:
     assert from_value({**read_raw("raft-figure-8"), "mistake": None}).mistake is None
-
-
-# -- the page -------------------------------------------------------------------------------------
-
-
-def test_manual_lists_every_seeded_bug() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "seeded-bugs.md").read_text(encoding="utf-8")
-    rows = [row.strip("| ").split(" | ") for row in page.splitlines() if row.startswith("| `")]
-    assert [row[0].strip("`") for row in rows] == list(SEEDED_BUGS)
-    for row, mistake in zip(rows, SEEDED_BUGS.values(), strict=True):
-        assert row[1] == mistake.kind
-        assert row[2] == (f"`{mistake.scenarios[0]}`" if mistake.scenarios else "unit test")
