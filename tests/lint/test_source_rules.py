@@ -7,7 +7,7 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cache
 from itertools import accumulate
 from pathlib import Path
@@ -48,13 +48,23 @@ def sources(*folders: str) -> list[Path]:
     return sorted(path for path in paths if "_old_names" not in path.parts)
 
 
-def names(paths: list[Path]) -> list[str]:
-    return [str(path.relative_to(ROOT)) for path in paths]
+def each_file_of(*folders: str) -> Callable[[Callable[[Path], None]], Callable[[], None]]:
+    """Turn a rule for one file into a test that reports every file that breaks it."""
 
+    def decorate(rule: Callable[[Path], None]) -> Callable[[], None]:
+        def test() -> None:
+            paths, broken = sources(*folders), []
+            for path in paths:
+                try:
+                    rule(path)
+                except AssertionError as error:
+                    broken.append(f"{path.relative_to(ROOT)}: {error}")
+            assert paths
+            assert not broken, "\n".join(broken)
 
-def each_file_of(*folders: str) -> pytest.MarkDecorator:
-    paths = sources(*folders)
-    return pytest.mark.parametrize("path", paths, ids=names(paths))
+        return test
+
+    return decorate
 
 
 @cache
