@@ -69,8 +69,7 @@ def extra_packages(python: Path, *names: str) -> Path:
     target = home / "-".join(names)
     with lock(CACHE / f"{home.name}.lock"):
         if not (target / "stamp").is_file():
-            pip = [str(python), "-m", "pip", "--quiet", "install", "--no-compile", "--upgrade"]
-            _run([*pip, "--target", str(target), "-c", str(ROOT / "constraints.txt"), *names])
+            _install(python, "--upgrade", "--target", str(target), *names)
             (target / "stamp").touch()
     return target
 
@@ -112,12 +111,17 @@ def _fingerprint(interpreter: Path) -> str:
 
 def _make(interpreter: Path, home: Path) -> None:
     shutil.rmtree(home, ignore_errors=True)
-    _run([str(interpreter), "-m", "venv", str(home)])
-    pip = [str(home / "bin" / "python"), "-m", "pip", "--disable-pip-version-check", "--quiet"]
-    locked = ["-c", str(ROOT / "constraints.txt")]
-    _run([*pip, "install", "--retries", "1", *locked, *core_dependencies()])
+    _run([str(interpreter), "-m", "venv", "--without-pip", str(home)])
+    _install(home / "bin" / "python", *core_dependencies())
     packages = next(home.glob("lib/python*/site-packages"))
     (packages / "checkout.pth").write_text(f"{ROOT / 'src'}\n{ROOT}\n")
+
+
+def _install(python: Path, *arguments: str) -> None:
+    """Install pinned packages with this environment's pip, which saves installing another pip."""
+    pip = [sys.executable, "-m", "pip", "--python", str(python), "--disable-pip-version-check"]
+    options = ["--quiet", "--no-compile", "--retries", "1", "-c", str(ROOT / "constraints.txt")]
+    _run([*pip, "install", *options, *arguments])
 
 
 def _run(command: list[str]) -> None:

@@ -36,7 +36,11 @@ Open = Callable[..., Any]
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Any]:
     """Launch one browser per test module."""
-    executable = os.environ.get("SPLITBRAIN_CHROMIUM") or shutil.which("chromium")
+    executable = (
+        os.environ.get("SPLITBRAIN_CHROMIUM")
+        or shutil.which("chromium-headless-shell")  # opens a page in a third of the time
+        or shutil.which("chromium")
+    )
     missing = "there is no chromium on the path; install it, or set SPLITBRAIN_CHROMIUM"
     if executable is None and os.environ.get("SPLITBRAIN_BROWSER") == "required":
         pytest.fail(missing)
