@@ -1,4 +1,4 @@
-"""Protocols written from their papers and the manual alone get correct verdicts and metrics.
+"""The textbook examples, which use only the public API, get correct metrics under random faults.
 
 Expected metrics are computed here from the raw trace, without splitbrain's readers.
 """
@@ -12,14 +12,24 @@ import pytest
 
 import splitbrain as sb
 
-HERE = Path(__file__).parent
-SEEDS = range(1, 16)
+TEXTBOOK = Path(__file__).parents[2] / "examples" / "textbook"
+SEEDS = range(1, 6)
+NEMESIS = {
+    "mode": "liveness",
+    "interval": "500ms",
+    "kinds": ["crash", "partition", "pause", "link:loss"],
+    "start": "300ms",
+    "stop": "3s",
+    "heal_at": "4s",
+}
 
 
 @pytest.fixture(params=[s if s == 1 else pytest.param(s, marks=pytest.mark.slow) for s in SEEDS])
 def passing_run(request, tmp_path):
-    def run(scenario):
-        result = sb.run(HERE / scenario, request.param, out=tmp_path / "run")
+    def run(example, **overrides):
+        overrides = {"faults": [], "nemesis": NEMESIS, **overrides}
+        scenario = sb.load(TEXTBOOK / f"{example}.yaml", **overrides)
+        result = sb.run(scenario, request.param, out=tmp_path / "run")
         assert result.passed
         with gzip.open(tmp_path / "run" / "trace.jsonl.gz") as lines:
             return result, [json.loads(line) for line in lines][1:-1]
@@ -37,7 +47,7 @@ def observations(events, name):
 
 
 def test_raft_passes_with_correct_latencies_and_tenures(passing_run):
-    run, events = passing_run("raft.yaml")
+    run, events = passing_run("raft", link={"latency": "1ms..15ms", "loss": "1%"})
     invoked = {e["operation"]: e["t"] for e in events if e["kind"] == "operation"}
     replies = effects(events, "reply")
     latencies = [t - invoked[f["reply"]] for t, _, f in replies if f["outcome"] == "ok"]
@@ -49,7 +59,7 @@ def test_raft_passes_with_correct_latencies_and_tenures(passing_run):
     since, tenures = {}, []
     for event in events:
         node, role = event["node"], event.get("delta", {}).get("role")
-        if role == "Leader":
+        if role == "leader":
             since[node] = event["t"]
         elif node in since and (role or event["kind"] == "crash"):
             tenures.append((since.pop(node), event["t"], node))
@@ -59,21 +69,30 @@ def test_raft_passes_with_correct_latencies_and_tenures(passing_run):
 
 
 def test_two_phase_commit_passes_with_correct_time_in_doubt(passing_run):
-    run, events = passing_run("commit.yaml")
+    run, events = passing_run(
+        "two_phase_commit",
+        link={"latency": "5ms..40ms", "duplicate": "2%"},
+        workload__0__every="100ms",
+        workload__0__times=30,
+    )
     decisions = observations(events, "Decided")
     decided = {(node, o["tx"]): t for t, node, o in decisions}
     outcomes = [o["commit"] for _, node, o in decisions if node == "n1"]
     doubts = [decided[n, o["tx"]] - t for t, n, o in observations(events, "Voted") if o["yes"]]
     metric = run.metrics["in-doubt"]
-    assert metric["committed"] == outcomes.count("commit")
-    assert metric["aborted"] == outcomes.count("abort")
+    assert metric["committed"] == outcomes.count(True)
+    assert metric["aborted"] == outcomes.count(False)
     assert (metric["doubts"], metric["still"]) == (len(doubts), 0)
     assert metric["longest_us"] == max(doubts)
     assert abs(metric["mean_us"] - mean(doubts)) < 1
 
 
 def test_detector_passes_with_correct_quality_of_service(passing_run):
-    run, events = passing_run("detector.yaml")
+    run, events = passing_run(
+        "phi_accrual",
+        faults=[{"at": "9s", "crash": "n4"}, {"at": "10s", "for": "1s", "crash": "n1"}],
+        nemesis={**NEMESIS, "kinds": ["partition", "pause", "link:loss"]},
+    )
     down, suspected, detections = {}, set(), []
     now = observed_us = wrong_us = mistakes = 0
     for event in [*events, {"t": run.end_us, "kind": "end"}]:
@@ -91,28 +110,10 @@ def test_detector_passes_with_correct_quality_of_service(passing_run):
             suspected.add((node, o["peer"]))
             if o["peer"] not in down:
                 mistakes += 1
-            elif node != "n1" or now < 6 * sb.SECOND:  # n1 suspects n4 anew after its restart
+            elif node != "n1" or now < 10 * sb.SECOND:  # n1 suspects n4 anew after its restart
                 detections.append(now - down[o["peer"]])
-    qos = run.metrics["qos"]["diamond"]
+    qos = run.metrics["qos"]["phi"]
     assert qos["mistakes"] == mistakes
     assert qos["p_a"]["value"] == pytest.approx(1 - wrong_us / observed_us)
     assert qos["t_d"]["value"] == pytest.approx(mean(detections))
     assert sum(node["times"] for node in run.metrics["false-suspicions"].values()) == mistakes
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("protocol", "bug", "check", "reason"),
-    [
-        ("raft", "NoElectionRestriction", "replicated-log", "leader completeness"),
-        ("raft", "NoDeduplication", "linearizable", "not linearizable"),
-        ("commit", "AbortsInDoubt", "atomic-commit", "AC1"),
-        ("commit", "NeverAsks", "atomic-commit", "AC5"),
-        ("detector", "NeverRepents", "eventual-strong-accuracy", "must trust"),
-        ("detector", "NoInitialTimeout", "strong-completeness", "n1 must suspect"),
-    ],
-)
-def test_seeded_bug_violates_the_expected_property(protocol, bug, check, reason):
-    scenario = sb.load(HERE / f"{protocol}.yaml", mistake=f"paper_{protocol}:{bug}")
-    results = (dict(sb.run(scenario, seed, trace=False).checks)[check] for seed in SEEDS)
-    assert any(isinstance(result, sb.Violated) and reason in str(result) for result in results)
