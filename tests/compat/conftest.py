@@ -27,7 +27,15 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     for name in [name for name in os.environ if name.startswith("SPLITBRAIN_")]:
         monkeypatch.delenv(name)
-    user_modules = ("highest", "program", "raises")
+    user_modules = (
+        "byzantine",
+        "election",
+        "highest",
+        "presumptuous",
+        "program",
+        "raises",
+        "register",
+    )
     for name in user_modules:
         monkeypatch.delitem(sys.modules, name, raising=False)
     yield tmp_path

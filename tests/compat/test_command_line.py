@@ -11,6 +11,7 @@ import pytest
 from splitbrain import limits
 from splitbrain.scenarios.cli import main
 from tests.compat.support import (
+    RELEASES,
     cli,
     cli_json,
     missing,
@@ -49,12 +50,17 @@ def test_commands_accept_the_same_parameters(release: str) -> None:
 
 
 @pytest.mark.slow
-@since("4b29ed2")
+@since(RELEASES[-1])
 @pytest.mark.usefixtures("stored")
-def test_json_output_keeps_its_keys(release: str) -> None:
+def test_json_output_keeps_its_keys() -> None:
+    """Each release stores the same inputs, so a command runs once, for the keys of them all."""
+    expected: dict[str, set[str]] = {}
+    for release in RELEASES[1:]:
+        for command, keys in recorded(release, "json_keys").items():
+            expected.setdefault(command, set()).update(keys)
     lost = {
-        command: missing(keys, {*key_paths(cli_json(command))})
-        for command, keys in recorded(release, "json_keys").items()
+        command: missing(sorted(keys), {*key_paths(cli_json(command))})
+        for command, keys in expected.items()
     }
     assert {command: keys for command, keys in lost.items() if keys} == {}
 

@@ -14,19 +14,21 @@ from typing import Any
 import pytest
 
 from tests.compat.support import (
+    RELEASES,
     missing,
     recorded,
     since,
 )
 from tests.compat.tools import introspection
 from tests.compat.tools.introspection import Json
-from tests.compat.tools.signatures import broken_calls
+from tests.compat.tools.signatures import broken_calls, with_current_keywords
 
 
 def incompatibilities(entry: Json, value: Any) -> Iterator[str]:
     if "arguments" in entry:
         signature = introspection.signature_of(value)
-        yield from broken_calls(entry["arguments"], signature) if signature else ["no constructor"]
+        arguments = with_current_keywords(entry["arguments"], value)
+        yield from broken_calls(arguments, signature) if signature else ["no constructor"]
     if entry.get("process") and introspection.process_spec(value) is None:
         yield "not a process class"
     if "attributes" in entry:
@@ -35,9 +37,8 @@ def incompatibilities(entry: Json, value: Any) -> Iterator[str]:
     methods = introspection.methods(value) if "methods" in entry else {}
     for name, method in entry.get("methods", {}).items():
         if name in methods:
-            yield from (
-                f"{name}: {why}" for why in broken_calls(method["arguments"], methods[name])
-            )
+            arguments = with_current_keywords(method["arguments"], getattr(value, name))
+            yield from (f"{name}: {why}" for why in broken_calls(arguments, methods[name]))
         else:
             yield f"no method {name}"
 
@@ -61,9 +62,11 @@ def test_every_module_path_resolves(release: str) -> None:
 
 
 @pytest.mark.slow
-@since("4b29ed2")
-def test_every_module_path_imports(release: str, workdir: Path) -> None:
-    paths = [path for path in recorded(release, "modules") if not path.endswith(".__main__")]
+def test_every_module_path_imports(workdir: Path) -> None:
+    modules = dict.fromkeys(
+        path for release in RELEASES[1:] for path in recorded(release, "modules")
+    )
+    paths = [path for path in modules if not path.endswith(".__main__")]
     subprocess.run([sys.executable, "-c", f"import {', '.join(paths)}"], check=True)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import re
 from importlib import import_module
 from pathlib import Path
@@ -17,6 +18,7 @@ from splitbrain.protocols.machines.kv import Put
 from splitbrain.scenarios.live.session import Session
 from splitbrain.scenarios.loader import load
 from tests.compat.support import (
+    RELEASES,
     missing,
     read_jsonl,
     recorded,
@@ -24,6 +26,18 @@ from tests.compat.support import (
 from tests.compat.tools import introspection
 from tests.compat.tools.classroom import request, serve
 from tests.compat.tools.introspection import Json
+
+
+def all_routes() -> Json:
+    """Merge the routes of all releases, so that one server can answer for them all."""
+    merged: Json = {}
+    for release in RELEASES:
+        for group in ("http", "POST /do", "grpc metadata", "GET /metrics"):
+            for name, value in recorded(release, "routes")[group].items():
+                known = merged.setdefault(group, {}).setdefault(name, value)
+                if known != value:
+                    merged[group][name] = sorted({*known, *value})
+    return merged
 
 
 def test_grpc_services_and_fields_keep_their_names_and_numbers(release: str) -> None:
@@ -36,16 +50,15 @@ def test_grpc_services_and_fields_keep_their_names_and_numbers(release: str) -> 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("workdir")
-def test_classroom_serves_its_routes(release: str) -> None:
-    routes = recorded(release, "routes")
+def test_classroom_serves_its_routes() -> None:
+    routes = all_routes()
     with serve("ping-ack", "--until", "2s") as (address, token):
         for route, parameters in routes["http"].items():
             method, path = route.split()
             query = f"?token={token}" if "token" in parameters else ""
             if method == "GET":
                 assert request(address, path.replace("TOKEN", token) + query)
-        if "POST /answer" in routes["http"]:
-            request(address, "/answer", {"page": "7k2", "answers": {"Chapter": 1}}, token)
+        request(address, "/answer", {"page": "7k2", "answers": {"Chapter": 1}}, token)
         actions: Json = {
             "act": {"act": {"crash": "n1"}, "after": None, "seen": None, "run": 0},
             "rename": {"branch": Session(load("ping-ack")).current, "to": "first"},
@@ -53,11 +66,16 @@ def test_classroom_serves_its_routes(release: str) -> None:
             "look": {"us": 1_000_000, "chapter": None, "view": None},
             "run": {"until": "1s"},
             "replay": {},
+            "reveal": {"title": "Chapter", "show": "tally"},
         }
         assert actions.keys() == routes["POST /do"].keys()
         for action, values in actions.items():
             body = {key: values[key] for key in routes["POST /do"][action]}
-            assert request(address, "/do", {"do": action, **body}, token)
+            if action == "reveal":  # reads its keys, but this scenario has no questions
+                refusal = json.loads(request(address, "/do", {"do": action, **body}, token, 400))
+                assert refusal["mistakes"][0]["given"] == repr(body["title"])
+            else:
+                assert request(address, "/do", {"do": action, **body}, token)
 
 
 async def wait_for_leader(cluster: LocalCluster) -> None:
@@ -66,8 +84,8 @@ async def wait_for_leader(cluster: LocalCluster) -> None:
 
 
 @pytest.mark.slow
-def test_node_accepts_metadata_and_exports_metrics(release: str, tmp_path: Path) -> None:
-    routes = recorded(release, "routes")
+def test_node_accepts_metadata_and_exports_metrics(tmp_path: Path) -> None:
+    routes = all_routes()
     address, log = f"127.0.0.1:{reserve_ports(1)[0]}", tmp_path / "calls.jsonl"
     options = ("--metrics", address, "--access-log", str(log))
     metadata = {key: "1" for key, use in routes["grpc metadata"].items() if use == "asked"}

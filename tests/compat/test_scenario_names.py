@@ -12,7 +12,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.loader import find, from_value
 from splitbrain.scenarios.notebook import campaign
 from splitbrain.scenarios.plots import KINDS
-from splitbrain.scenarios.process.parameters import parameter_names
+from splitbrain.scenarios.process.parameters import accepted_keys
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reproduce.targets import TARGETS
 from splitbrain.sim.check.consistency import CONSISTENCIES
@@ -37,6 +37,7 @@ CLIENT_OPTIONS = {
     "network-duplicates": True,
     "queue": 5,
     "queue-time": "1s",
+    "retry-budget": {"ratio": "10%", "burst": 2},
     "timeout": "1s",
 }
 REQUIRED_DETECTOR_OPTIONS = {
@@ -66,7 +67,7 @@ def test_schema_keeps_its_keys_checks_and_metrics(release: str, names: Json) -> 
 def test_protocols_keep_their_parameters_events_and_roles(release: str) -> None:
     for name, protocol in recorded(release, "commands")["protocols"].items():
         spec = spec_of(resolve_name(protocol["class"]))
-        assert missing(protocol["parameters"], parameter_names(resolve(name))) == [], name
+        assert missing(protocol["parameters"], accepted_keys(resolve(name))) == [], name
         for group, classes in (("messages", spec.handlers), ("timers", spec.timers)):
             assert missing(protocol[group], [cls.__name__ for cls in classes]) == [], name
         operations = {cls.__name__: Signature.from_callable(cls) for cls in spec.operations}

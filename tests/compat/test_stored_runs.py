@@ -13,8 +13,10 @@ from splitbrain.sim.trace.read import read_trace
 from tests.compat.support import (
     cli,
     cli_json,
+    missing,
     read_json,
     read_jsonl,
+    since,
 )
 
 pytestmark = pytest.mark.usefixtures("stored")
@@ -40,12 +42,13 @@ def test_scenario_with_a_class_path_runs(scenario: str, verdict: str) -> None:
 
 
 def test_traces_are_read_completely() -> None:
-    for run in RUNS:
-        path = Path("runs", run, "trace.jsonl.gz")
+    paths = sorted(Path("runs").glob("*/trace.jsonl.gz"))
+    assert missing(RUNS, [path.parent.name for path in paths]) == []
+    for path in paths:
         lines = map(json.loads, gzip.decompress(path.read_bytes()).splitlines())
         trace = read_trace(path)
         assert list(trace.events) == [line for line in lines if "id" in line]
-        assert trace.digest == digest(run)
+        assert trace.digest == digest(path.parent.name)
 
 
 @pytest.mark.slow
@@ -60,6 +63,20 @@ def test_replay_gives_the_recorded_verdict(run: str) -> None:
     diverged = (replay["divergence"] or {}).get("event") is not None
     outcome = "identical" if same_code else "different-code" if diverged else "same-events"
     assert (replay["outcome"], replay["identical"]) == (outcome, same_code)
+
+
+@since("d67757be")
+def test_embedded_recording_replays_without_its_file() -> None:
+    Path("ping.txt").unlink()
+    replay = cli_json("replay runs/recorded")
+    assert replay["outcome"] in ("identical", "same-events")
+    assert replay["verdict"] == "violated"  # only the gap in the recording causes a suspicion
+
+
+@since("d67757be")
+@pytest.mark.parametrize("run", ["maelstrom", "register"])
+def test_view_opens_the_run_of_a_program(run: str) -> None:
+    assert cli_json(f"view runs/{run}")["digest"] == digest(run)
 
 
 def test_trace_command_shows_recorded_replies() -> None:

@@ -42,17 +42,20 @@ def test_program_prints_the_expected_results(release: str) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("release", ["baf7fe6", "4b29ed2"])  # the API is the same in 0.3
 def test_program_runs_a_real_cluster() -> None:
     assert python("program.py", "cluster") == "put: ok\nget: Outcome(kind='ok', value=1)\n"
 
 
 @pytest.mark.slow
 def test_handwritten_and_generated_pytest_files_pass(release: str) -> None:
-    for file in (HERE / release).glob("stored/skeleton/*.*"):
+    skeleton = [*(HERE / release).glob("stored/skeleton/*.*")]
+    assert skeleton or release == "baf7fe6"
+    for file in skeleton:
         shutil.copy(file, ".")
     output = python("-m", "pytest", "-v", "-p", "no:cacheprovider")
     assert len(re.findall(r"a_users_test.py::.* PASSED", output)) == 6
-    assert ("test_starter.py::" in output) == (release != "baf7fe6")
+    assert missing([f"{file.name}::" for file in skeleton if "test_" in file.name], output) == []
 
 
 @pytest.mark.slow

@@ -27,7 +27,9 @@ def serve(*args: str) -> Iterator[list[str]]:
             server.terminate()
 
 
-def request(address: str, path: str, body: object = None, token: str = "") -> bytes:
+def request(
+    address: str, path: str, body: object = None, token: str = "", status: int = 200
+) -> bytes:
     """Send a GET, or a POST if there is a body. Of an event stream, return the first chunk."""
     with closing(HTTPConnection(address, timeout=30)) as connection:
         if body is None:
@@ -36,5 +38,5 @@ def request(address: str, path: str, body: object = None, token: str = "") -> by
             headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
             connection.request("POST", path, json.dumps(body), headers)
         with connection.getresponse() as response:
-            assert response.status == 200, (path, body, response.read())
+            assert response.status == status, (path, body, response.read())
             return response.read1() if path.startswith("/events") else response.read()

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 SOURCE_FOLDERS = ("protocols", "sim", "scenarios", "grpc_demo")
+PACKAGE = Path("src/splitbrain")
 CONTRIBUTOR_PAGES = ("CONTRIBUTING.md", "docs/architecture.md")
 
 
@@ -39,10 +40,15 @@ def read_documents() -> Iterator[Document]:
         cells = json.loads(path.read_text(encoding="utf-8"))["cells"]
         code = "\n".join("".join(c["source"]) for c in cells if c["cell_type"] == "code")
         yield Document(str(path), code, code)
-    for path in sorted(Path("scenarios/skeleton").iterdir()):
+    templates = [*Path("scenarios").glob("skeleton/*"), *PACKAGE.glob("cli/skeleton/*")]
+    for path in sorted([*templates, *PACKAGE.glob("classroom/grading/assignments/**/*.*")]):
         text = path.read_text(encoding="utf-8")
         yield Document(str(path), text, text)
-    for path in sorted(p for folder in SOURCE_FOLDERS for p in Path(folder).rglob("*.py")):
+    folders = [
+        *SOURCE_FOLDERS,
+        *(f for f in PACKAGE.glob("[a-z]*/") if f.name not in SOURCE_FOLDERS),
+    ]
+    for path in sorted(p for folder in folders for p in Path(folder).rglob("*.py")):
         if "_pb2" not in path.name:
             text = "\n".join(_visible_strings(ast.parse(path.read_text(encoding="utf-8"))))
             yield Document(str(path), text, text)

@@ -16,7 +16,7 @@ import warnings
 from collections.abc import Iterable
 from contextlib import redirect_stdout, suppress
 from enum import Enum
-from types import FunctionType, ModuleType
+from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
 import click
@@ -73,6 +73,12 @@ def process_spec(cls: type) -> Spec | None:
         return None
 
 
+def field_names(cls: type) -> list[str]:
+    """List the parameters and state fields of a process class, each in the order of declaration."""
+    spec = spec_of(cls)
+    return [*spec.params, *spec.fields]
+
+
 def _project_bases(cls: type) -> list[type]:
     package = cls.__module__.partition(".")[0]
     return [base for base in cls.__mro__ if base.__module__.partition(".")[0] == package]
@@ -82,13 +88,23 @@ def methods(cls: type) -> dict[str, inspect.Signature]:
     """Return the signatures of the public methods, without ``self``."""
     signatures = {}
     for name in sorted({name for base in _project_bases(cls) for name in vars(base)}):
-        member = inspect.getattr_static(cls, name)
-        if name.startswith("_") or not isinstance(member, METHOD_TYPES):
-            continue
-        signature = inspect.signature(getattr(cls, name))
-        parameters = [*signature.parameters.values()][isinstance(member, FunctionType) :]
-        signatures[name] = signature.replace(parameters=parameters)
+        if not name.startswith("_") and (signature := method_signature(cls, name)) is not None:
+            signatures[name] = signature
     return signatures
+
+
+def method_signature(cls: type, name: str) -> inspect.Signature | None:
+    """Return the signature without ``self``, or None if ``name`` is not a method.
+
+    A former name is served by a descriptor, so the method must be looked up as a caller would.
+    """
+    member = getattr(cls, name, None)
+    if not isinstance(member, FunctionType | MethodType):
+        return None
+    signature = inspect.signature(member)
+    parameters = [*signature.parameters.values()]
+    has_self = bool(parameters) and parameters[0].name == "self"
+    return signature.replace(parameters=parameters[has_self:])
 
 
 def attributes(cls: type) -> set[str]:

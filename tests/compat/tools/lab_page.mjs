@@ -49,6 +49,7 @@ await new Promise(setImmediate);
 
 const [scenario, protocol] = editors;
 if (edit) {
+  if (lab.session?.state.item === null) lab.session.open(lab.item('ping-ack'), false); // since 0.3, it starts on a home page
   [scenario.text, protocol.text] = [edit.scenario, edit.protocol];
   scenario.changed();
 }

@@ -167,7 +167,7 @@ def _observation_classes() -> Iterator[str]:
 
 def _pytest_plugin() -> Json:
     """Read the plugin's fixtures, marker and options from its help texts."""
-    source = Path("scenarios/pytest_plugin.py").read_text(encoding="utf-8")
+    source = inspect.getsource(import_module(entry_points()["pytest11 splitbrain"]))
     fixtures = re.findall(r"``(\w+)\((\w+=.*?)\)``", source)
     (marker,) = re.findall(r"\{MARK\}\((.*?)\)", source)
     return {

@@ -1,0 +1,18 @@
+name: maelstrom-broadcast
+title: "Maelstrom's broadcast workload on env"
+protocol: maelstrom
+parameters:
+  bin: "/usr/bin/env"
+  args:
+  - python
+  - "-m"
+  - maelstrom.flood
+  topology: grid
+  max_messages: 201000
+nodes: [n0, n1]
+link: {latency: 200us}
+traffic: {maelstrom: broadcast, clients: 2, rate: 3/s, from: 1s, until: 3s, timeout: 5s}
+checks: [maelstrom]
+metrics: [maelstrom]
+duration: 18s
+seeds: [1]

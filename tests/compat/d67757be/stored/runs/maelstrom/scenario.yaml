@@ -1,0 +1,11 @@
+name: maelstrom-broadcast
+title: "Maelstrom's broadcast workload on flood.py"
+protocol: maelstrom
+parameters: {bin: maelstrom/flood.py, topology: grid, max_messages: 201000}
+nodes: [n0, n1]
+link: {latency: 200us}
+traffic: {maelstrom: broadcast, clients: 2, rate: 3/s, from: 1s, until: 3s, timeout: 5s}
+checks: [maelstrom]
+metrics: [maelstrom]
+duration: 18s
+seeds: [1]

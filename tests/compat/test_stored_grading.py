@@ -1,0 +1,44 @@
+"""Handouts, a teacher's own assignment and the folder of its grades open."""
+
+from __future__ import annotations
+
+from contextlib import chdir
+from pathlib import Path
+
+import pytest
+import yaml
+
+from splitbrain.classroom.grading.assignment import load_assignment
+from tests.compat.support import cli_json, missing, read_json, since
+from tests.compat.tools.json_keys import key_paths
+
+pytestmark = [since("d67757be"), pytest.mark.usefixtures("stored")]
+
+
+def test_assignments_load_with_all_their_stages() -> None:
+    files = [Path("course/assignment.yaml"), *Path("handouts").glob("*/assignment.yaml")]
+    assert len(files) == 5
+    for file in files:
+        expected = yaml.safe_load(file.read_bytes())["stages"]
+        stages = load_assignment(str(file)).spec.stages
+        assert [(s.name, s.points) for s in stages] == [(s["name"], s["points"]) for s in expected]
+
+
+@pytest.mark.slow
+def test_grading_again_reuses_the_folder_and_gives_the_same_scores() -> None:
+    """One submission passes only because ``may_skip`` lists "who leads knows it"."""
+    paths = [Path("grades/feedback", name, "results.json") for name in ("fails", "passes")]
+    before, header = [*map(read_json, paths)], Path("grades/grades.csv").read_text().split()[0]
+    cli_json("grade course/assignment.yaml course/submissions --workers 1 --out grades --fresh")
+    after = [*map(read_json, paths)]
+    assert [result["score"] for result in after] == [0, 10]
+    for old, new in zip(before, after, strict=True):
+        assert [test["score"] for test in new["tests"]] == [test["score"] for test in old["tests"]]
+        assert missing(key_paths(old), {*key_paths(new)}) == []
+    assert Path("grades/grades.csv").read_text().split()[0] == header
+
+
+@pytest.mark.parametrize("stage", ["quiet", "crash"])
+def test_counterexample_in_the_feedback_still_fails(stage: str) -> None:
+    with chdir("grades/feedback/fails"):
+        assert cli_json(f"run {stage}.yaml --no-trace")["verdict"] == "violated"
