@@ -121,7 +121,7 @@ def _encode(value: object, put: Callable[[bytes], object]) -> None:
     encoder(value, put)
 
 
-def _text(tag: bytes, data: bytes) -> bytes:
+def _length_prefixed(tag: bytes, data: bytes) -> bytes:
     return b"%b%d:%b" % (tag, len(data), data)
 
 
@@ -152,8 +152,8 @@ _ENCODERS: dict[type, Callable[[Any, Callable[[bytes], object]], object]] = {
     bool: lambda v, put: put(b"t" if v else b"f"),
     int: lambda v, put: put(b"i%d;" % v),
     float: lambda v, put: put(b"d%b;" % v.hex().encode()),
-    str: lambda v, put: put(_text(b"s", v.encode("utf-8", "surrogatepass"))),
-    bytes: lambda v, put: put(_text(b"b", v)),
+    str: lambda v, put: put(_length_prefixed(b"s", v.encode("utf-8", "surrogatepass"))),
+    bytes: lambda v, put: put(_length_prefixed(b"b", v)),
     tuple: lambda v, put: _encode_all(b"T(", v, put),
     range: lambda v, put: _encode_all(b"R(", (v.start, v.stop, v.step), put),
     frozenset: _encode_set,
@@ -166,9 +166,9 @@ def _encoder_for(value: object) -> Callable[[Any, Callable[[bytes], object]], ob
     cls = type(value)
     if isinstance(value, Enum):
         name = cls.__qualname__
-        return lambda v, put: put(_text(b"e", f"{name}.{v.name}".encode()))
+        return lambda v, put: put(_length_prefixed(b"e", f"{name}.{v.name}".encode()))
     if is_value_class(cls):
-        head = _text(b"c", cls.__qualname__.encode()) + b"("
+        head = _length_prefixed(b"c", cls.__qualname__.encode()) + b"("
         names = [f.name for f in dataclasses.fields(cls)]  # type: ignore[arg-type]
         return lambda v, put: _encode_all(head, [getattr(v, n) for n in names], put)
     raise TypeError(f"cannot encode {value!r}: {why_mutable(value) or 'unknown kind of value'}")

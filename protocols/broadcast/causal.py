@@ -41,29 +41,29 @@ class CausalBroadcast(FifoBroadcast):
 
     delivered: Map[NodeId, int] = durable(Map())  # VT(p)
 
-    def spread(self, ctx: Context, content: Any) -> None:
+    def disseminate(self, ctx: Context, content: Any) -> None:
         """Broadcast a message with this node's vector timestamp attached (CBCAST step 1)."""
-        super().spread(ctx, Stamped(self.delivered, content))
+        super().disseminate(ctx, Stamped(self.delivered, content))
 
-    def arrived(self, ctx: Context, sender: NodeId, content: Any) -> None:
+    def on_fifo_delivery(self, ctx: Context, sender: NodeId, content: Any) -> None:
         """Deliver every buffered message whose causal predecessors have been delivered.
 
         Each delivery may unblock further messages (CBCAST step 2).
         """
-        while (ready := self.next_ready()) is not None:
+        while (ready := self.next_deliverable_sender()) is not None:
             number = self.delivered.get(ready, 0) + 1
             self.delivered = self.delivered.set(ready, number)  # 3.
             self.deliver(ctx, ready, number, self.messages[ready][number].content)
 
-    def next_ready(self) -> NodeId | None:
+    def next_deliverable_sender(self) -> NodeId | None:
         """Return a sender whose next message is deliverable, or None."""
         for sender, log in self.messages.items():
             number = self.delivered.get(sender, 0) + 1
-            if number <= log.last_index and self.has_causes(log[number]):
+            if number <= log.last_index and self.dependencies_delivered(log[number]):
                 return sender
         return None
 
-    def has_causes(self, m: Stamped) -> bool:
+    def dependencies_delivered(self, m: Stamped) -> bool:
         """Return whether this node has delivered every causal predecessor of the message.
 
         In CBCAST's notation, VT(m)[k] ≤ VT(p)[k] for message m, this node p and every node k.

@@ -87,47 +87,47 @@ class FifoBroadcast:
 
     def send_to_all(self, ctx: Context, content: Any) -> int:
         """Broadcast ``content`` and return its sequence number."""
-        number = self.count(self.me) + 1
+        number = self.received_count(self.me) + 1
         ctx.observe(Sent(number, content))
-        self.spread(ctx, content)
+        self.disseminate(ctx, content)
         return number
 
-    def spread(self, ctx: Context, content: Any) -> None:
+    def disseminate(self, ctx: Context, content: Any) -> None:
         """Send ``content`` to all peers and accept it locally."""
         for peer in self.peers:
-            ctx.send(peer, Data(self.me, self.count(self.me) + 1, content))
-        self.take(ctx, self.me, content)
+            ctx.send(peer, Data(self.me, self.received_count(self.me) + 1, content))
+        self.accept_in_order(ctx, self.me, content)
 
     @on(Data)
     def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
         """Accept messages in sequence order, ignoring duplicates and buffering early arrivals."""
-        if m.number <= self.count(m.sender):
+        if m.number <= self.received_count(m.sender):
             return
         self.early = self.early.set((m.sender, m.number), m.content)
-        while (following := (m.sender, self.count(m.sender) + 1)) in self.early:
+        while (following := (m.sender, self.received_count(m.sender) + 1)) in self.early:
             content = self.early[following]
             self.early = self.early.delete(following)
-            self.take(ctx, m.sender, content)
+            self.accept_in_order(ctx, m.sender, content)
 
-    def take(self, ctx: Context, sender: NodeId, content: Any) -> None:
-        """Store the next in-order message from ``sender`` and call `arrived` to deliver it.
+    def accept_in_order(self, ctx: Context, sender: NodeId, content: Any) -> None:
+        """Store the next in-order message from ``sender`` and pass it to `on_fifo_delivery`.
 
         The stored copy is used to answer retransmission requests.
         """
         self.messages = self.messages.set(
             sender, self.messages.get(sender, Log[Any]()).append(content)
         )
-        self.arrived(ctx, sender, content)
+        self.on_fifo_delivery(ctx, sender, content)
 
-    def arrived(self, ctx: Context, sender: NodeId, content: Any) -> None:
+    def on_fifo_delivery(self, ctx: Context, sender: NodeId, content: Any) -> None:
         """Deliver the next in-order message. Subclasses override this for stronger orderings."""
-        self.deliver(ctx, sender, self.count(sender), content)
+        self.deliver(ctx, sender, self.received_count(sender), content)
 
     def deliver(self, ctx: Context, sender: NodeId, number: int, content: Any) -> None:
         """Deliver a message to the application by emitting `Delivered`."""
         ctx.observe(Delivered(sender, number, content))
 
-    def count(self, sender: NodeId) -> int:
+    def received_count(self, sender: NodeId) -> int:
         """Return the number of messages received in order from ``sender``."""
         log = self.messages.get(sender)
         return 0 if log is None else log.last_index
@@ -135,7 +135,7 @@ class FifoBroadcast:
     # -- retransmission ---------------------------------------------------------------------------
 
     @on_timer(AskDue)
-    def ask(self, ctx: Context, t: AskDue) -> None:
+    def request_retransmission(self, ctx: Context, t: AskDue) -> None:
         """Request missing messages from a random peer, since their sender may have crashed."""
         if self.peers:
             counts = Map((sender, log.last_index) for sender, log in self.messages.items())

@@ -45,7 +45,7 @@ class SequencedBroadcast(FifoBroadcast):
     order: Log[Next] = durable(Log())
     delivered: int = durable(0)  # length of the delivered prefix of ``order``
 
-    def arrived(self, ctx: Context, sender: NodeId, content: Any) -> None:
+    def on_fifo_delivery(self, ctx: Context, sender: NodeId, content: Any) -> None:
         """Handle an incoming broadcast, then deliver the messages that are next in total order.
 
         An announcement from the sequencer extends the total order. For an application message, the
@@ -54,14 +54,14 @@ class SequencedBroadcast(FifoBroadcast):
         if isinstance(content, Next):
             self.order = self.order.append(content)
         elif self.me == self.members[0]:
-            self.spread(ctx, Next(sender, self.count(sender)))
+            self.disseminate(ctx, Next(sender, self.received_count(sender)))
         self.deliver_in_order(ctx)
 
     def deliver_in_order(self, ctx: Context) -> None:
         """Deliver messages in the sequencer's order, up to the first that has not arrived."""
         while self.delivered < self.order.last_index:
             entry = self.order[self.delivered + 1]
-            if entry.number > self.count(entry.sender):
+            if entry.number > self.received_count(entry.sender):
                 return
             self.delivered += 1
             content = self.messages[entry.sender][entry.number]

@@ -19,11 +19,11 @@ class ChainClient(SessionClient):
     queries: bool = volatile(False)  # the current call is a query
     other_end: NodeId | None = volatile(None)
 
-    def begin_next(self, ctx: Context) -> None:
+    def begin_next_call(self, ctx: Context) -> None:
         """Start the next call, at the tail for a query or at the head for an update."""
         if self.calls:
             queries = self.has_no_effect(self.calls.open[self.calls.first].command)
             if queries != self.queries:
                 self.queries = queries
                 self.leader, self.other_end = self.other_end, self.leader
-        super().begin_next(ctx)
+        super().begin_next_call(ctx)

@@ -140,12 +140,12 @@ class ChainServer:
     def on_start(self, ctx: Context) -> None:
         """Ping the master, and resume forwarding if this server is still a member."""
         self.ping(ctx, PingDue())
-        self.go_on(ctx)
+        self.resend_or_request_state(ctx)
 
     @on_timer(PingDue)
     def ping(self, ctx: Context, t: PingDue) -> None:
         """Send the master a heartbeat that says whether this server holds the replicated state."""
-        since = 0 if self.machine is None else self.since(self.chain)
+        since = 0 if self.machine is None else self.member_since(self.chain)
         now_us = ctx.now() + self.set_back_us
         if now_us < self.next_ping_us:  # timers measure elapsed time, so the clock was set back
             self.set_back_us += self.next_ping_us - now_us
@@ -160,28 +160,28 @@ class ChainServer:
         self.until_us = max(self.until_us, m.until_us)
         if m.chain.number <= self.chain.number:
             return
-        if self.since(m.chain) != self.since(self.chain):
+        if self.member_since(m.chain) != self.member_since(self.chain):
             self.machine, self.sessions, self.done, self.sent = None, Map(), 0, Map()
             if m.chain.number == 1:
                 self.machine = self.initial
         self.chain, self.early = m.chain, Map()
-        self.go_on(ctx)
+        self.resend_or_request_state(ctx)
 
     @on_timer(ResendDue)
     def resend(self, ctx: Context, t: ResendDue) -> None:
         """Retransmit unacknowledged updates or the state transfer request after a timeout."""
-        self.go_on(ctx)
+        self.resend_or_request_state(ctx)
 
-    def go_on(self, ctx: Context) -> None:
+    def resend_or_request_state(self, ctx: Context) -> None:
         """Resend unacknowledged updates, or request a state transfer if there is no local state."""
         predecessor = self.neighbour(-1)
         if self.machine is not None:
-            self.hand_on(ctx, self.sent)
+            self.forward_updates(ctx, self.sent)
         elif predecessor is not None:
             ctx.send(predecessor, DataWanted(self.chain.number))
             ctx.set_timer(ResendDue(), after=self.resend_us)
 
-    def since(self, chain: Chain) -> int:
+    def member_since(self, chain: Chain) -> int:
         """Return the configuration number at which this server joined, or 0 for a non-member."""
         return next((one.since for one in chain.members if one.server == self.me), 0)
 
@@ -191,7 +191,7 @@ class ChainServer:
         position = servers.index(self.me) + step if self.me in servers else -1
         return servers[position] if 0 <= position < len(servers) else None
 
-    def serves(self, ctx: Context) -> bool:
+    def can_serve(self, ctx: Context) -> bool:
         """Return whether this server may serve clients.
 
         It must hold the replicated state and a valid lease from the master.
@@ -208,13 +208,13 @@ class ChainServer:
         queries = read_only(m.command)
         ends: tuple[Member, ...] = self.chain.members[-1:] if queries else self.chain.members[:1]
         wanted = ends[0].server if ends else None
-        if wanted != self.me or not self.serves(ctx):
+        if wanted != self.me or not self.can_serve(ctx):
             hint = None if wanted == self.me else wanted
             ctx.send(src, Response(m.session, m.sequence, fail(NOT_LEADER), hint))
         elif queries:
             self.answer_query(ctx, m)
         else:
-            self.do(ctx, stamp(m, ctx.now(), self.machine))
+            self.apply_update(ctx, stamp(m, ctx.now(), self.machine))
 
     def answer_query(self, ctx: Context, request: Request) -> None:
         """Answer a query from the local state machine."""
@@ -245,23 +245,23 @@ class ChainServer:
         while self.done + 1 in self.early:
             request = self.early[self.done + 1]
             self.early = self.early.delete(self.done + 1)
-            self.do(ctx, request)
+            self.apply_update(ctx, request)
 
-    def do(self, ctx: Context, request: Request) -> None:
+    def apply_update(self, ctx: Context, request: Request) -> None:
         """Apply the next update to the state machine and pass the update down the chain."""
         assert self.machine is not None
         self.machine, self.sessions, _ = execute(self.machine, self.sessions, *unstamp(request), 0)
         self.done += 1
         self.sent = self.sent.set(self.done, request)
-        self.hand_on(ctx, Map({self.done: request}))
+        self.forward_updates(ctx, Map({self.done: request}))
 
-    def hand_on(self, ctx: Context, updates: Map[int, Request]) -> None:
+    def forward_updates(self, ctx: Context, updates: Map[int, Request]) -> None:
         """Forward updates to the next server in the chain. The tail replies to the clients instead.
 
         See van Renesse and Schneider (2004), section 2.
         """
         successor = self.neighbour(1)
-        if successor is None and self.serves(ctx):
+        if successor is None and self.can_serve(ctx):
             for request in self.sent.values():
                 self.answer_update(ctx, request)
             self.acknowledge(ctx, self.done)
@@ -305,7 +305,7 @@ class ChainServer:
         if m.chain == self.chain.number and self.machine is None:
             self.machine, self.sessions = m.machine, m.sessions
             self.done, self.sent = m.done, m.sent
-            self.go_on(ctx)
+            self.resend_or_request_state(ctx)
 
 
 def check_parameters(process: ChainServer) -> None:

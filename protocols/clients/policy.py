@@ -34,7 +34,7 @@ class Backoff:
                 f"jitter = {self.jitter!r} is invalid, expected: a fraction from 0 to 1"
             )
 
-    def pause(self, number: int) -> tuple[int, int]:
+    def delay_range_us(self, number: int) -> tuple[int, int]:
         """Return the range, in µs, of the delay before retry round ``number`` (from 0)."""
         longest = self.base_us
         for _ in range(number):

@@ -89,18 +89,18 @@ class RemoteCall:
     known: frozenset[tuple[NodeId, int]] = durable(frozenset())
 
     @on_operation(Ask)
-    def ask(self, ctx: Context, id: int, op: Ask) -> None:
+    def start_call(self, ctx: Context, id: int, op: Ask) -> None:
         """Start an RPC to the requested server."""
         self.waiting = self.waiting.set(id, op.server)
-        self.call(ctx, id, 1)
+        self.send_attempt(ctx, id, 1)
 
-    def call(self, ctx: Context, number: int, attempt: int) -> None:
+    def send_attempt(self, ctx: Context, number: int, attempt: int) -> None:
         """Send one attempt of a call and start its timeout."""
         ctx.send(self.waiting[number], Work(number))
         ctx.set_timer(AnswerDue(number, attempt), after=self.timeout_us)
 
     @on(Work)
-    def work(self, ctx: Context, src: NodeId, m: Work) -> None:
+    def receive_work(self, ctx: Context, src: NodeId, m: Work) -> None:
         """Execute the call unless it is a known duplicate, and respond."""
         if (src, m.number) not in self.known:
             self.done += 1
@@ -116,12 +116,12 @@ class RemoteCall:
             ctx.reply(m.number, ok(m.done))
 
     @on_timer(AnswerDue)
-    def miss(self, ctx: Context, t: AnswerDue) -> None:
+    def on_attempt_timeout(self, ctx: Context, t: AnswerDue) -> None:
         """Retry after a timeout, or report an indeterminate outcome after the last attempt."""
         if t.number not in self.waiting:
             return
         if t.attempt < self.attempts:
-            self.call(ctx, t.number, t.attempt + 1)
+            self.send_attempt(ctx, t.number, t.attempt + 1)
             return
         self.waiting = self.waiting.delete(t.number)
         ctx.reply(t.number, info("no answer"))

@@ -127,11 +127,11 @@ class SessionClient:
         if self.options.deadline_us is not None:
             ctx.set_timer(DeadlineDue(self.calls.last), after=self.options.deadline_us)
         if not self.ticket:
-            self.begin_next(ctx)
+            self.begin_next_call(ctx)
         elif self.options.queue_us is not None:
             ctx.set_timer(QueueDue(self.calls.last), after=self.options.queue_us)
 
-    def begin_next(self, ctx: Context) -> None:
+    def begin_next_call(self, ctx: Context) -> None:
         """Start the oldest queued operation, if any, by sending its request to a server."""
         self.ticket = self.calls.first if self.calls else 0
         if self.ticket:
@@ -140,7 +140,7 @@ class SessionClient:
             self.sequence += 1
             self.silent = ()
             self.attempts = self.unrefused = self.misses = self.pauses = 0
-            self.ask(ctx, self.leader or self.probe(ctx))
+            self.start_attempt(ctx, self.leader or self.next_server(ctx))
 
     def complete(self, ctx: Context, outcome: Outcome) -> None:
         """Complete the current call and start the next."""
@@ -150,7 +150,7 @@ class SessionClient:
         if self.options.deadline_us is not None:
             ctx.cancel_timer(DeadlineDue(ticket))
         self.calls = self.calls.remove(ticket)
-        self.begin_next(ctx)
+        self.begin_next_call(ctx)
 
     def _report_outcome(self, ctx: Context, id: int, outcome: Outcome) -> None:
         ctx.reply(id, outcome)
@@ -161,7 +161,7 @@ class SessionClient:
         self.complete(ctx, end(self.reason))
 
     @on_timer(DeadlineDue, QueueDue)
-    def end_overdue(self, ctx: Context, t: DeadlineDue | QueueDue) -> None:
+    def expire_call(self, ctx: Context, t: DeadlineDue | QueueDue) -> None:
         """End a call that has exceeded its deadline or its queueing limit."""
         if t.ticket == self.ticket:
             if self.leader in self.asked:  # its timeout may be longer than any deadline
@@ -192,7 +192,7 @@ class SessionClient:
 
     # -- requests -------------------------------------------------------------------------
 
-    def ask(self, ctx: Context, server: NodeId) -> None:
+    def start_attempt(self, ctx: Context, server: NodeId) -> None:
         """Send the request to ``server`` and wait for the answer."""
         self.send_request(ctx, server)
         ctx.set_timer(_REQUEST_TIMEOUT, after=self.options.timeout_us)
@@ -225,17 +225,17 @@ class SessionClient:
         """Send a hedged request to a second server. The first response wins."""
         unasked = any(server not in self.asked for server in self.servers)
         if unasked and not self.attempts_used_up():
-            self.send_request(ctx, self.probe(ctx))
+            self.send_request(ctx, self.next_server(ctx))
 
     @on_timer(RequestTimeout)
-    def give_up_waiting(self, ctx: Context, t: RequestTimeout) -> None:
+    def on_request_timeout(self, ctx: Context, t: RequestTimeout) -> None:
         """Try another server after a timeout. The timed-out request may still take effect."""
         if self.leader in self.asked:
             self.leader = None
         self.silent = (*self.silent, *self.asked)
         self.asked = ()
         self.reason = TIMEOUT
-        self.try_another(ctx, None)
+        self.try_another_server(ctx, None)
 
     def stop_waiting(self, ctx: Context) -> None:
         """Cancel the request timeout and hedge timer, or the backoff timer."""
@@ -247,25 +247,25 @@ class SessionClient:
         if self.options.hedge_us is not None:
             ctx.cancel_timer(HedgeDue())
 
-    def try_another(self, ctx: Context, hint: NodeId | None) -> None:
+    def try_another_server(self, ctx: Context, hint: NodeId | None) -> None:
         """Retry the call at the hinted leader or at the next server.
 
         After an unsuccessful round of attempts, back off first.
         """
         self.misses += 1
         if self.attempts_used_up() or self.misses >= len(self.servers):
-            self.pause(ctx)
+            self.back_off(ctx)
         else:
-            self.ask(ctx, hint or self.probe(ctx))
+            self.start_attempt(ctx, hint or self.next_server(ctx))
 
-    def pause(self, ctx: Context) -> None:
+    def back_off(self, ctx: Context) -> None:
         """Back off, or abandon the call if no attempts remain."""
         if self.asked:  # a hedged request is in flight
             return
         if self.attempts_used_up():
             self.give_up(ctx)
             return
-        ctx.set_timer(RetryDue(), after=self.options.backoff.pause(self.pauses))
+        ctx.set_timer(RetryDue(), after=self.options.backoff.delay_range_us(self.pauses))
         self.pauses += 1
 
     @on_timer(RetryDue)
@@ -273,9 +273,9 @@ class SessionClient:
         """Start a new round of attempts after backing off."""
         self.misses = 0
         self.silent = ()
-        self.ask(ctx, self.leader or self.probe(ctx))
+        self.start_attempt(ctx, self.leader or self.next_server(ctx))
 
-    def probe(self, ctx: Context) -> NodeId:
+    def next_server(self, ctx: Context) -> NodeId:
         """Return the next server to try as leader: round-robin from a random start.
 
         See the Raft dissertation, §6.2.
@@ -309,22 +309,22 @@ class SessionClient:
         elif self.reason not in TRY_AGAIN:
             self.give_up(ctx)
         elif src in self.asked:
-            self.follow_refusal(ctx, src, m.leader)
+            self.handle_rejection(ctx, src, m.leader)
 
-    def follow_refusal(self, ctx: Context, src: NodeId, leader: NodeId | None) -> None:
+    def handle_rejection(self, ctx: Context, src: NodeId, leader: NodeId | None) -> None:
         """Handle a rejection: back off if overloaded, otherwise follow the leader hint."""
         if self.reason == OVERLOADED:
-            self.wait_no_longer_for(ctx, src)
-            self.pause(ctx)
+            self.stop_waiting_for(ctx, src)
+            self.back_off(ctx)
             return
         hint = None if leader == src or leader in self.silent else leader
         if hint or self.leader == src:
             self.leader = hint
-        self.wait_no_longer_for(ctx, src)
+        self.stop_waiting_for(ctx, src)
         if not self.asked or (hint and hint not in self.asked):
-            self.try_another(ctx, hint)
+            self.try_another_server(ctx, hint)
 
-    def wait_no_longer_for(self, ctx: Context, server: NodeId) -> None:
+    def stop_waiting_for(self, ctx: Context, server: NodeId) -> None:
         """Stop waiting for a response from ``server``."""
         others = tuple(asked for asked in self.asked if asked != server)
         if others:
@@ -343,4 +343,4 @@ class SessionClient:
         self.sequence = 1
         self.unrefused = 0
         self.stop_waiting(ctx)
-        self.try_another(ctx, src)
+        self.try_another_server(ctx, src)

@@ -119,7 +119,7 @@ class BenOr:
     last_round: int | None = durable(None)  # after a decision: one more, for the others
 
     @property
-    def enough(self) -> int:
+    def quorum_size(self) -> int:
         """The number of messages to wait for, n - f, including this server's own."""
         return len(self.nodes) - self.bears
 
@@ -131,19 +131,19 @@ class BenOr:
         """
         _require_a_peer(self)
         if self.round:
-            self.come_back(ctx)
+            self.recover(ctx)
             return
         self.value = int(self.me in self.ones)
         ctx.observe(Proposed(self.value))
         self.begin_round(ctx)
-        self.go_on(ctx)
+        self.advance_rounds(ctx)
 
-    def come_back(self, ctx: Context) -> None:
+    def recover(self, ctx: Context) -> None:
         """After a crash, ask the other servers to retransmit, and resend this server's messages."""
-        self.tell(ctx, Back(self.round))
+        self.broadcast(ctx, Back(self.round))
         for node in self.nodes:
             if node != self.me:
-                self.say_again(ctx, node, self.round)
+                self.resend_round(ctx, node, self.round)
 
     @on(Back)
     def receive_back(self, ctx: Context, src: NodeId, m: Back) -> None:
@@ -155,9 +155,9 @@ class BenOr:
         if m.round > self.round:
             ctx.send(src, Back(self.round))
         for number in range(m.round, self.round + 1):
-            self.say_again(ctx, src, number)
+            self.resend_round(ctx, src, number)
 
-    def say_again(self, ctx: Context, node: NodeId, number: int) -> None:
+    def resend_round(self, ctx: Context, node: NodeId, number: int) -> None:
         """Resend this server's report and proposal for round ``number`` to ``node``."""
         held = self.reports[number][self.me]
         assert held is not None, "a report has a value"
@@ -170,10 +170,10 @@ class BenOr:
         """Step 1: start the next round and broadcast the current value."""
         self.round += 1
         self.proposed = False
-        self.tell(ctx, Report(self.round, self.value))
+        self.broadcast(ctx, Report(self.round, self.value))
         self.reports = with_message(self.reports, self.round, self.me, self.value)
 
-    def tell(self, ctx: Context, message: Report | Proposal | Back) -> None:
+    def broadcast(self, ctx: Context, message: Report | Proposal | Back) -> None:
         """Send ``message`` to all other servers."""
         for node in self.nodes:
             if node != self.me:
@@ -183,19 +183,19 @@ class BenOr:
     def receive_report(self, ctx: Context, src: NodeId, m: Report) -> None:
         """Record another server's report and advance if possible."""
         self.reports = with_message(self.reports, m.round, src, m.value)
-        self.go_on(ctx)
+        self.advance_rounds(ctx)
 
     @on(Proposal)
     def receive_proposal(self, ctx: Context, src: NodeId, m: Proposal) -> None:
         """Record another server's proposal and advance if possible."""
         self.proposals = with_message(self.proposals, m.round, src, m.value)
-        self.go_on(ctx)
+        self.advance_rounds(ctx)
 
-    def go_on(self, ctx: Context) -> None:
+    def advance_rounds(self, ctx: Context) -> None:
         """Advance through the algorithm's rounds until a step lacks the n - f messages it needs."""
         while not self.is_done:
             heard = (self.proposals if self.proposed else self.reports).get(self.round, Map())
-            if len(heard) < self.enough:
+            if len(heard) < self.quorum_size:
                 return
             if self.proposed:
                 self.end_round(ctx, list(heard.values()))
@@ -207,7 +207,7 @@ class BenOr:
         self.proposed = True
         majority = [value for value in (0, 1) if self.is_majority(held.count(value), len(held))]
         proposal = Proposal(self.round, majority[0] if majority else None)
-        self.tell(ctx, proposal)
+        self.broadcast(ctx, proposal)
         self.proposals = with_message(self.proposals, self.round, self.me, proposal.value)
 
     def is_majority(self, count: int, heard: int) -> bool:
@@ -217,7 +217,7 @@ class BenOr:
         """
         return count > len(self.nodes) / 2
 
-    def is_sure(self, proposals: int) -> bool:
+    def can_decide(self, proposals: int) -> bool:
         """Return whether a value has enough proposals to be decided.
 
         With more than f proposals, every server is certain to receive at least one of them.
@@ -233,7 +233,7 @@ class BenOr:
             self.value = ctx.choose((0, 1))
         elif self.default is not None:
             self.value = self.default
-        if self.is_sure(len(values)) and self.decided is None:
+        if self.can_decide(len(values)) and self.decided is None:
             self.decided, self.last_round = values[0], self.round + 1
             ctx.observe(Decided(values[0], self.round))
         self.begin_round(ctx)
@@ -259,9 +259,11 @@ def check_parameters(process: BenOr) -> None:
     the servers may never decide.
     """
     _require_a_peer(process)
-    most = (len(process.nodes) - 1) // 2
-    if not 0 <= process.bears <= most:
-        text = f"with tolerates {process.bears} the servers may never decide; use 0 to {most}"
+    max_crashes = (len(process.nodes) - 1) // 2
+    if not 0 <= process.bears <= max_crashes:
+        text = (
+            f"with tolerates {process.bears} the servers may never decide; use 0 to {max_crashes}"
+        )
         warnings.warn(text, stacklevel=2)
     if process.default not in (None, 0, 1):
         text = f"with default {process.default} the servers may never decide; use 0 or 1"
@@ -273,7 +275,7 @@ def _require_a_peer(process: BenOr) -> None:
 
     Such a server could run rounds forever without returning from its handler.
     """
-    if process.bears and process.enough < 2:
+    if process.bears and process.quorum_size < 2:
         size = len(process.nodes)
         raise ValueError(
             f"tolerates = {process.bears}: give less than half of {size} nodes. This parameter is "

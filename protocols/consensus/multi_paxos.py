@@ -12,11 +12,11 @@ Assumptions
   Crash-recovery with stable storage; links may lose, delay, duplicate and reorder. Safety rests on
   no clock.
 The paper's parts
-  Phase 1 (§2.2)     ``stand``, ``receive_prepare``, ``receive_promise``
+  Phase 1 (§2.2)     ``become_candidate``, ``receive_prepare``, ``receive_promise``
   Phase 2 (§2.2)     ``propose``, ``receive_accept``, ``receive_accepted``
   Learning (§2.3)    ``learn``, ``receive_heartbeat``, ``receive_missing``
-  One leader (§2.4)  ``leader_missing``, ``keep_leading``
-  The log (§3)       ``lead``: what was accepted is proposed again, and gaps are filled
+  One leader (§2.4)  ``on_election_timeout``, ``on_heartbeat_timeout``
+  The log (§3)       ``become_leader``: what was accepted is proposed again, and gaps are filled
 Left out
   Log compaction, membership changes, reads that bypass the log.
 Invariants
@@ -190,7 +190,7 @@ class MultiPaxos:
         """Apply the chosen log entries and start the election timer."""
         self.machine = self.initial
         self.apply(ctx)
-        self.wait_for_leader(ctx)
+        self.reset_election_timer(ctx)
 
     @property
     def others(self) -> tuple[NodeId, ...]:
@@ -203,25 +203,25 @@ class MultiPaxos:
 
     # -- one leader (§2.4) ------------------------------------------------------------------
 
-    def wait_for_leader(self, ctx: Context) -> None:
+    def reset_election_timer(self, ctx: Context) -> None:
         """Reset the election timer."""
         ctx.set_timer(ElectionTimeout(), after=self.election_timeout_us)
 
     @on_timer(ElectionTimeout)
-    def leader_missing(self, ctx: Context, t: ElectionTimeout) -> None:
+    def on_election_timeout(self, ctx: Context, t: ElectionTimeout) -> None:
         """Handle an election timeout.
 
         A non-leader starts an election; a leader steps down unless a quorum has responded.
         """
         if self.role is Role.LEADER and self.is_quorum(len(self.heard) + 1, self.phase_2):
             self.heard = frozenset()
-            self.wait_for_leader(ctx)
+            self.reset_election_timer(ctx)
         elif self.role is Role.LEADER:
-            self.follow(ctx, self.ballot, None)
+            self.become_follower(ctx, self.ballot, None)
         else:
-            self.stand(ctx)
+            self.become_candidate(ctx)
 
-    def follow(self, ctx: Context, ballot: Ballot, leader: NodeId | None) -> None:
+    def become_follower(self, ctx: Context, ballot: Ballot, leader: NodeId | None) -> None:
         """Become a follower in ``ballot``, stepping down if this server is the leader."""
         if self.role is Role.LEADER:
             ctx.observe(SteppedDown(self.ballot[0]))
@@ -230,24 +230,24 @@ class MultiPaxos:
                 self.respond(ctx, self.accepted[slot].value.request, info(STEPPED_DOWN))
         self.ballot, self.role, self.leader = ballot, Role.FOLLOWER, leader
         self.promises, self.accepts = Map(), Map()
-        self.wait_for_leader(ctx)
+        self.reset_election_timer(ctx)
 
     @on(Refused)
     def receive_refusal(self, ctx: Context, src: NodeId, m: Refused) -> None:
         """Become a follower on learning of a higher ballot."""
         if m.ballot > self.ballot:
-            self.follow(ctx, m.ballot, None)
+            self.become_follower(ctx, m.ballot, None)
 
     # -- phase 1 ----------------------------------------------------------------------------
 
-    def stand(self, ctx: Context) -> None:
+    def become_candidate(self, ctx: Context) -> None:
         """Phase 1a: start a ballot higher than any seen, counting this server's own promise."""
         self.ballot = (self.ballot[0] + 1, self.me)
         self.role, self.leader = Role.CANDIDATE, None
         self.promises = Map({self.me: self.accepted})
         for node in self.others:
             ctx.send(node, Prepare(self.ballot, self.chosen.last_index + 1))
-        self.wait_for_leader(ctx)
+        self.reset_election_timer(ctx)
         self.count_promises(ctx)
 
     @on(Prepare)
@@ -256,7 +256,7 @@ class MultiPaxos:
         if m.ballot <= self.ballot:
             ctx.send(src, Refused(self.ballot))
             return
-        self.follow(ctx, m.ballot, None)
+        self.become_follower(ctx, m.ballot, None)
         chosen = tuple(self.chosen[m.first :])
         ctx.send(src, Promise(m.ballot, self.accepted, m.first, chosen))
 
@@ -271,9 +271,9 @@ class MultiPaxos:
     def count_promises(self, ctx: Context) -> None:
         """Become leader once a phase 1 quorum has promised."""
         if self.is_quorum(len(self.promises), self.phase_1):
-            self.lead(ctx)
+            self.become_leader(ctx)
 
-    def lead(self, ctx: Context) -> None:
+    def become_leader(self, ctx: Context) -> None:
         """Become leader: re-propose possibly chosen values and fill the gaps with no-ops.
 
         See "Paxos Made Simple", §3.
@@ -281,11 +281,11 @@ class MultiPaxos:
         self.role, self.leader = Role.LEADER, self.me
         ctx.observe(BecameLeader(self.ballot[0]))
         self.heard = frozenset()
-        self.wait_for_leader(ctx)  # phase 1 has used up part of the candidate's timeout
+        self.reset_election_timer(ctx)  # phase 1 has used up part of the candidate's timeout
         votes = self.highest_votes()
         for slot in range(self.chosen.last_index + 1, max(votes, default=0) + 1):
             self.propose(ctx, slot, votes[slot].value if slot in votes else Value(None))
-        self.keep_leading(ctx, HeartbeatDue())
+        self.on_heartbeat_timeout(ctx, HeartbeatDue())
 
     def highest_votes(self) -> dict[int, Vote]:
         """Return the highest-ballot vote reported for each slot.
@@ -315,17 +315,17 @@ class MultiPaxos:
         if m.ballot < self.ballot:
             ctx.send(src, Refused(self.ballot))
             return
-        self.hear(ctx, src, m.ballot)
+        self.on_leader_contact(ctx, src, m.ballot)
         if m.place > self.chosen.last_index:
             self.accepted = self.accepted.set(m.place, Vote(m.ballot, m.value))
         ctx.send(src, Accepted(m.ballot, m.place))
 
-    def hear(self, ctx: Context, leader: NodeId, ballot: Ballot) -> None:
+    def on_leader_contact(self, ctx: Context, leader: NodeId, ballot: Ballot) -> None:
         """Follow the leader of ``ballot`` and reset the election timer."""
         if (ballot, leader) == (self.ballot, self.leader):
-            self.wait_for_leader(ctx)
+            self.reset_election_timer(ctx)
         else:
-            self.follow(ctx, ballot, leader)
+            self.become_follower(ctx, ballot, leader)
 
     @on(Accepted)
     def receive_accepted(self, ctx: Context, src: NodeId, m: Accepted) -> None:
@@ -376,7 +376,7 @@ class MultiPaxos:
                     self.respond(ctx, value.request, outcome)
 
     @on_timer(HeartbeatDue)
-    def keep_leading(self, ctx: Context, t: HeartbeatDue) -> None:
+    def on_heartbeat_timeout(self, ctx: Context, t: HeartbeatDue) -> None:
         """Send heartbeats and retransmit unacknowledged Accept messages."""
         ctx.set_timer(t, after=self.heartbeat_us)
         for node in self.others:
@@ -396,15 +396,15 @@ class MultiPaxos:
         if m.ballot < self.ballot:
             ctx.send(src, Refused(self.ballot))
             return
-        self.hear(ctx, src, m.ballot)
+        self.on_leader_contact(ctx, src, m.ballot)
         values, slot = [], self.chosen.last_index + 1
-        while slot <= m.last and self.is_current(self.accepted.get(slot), m.ballot):
+        while slot <= m.last and self.accepted_in_ballot(self.accepted.get(slot), m.ballot):
             values.append(self.accepted[slot].value)
             slot += 1
         self.learn(ctx, self.chosen.last_index + 1, tuple(values))
         ctx.send(src, Missing(m.ballot, self.chosen.last_index + 1))
 
-    def is_current(self, vote: Vote | None, ballot: Ballot) -> bool:
+    def accepted_in_ballot(self, vote: Vote | None, ballot: Ballot) -> bool:
         """Return whether this server accepted ``vote`` in the leader's ``ballot``.
 
         A value accepted in an older ballot may differ from the chosen value.

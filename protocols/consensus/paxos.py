@@ -190,13 +190,13 @@ class PaxosServer:
             ctx.reply(id, ok(self.accepted[1].value))
             return
         self.operations = (*self.operations, id)
-        self.put(ctx, Proposal(id, "", op.value))
+        self.start_proposal(ctx, Proposal(id, "", op.value))
 
     @on(Put)
     def receive_put(self, ctx: Context, src: NodeId, m: Put) -> None:
         """Propose a register client's value. Each server makes at most one proposal."""
         if not self.is_decided:
-            self.put(ctx, Proposal(m.request, src, m.value))
+            self.start_proposal(ctx, Proposal(m.request, src, m.value))
 
     @on(Get)
     def receive_get(self, ctx: Context, src: NodeId, m: Get) -> None:
@@ -207,7 +207,7 @@ class PaxosServer:
         if self.is_decided and self.accepted is not None:
             ctx.send(src, GetOk(m.request, self.accepted[1].value))
 
-    def put(self, ctx: Context, proposal: Proposal) -> None:
+    def start_proposal(self, ctx: Context, proposal: Proposal) -> None:
         """Start a ballot for ``proposal``, unless this server already has a proposal."""
         if self.proposal is None:
             ctx.observe(Proposed(proposal.value))
@@ -220,8 +220,8 @@ class PaxosServer:
         self.prepares = Map({self.me: self.accepted})
         self.accepts = frozenset()
         if self.retry_least_us is not None:
-            most = self.retry_most_us or self.retry_least_us
-            ctx.set_timer(RetryDue(self.ballot), after=(self.retry_least_us, most))
+            max_us = self.retry_most_us or self.retry_least_us
+            ctx.set_timer(RetryDue(self.ballot), after=(self.retry_least_us, max_us))
         for peer in self.peers:
             ctx.send(peer, Prepare(self.ballot))
         self.ask_to_accept(ctx)
@@ -237,14 +237,14 @@ class PaxosServer:
     def ask_to_accept(self, ctx: Context) -> None:
         """Phase 2a: send Accept once a majority, including this server, has promised."""
         if self.proposal is not None and len(self.prepares) == self.majority:
-            self.proposal = self.value_for(self.proposal)
+            self.proposal = self.choose_proposal(self.proposal)
             self.accepted = (self.ballot, self.proposal)
             self.accepts = frozenset((self.me,))
             for peer in self.peers:
                 ctx.send(peer, Accept(self.ballot, self.proposal))
             self.decide(ctx)
 
-    def value_for(self, own: Proposal) -> Proposal:
+    def choose_proposal(self, own: Proposal) -> Proposal:
         """Return the highest-ballot accepted proposal, or ``own`` if there is none.
 
         See "Paxos Made Simple", §2.2.
@@ -290,7 +290,7 @@ class PaxosServer:
     def receive_prepare(self, ctx: Context, src: NodeId, m: Prepare) -> None:
         """Phase 1b: promise the ballot, unless an equal or higher ballot was already seen."""
         if self.is_decided:
-            self.tell(ctx, src)
+            self.send_chosen_value(ctx, src)
         elif self.ballot < m.ballot:
             self.abandon_ballot(ctx)
             self.ballot = m.ballot
@@ -300,7 +300,7 @@ class PaxosServer:
     def receive_accept(self, ctx: Context, src: NodeId, m: Accept) -> None:
         """Phase 2b: accept, unless a higher ballot was promised."""
         if self.is_decided:
-            self.tell(ctx, src)
+            self.send_chosen_value(ctx, src)
         elif self.ballot <= m.ballot:
             if self.ballot < m.ballot:
                 self.abandon_ballot(ctx)
@@ -310,7 +310,7 @@ class PaxosServer:
 
     # -- learner ----------------------------------------------------------------------------
 
-    def tell(self, ctx: Context, src: NodeId) -> None:
+    def send_chosen_value(self, ctx: Context, src: NodeId) -> None:
         """Send the chosen value to a proposer that has not learned it, if retries are enabled."""
         tries_again = self.retry_least_us is not None or self.backoff_us is not None
         if tries_again and self.accepted is not None:
@@ -334,16 +334,16 @@ class PaxosServer:
 
 def check_parameters(process: PaxosServer) -> None:
     """Raise ValueError for a retry timeout that is always zero or whose range is empty."""
-    least, most = process.retry_least_us, process.retry_most_us
-    if least is None:
-        if most is not None:
+    min_us, max_us = process.retry_least_us, process.retry_most_us
+    if min_us is None:
+        if max_us is not None:
             warnings.warn("retry_max_us has no effect without retry_min_us", stacklevel=2)
-    elif most and most < least:
+    elif max_us and max_us < min_us:
         raise ValueError(
-            f"retry_max_us {most} is invalid, expected: at least retry_min_us ({least} µs), "
+            f"retry_max_us {max_us} is invalid, expected: at least retry_min_us ({min_us} µs), "
             "because the longest retry delay cannot be below the shortest"
         )
-    elif not least and not most:
+    elif not min_us and not max_us:
         raise ValueError(
             "retry_min_us 0 is invalid, expected: above 0, because it is the shortest delay "
             "before a proposer retries; omit it for no retries"

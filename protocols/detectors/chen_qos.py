@@ -105,7 +105,7 @@ def configure_known_distribution(
 
     if not arrives:
         return None
-    eta = _largest(recurrence, recurrence_min, min(arrives * duration_max, detection_max))
+    eta = _largest_solution(recurrence, recurrence_min, min(arrives * duration_max, detection_max))
     return Choice(eta, detection_max - eta)
 
 
@@ -142,7 +142,7 @@ def configure_unknown_distribution(
         return product
 
     arrives = (1 - loss) * slack * slack / (variance + slack * slack)
-    eta = _largest(recurrence, recurrence_min, min(arrives * duration_max, slack))
+    eta = _largest_solution(recurrence, recurrence_min, min(arrives * duration_max, slack))
     return Choice(eta, detection_max - eta)
 
 
@@ -162,7 +162,7 @@ def _check_targets(*demands: float) -> None:
 _STEPS = 400
 
 
-def _largest(f: Callable[[float], float], least: float, top: float) -> float:
+def _largest_solution(f: Callable[[float], float], least: float, top: float) -> float:
     """Return the largest x ≤ ``top`` with f(x) ≥ ``least``.
 
     f(x) must tend to infinity as x approaches 0. The search lowers x from ``top`` in steps of 0.25

@@ -108,7 +108,7 @@ class Bully(Electing):
         self.hold_election(ctx)
 
     @property
-    def higher(self) -> tuple[NodeId, ...]:
+    def higher_members(self) -> tuple[NodeId, ...]:
         """The members with a higher priority than this node."""
         return self.members[self.members.index(self.me) + 1 :]
 
@@ -116,12 +116,12 @@ class Bully(Electing):
 
     def hold_election(self, ctx: Context) -> None:
         """Send Election to all higher-priority nodes, or win immediately if there are none."""
-        self.stand(ctx)
+        self.become_candidate(ctx)
         for due in (CheckDue(), LeaderDue(), VictorDue()):
             ctx.cancel_timer(due)
-        for peer in self.higher:
+        for peer in self.higher_members:
             ctx.send(peer, Election())
-        ctx.set_timer(AnswersDue(), after=self.answer_timeout_us if self.higher else 0)
+        ctx.set_timer(AnswersDue(), after=self.answer_timeout_us if self.higher_members else 0)
 
     @on(Election)
     def receive_election(self, ctx: Context, src: NodeId, m: Election) -> None:
@@ -144,9 +144,9 @@ class Bully(Electing):
             ctx.set_timer(VictorDue(), after=self.victor_timeout_us)
 
     @on_timer(AnswersDue)
-    def win(self, ctx: Context, t: AnswersDue) -> None:
+    def win_election(self, ctx: Context, t: AnswersDue) -> None:
         """Become leader when no higher-priority node has answered, and notify the lower ones."""
-        self.follow(ctx, self.me, self.term + 1)
+        self.accept_leader(ctx, self.me, self.term + 1)
         for peer in self.members[: self.members.index(self.me)]:
             ctx.send(peer, Coordinator(self.term))
 
@@ -155,19 +155,19 @@ class Bully(Electing):
         """Follow the election winner and start probing it."""
         for due in (AnswersDue(), VictorDue(), LeaderDue()):
             ctx.cancel_timer(due)
-        self.follow(ctx, src, m.term)
+        self.accept_leader(ctx, src, m.term)
         if self.check_us is not None:
             ctx.set_timer(CheckDue(), after=self.check_us)
 
     @on_timer(VictorDue)
-    def victor_missing(self, ctx: Context, t: VictorDue) -> None:
+    def on_coordinator_timeout(self, ctx: Context, t: VictorDue) -> None:
         """Restart the election when no Coordinator message arrives in time."""
         self.hold_election(ctx)
 
     # -- leader failure detection -----------------------------------------------------------
 
     @on_timer(CheckDue)
-    def ask_leader(self, ctx: Context, t: CheckDue) -> None:
+    def probe_leader(self, ctx: Context, t: CheckDue) -> None:
         """Probe the leader and schedule the next probe."""
         if self.leader is not None and self.check_us is not None:
             ctx.send(self.leader, AreYouThere())
@@ -175,19 +175,19 @@ class Bully(Electing):
             ctx.set_timer(t, after=max(self.check_us, self.answer_timeout_us + 1))
 
     @on(AreYouThere)
-    def receive_question(self, ctx: Context, src: NodeId, m: AreYouThere) -> None:
+    def receive_probe(self, ctx: Context, src: NodeId, m: AreYouThere) -> None:
         """Respond to a liveness probe if this node is the leader."""
         if self.role is Role.LEADER:
             ctx.send(src, IAmHere())
 
     @on(IAmHere)
-    def leader_is_there(self, ctx: Context, src: NodeId, m: IAmHere) -> None:
+    def receive_probe_reply(self, ctx: Context, src: NodeId, m: IAmHere) -> None:
         """Cancel the probe timeout when the leader responds."""
         if src == self.leader:
             ctx.cancel_timer(LeaderDue())
 
     @on_timer(LeaderDue)
-    def leader_missing(self, ctx: Context, t: LeaderDue) -> None:
+    def on_leader_timeout(self, ctx: Context, t: LeaderDue) -> None:
         """Start an election when the leader fails to respond."""
         self.hold_election(ctx)
 

@@ -38,11 +38,11 @@ class Electing:
     leader: NodeId | None = volatile(None)
     term: int = durable(0)
 
-    def stand(self, ctx: Context) -> None:
+    def become_candidate(self, ctx: Context) -> None:
         """Become a candidate with no leader."""
         self._become(ctx, Role.CANDIDATE, None, self.term)
 
-    def follow(self, ctx: Context, leader: NodeId, term: int) -> None:
+    def accept_leader(self, ctx: Context, leader: NodeId, term: int) -> None:
         """Accept ``leader``, which may be this node, as the leader."""
         self._become(ctx, Role.LEADER if leader == self.me else Role.FOLLOWER, leader, term)
 

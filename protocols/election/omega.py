@@ -49,7 +49,7 @@ class Omega(PushHeartbeat, Electing):
         """Choose the first unsuspected member as leader. A node never suspects itself."""
         leader = self.first_trusted()
         if leader != self.leader:
-            self.follow(ctx, leader, self.term + 1)
+            self.accept_leader(ctx, leader, self.term + 1)
 
     def first_trusted(self) -> NodeId:
         """Return the first node in ``members`` that is not suspected of having crashed.

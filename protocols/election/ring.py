@@ -57,22 +57,22 @@ class ChangRoberts(Electing):
     def on_start(self, ctx: Context) -> None:
         """Start an election if this node is an initiator."""
         if self.begins:
-            self.begin(ctx)
+            self.start_election(ctx)
 
     @property
-    def own(self) -> int:
+    def own_id(self) -> int:
         """This node's election id."""
         return self.members.index(self.me) if self.number is None else self.number
 
     @property
-    def next(self) -> NodeId:
+    def successor(self) -> NodeId:
         """This node's successor on the ring."""
         return self.members[(self.members.index(self.me) + 1) % len(self.members)]
 
-    def begin(self, ctx: Context) -> None:
+    def start_election(self, ctx: Context) -> None:
         """Become a candidate and send this node's id to its successor."""
-        self.stand(ctx)
-        ctx.send(self.next, Number(self.own))
+        self.become_candidate(ctx)
+        ctx.send(self.successor, Number(self.own_id))
 
     @on(Number)
     def receive_number(self, ctx: Context, src: NodeId, m: Number) -> None:
@@ -81,25 +81,25 @@ class ChangRoberts(Electing):
         An id that arrives after the election is late, or comes from a restarted node. Followers
         relay it without forgetting the leader, which repeats its announcement.
         """
-        if self.role is Role.LEADER and m.number <= self.own:
-            ctx.send(self.next, Elected(self.me, self.term))
-        elif self.leader not in (None, self.me) and m.number != self.own:
-            ctx.send(self.next, Number(max(m.number, self.own)))
-        elif m.number > self.own:
-            self.stand(ctx)
-            ctx.send(self.next, m)
-        elif m.number == self.own:
-            self.follow(ctx, self.me, self.term + 1)
-            ctx.send(self.next, Elected(self.me, self.term))
+        if self.role is Role.LEADER and m.number <= self.own_id:
+            ctx.send(self.successor, Elected(self.me, self.term))
+        elif self.leader not in (None, self.me) and m.number != self.own_id:
+            ctx.send(self.successor, Number(max(m.number, self.own_id)))
+        elif m.number > self.own_id:
+            self.become_candidate(ctx)
+            ctx.send(self.successor, m)
+        elif m.number == self.own_id:
+            self.accept_leader(ctx, self.me, self.term + 1)
+            ctx.send(self.successor, Elected(self.me, self.term))
         elif self.role is not Role.CANDIDATE:
-            self.begin(ctx)
+            self.start_election(ctx)
 
     @on(Elected)
     def receive_elected(self, ctx: Context, src: NodeId, m: Elected) -> None:
         """Follow the elected leader and forward the announcement around the ring."""
         if m.leader != self.me:
-            self.follow(ctx, m.leader, m.term)
-            ctx.send(self.next, m)
+            self.accept_leader(ctx, m.leader, m.term)
+            ctx.send(self.successor, m)
 
 
 def elects_once(state: Any) -> str | None:

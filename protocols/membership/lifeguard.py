@@ -95,10 +95,10 @@ class Lifeguard(Swim):
     def period_us(self) -> int:
         return self.interval_us * (self.awareness + 1)
 
-    def patience_us(self) -> int:
+    def probe_timeout_us(self) -> int:
         return self.timeout_us * (self.awareness + 1)
 
-    def feel(self, change: int) -> None:
+    def adjust_local_health(self, change: int) -> None:
         """Add ``change`` to the Local Health Multiplier, clamped to its allowed range.
 
         The multiplier lengthens probe intervals and timeouts when this member itself seems slow.
@@ -106,26 +106,26 @@ class Lifeguard(Swim):
         if self.probe:
             self.awareness = min(max(self.awareness + change, 0), self.most_awareness - 1)
 
-    def answered(self, ctx: Context) -> None:
+    def on_probe_success(self, ctx: Context) -> None:
         self.waiting = 0
-        self.feel(-1)
+        self.adjust_local_health(-1)
 
-    def unanswered(self, ctx: Context, member: NodeId) -> None:
+    def on_probe_failure(self, ctx: Context, member: NodeId) -> None:
         """Raise the Local Health Multiplier for a failed probe and for each missed Nack."""
-        self.feel(1 + self.waiting)
+        self.adjust_local_health(1 + self.waiting)
         self.waiting = 0
-        super().unanswered(ctx, member)
+        super().on_probe_failure(ctx, member)
 
     def refute(self, ctx: Context, news: News) -> None:
         """Refute a suspicion about this member, and raise the Local Health Multiplier."""
         before = self.incarnation
         super().refute(ctx, news)
         if self.incarnation > max(before, news.incarnation):  # not merely relearned
-            self.feel(1)
+            self.adjust_local_health(1)
 
-    def request(self, ctx: Context, proxy: NodeId, target: NodeId) -> None:
+    def send_ping_request(self, ctx: Context, proxy: NodeId, target: NodeId) -> None:
         self.waiting += 1
-        super().request(ctx, proxy, target)
+        super().send_ping_request(ctx, proxy, target)
 
     @on(PingRequest)
     def receive_request(self, ctx: Context, src: NodeId, m: PingRequest) -> None:
@@ -133,7 +133,7 @@ class Lifeguard(Swim):
         ctx.set_timer(NackDue(m.number, src), after=self.timeout_us * 4 // 5)
 
     @on_timer(NackDue)
-    def tell_silence(self, ctx: Context, t: NackDue) -> None:
+    def send_nack(self, ctx: Context, t: NackDue) -> None:
         ctx.send(t.asker, Nack(t.number))
 
     @on(Nack)
@@ -149,16 +149,16 @@ class Lifeguard(Swim):
 
     # -- LHA-Suspicion ------------------------------------------------------------------------
 
-    def await_objection(self, ctx: Context, news: News) -> None:
+    def start_suspicion_timer(self, ctx: Context, news: News) -> None:
         """Start a suspicion timer with the maximum timeout."""
         if not self.slow_suspicion:
-            super().await_objection(ctx, news)
+            super().start_suspicion_timer(ctx, news)
             return
         self.began_us = self.began_us.set(news.member, ctx.now())
         self.accusers = self.accusers.set(news.member, (news.by,))
-        self.set_end(ctx, news.member)
+        self.reset_suspicion_timer(ctx, news.member)
 
-    def repeated(self, ctx: Context, news: News, old: News) -> None:
+    def on_stale_update(self, ctx: Context, news: News, old: News) -> None:
         """Shorten a suspicion's timeout when another member confirms the suspicion.
 
         The confirmation is gossiped to the other members.
@@ -169,29 +169,31 @@ class Lifeguard(Swim):
             self.accusers = self.accusers.set(news.member, (*accusers, news.by))
             self.known = self.known.set(news.member, news)
             self.spreading = self.spreading.set(news.member, 0)
-            self.set_end(ctx, news.member)
+            self.reset_suspicion_timer(ctx, news.member)
 
-    def set_end(self, ctx: Context, member: NodeId) -> None:
+    def reset_suspicion_timer(self, ctx: Context, member: NodeId) -> None:
         """Reset the suspicion timer of ``member`` according to its number of confirmations."""
         group_size = len(self.members)
-        least_us = suspicion_us(self.suspicion, group_size, self.interval_us)
-        after_us = remaining_us(
+        min_us = suspicion_us(self.suspicion, group_size, self.interval_us)
+        after_us = remaining_suspicion_us(
             len(self.accusers[member]) - 1,
             self.confirmations if group_size - 2 >= self.confirmations else 0,
             ctx.now() - self.began_us[member],
-            least_us,
-            least_us * self.patience,
+            min_us,
+            min_us * self.patience,
         )
         ctx.set_timer(SuspicionDue(member), after=max(0, after_us))
 
     # -- Buddy System -------------------------------------------------------------------------
 
-    def accuses(self, member: NodeId) -> bool:
-        suspected = self.about(member).state is State.SUSPECTED
-        return super().accuses(member) or (self.buddy and suspected)
+    def needs_chance_to_refute(self, member: NodeId) -> bool:
+        suspected = self.latest_update(member).state is State.SUSPECTED
+        return super().needs_chance_to_refute(member) or (self.buddy and suspected)
 
 
-def remaining_us(confirmed: int, wanted: int, passed_us: int, least_us: int, most_us: int) -> int:
+def remaining_suspicion_us(
+    confirmed: int, wanted: int, passed_us: int, min_us: int, max_us: int
+) -> int:
     """Return the remaining suspicion timeout after ``confirmed`` confirmations.
 
     This is memberlist's ``remainingSuspicionTime``. A negative result means that it has expired.
@@ -199,8 +201,8 @@ def remaining_us(confirmed: int, wanted: int, passed_us: int, least_us: int, mos
     See the Lifeguard paper, section IV-B.
     """
     share = log(confirmed + 1) / log(wanted + 1) if wanted else 1.0
-    whole_ms = int((most_us - (most_us - least_us) * share) / 1000)
-    return max(least_us, whole_ms * 1000) - passed_us
+    whole_ms = int((max_us - (max_us - min_us) * share) / 1000)
+    return max(min_us, whole_ms * 1000) - passed_us
 
 
 def check_parameters(process: Lifeguard) -> None:

@@ -11,9 +11,9 @@ Paper
 Assumptions
   A live member acknowledges a direct or indirect probe within one protocol period.
 Left out
-  In the paper, Confirm is final. Here, as in memberlist, a member that was declared failed is told
-  so by any member that it contacts, and rejoins with a higher incarnation. There is no discovery:
-  all potential members are known in advance.
+  In the paper, Confirm is final. Here, as in memberlist, a member that was declared failed learns
+  of it from any member that it contacts, and rejoins with a higher incarnation. There is no
+  discovery: all potential members are known in advance.
 Invariants
   Only a member itself raises its ``incarnation``; after a restart it relearns the number from the
   others. Suspect and Trust alternate for each member. ``known`` stores only differences from the
@@ -76,7 +76,7 @@ class News:
     incarnation: int
     by: NodeId
 
-    def beats(self, old: News) -> bool:
+    def supersedes(self, old: News) -> bool:
         """Return whether this update supersedes ``old``, an update about the same member.
 
         The rules are those of the SWIM paper, section 4.2, except that a failed member may rejoin
@@ -218,7 +218,7 @@ class Swim:
         if self.gone is None:
             self.gone = self.me in self.outside
         elif not self.gone:
-            self.refute(ctx, self.about(self.me))  # the initial view may predate its Join
+            self.refute(ctx, self.latest_update(self.me))  # the initial view may predate its Join
         ctx.set_timer(PeriodDue(), after=(0, self.interval_us))
         if self.exchange_us is not None:
             ctx.set_timer(ExchangeDue(), after=(0, self.exchange_us))
@@ -237,64 +237,64 @@ class Swim:
         First suspect the member probed in the previous period if it did not respond.
         """
         if self.asked is not None:
-            self.unanswered(ctx, self.asked)
+            self.on_probe_failure(ctx, self.asked)
         self.asked = None if self.gone else self.next_target(ctx)
         if self.asked is not None:
             self.number += 1
-            ctx.send(self.asked, Ping(self.number, self.me, self.news_for(self.asked)))
-            ctx.set_timer(AnswerDue(self.number), after=self.patience_us())
+            ctx.send(self.asked, Ping(self.number, self.me, self.updates_to_piggyback(self.asked)))
+            ctx.set_timer(AnswerDue(self.number), after=self.probe_timeout_us())
         ctx.set_timer(t, after=self.period_us())
 
     @on_timer(AnswerDue)
-    def ask_others(self, ctx: Context, t: AnswerDue) -> None:
+    def probe_indirectly(self, ctx: Context, t: AnswerDue) -> None:
         """Send indirect probes after the direct probe has timed out."""
         if self.asked is not None and t.number == self.number:
-            for proxy in self.some(ctx, self.proxies, but=self.asked):
-                self.request(ctx, proxy, self.asked)
+            for proxy in self.choose_members(ctx, self.proxies, but=self.asked):
+                self.send_ping_request(ctx, proxy, self.asked)
 
-    def request(self, ctx: Context, proxy: NodeId, target: NodeId) -> None:
+    def send_ping_request(self, ctx: Context, proxy: NodeId, target: NodeId) -> None:
         """Ask ``proxy`` to probe ``target``."""
-        ctx.send(proxy, PingRequest(self.number, target, self.news_for(proxy)))
+        ctx.send(proxy, PingRequest(self.number, target, self.updates_to_piggyback(proxy)))
 
     @on(Ping)
     def receive_ping(self, ctx: Context, src: NodeId, m: Ping) -> None:
-        self.learn(ctx, m.news)
-        ctx.send(src, Ack(m.number, m.asker, self.news_for(src)))
+        self.apply_piggybacked(ctx, m.news)
+        ctx.send(src, Ack(m.number, m.asker, self.updates_to_piggyback(src)))
 
     @on(PingRequest)
     def receive_request(self, ctx: Context, src: NodeId, m: PingRequest) -> None:
-        self.learn(ctx, m.news)
-        ctx.send(m.target, Ping(m.number, src, self.news_for(m.target)))
+        self.apply_piggybacked(ctx, m.news)
+        ctx.send(m.target, Ping(m.number, src, self.updates_to_piggyback(m.target)))
 
     @on(Ack)
     def receive_ack(self, ctx: Context, src: NodeId, m: Ack) -> None:
         """Complete this member's probe, or relay the ack of an indirect probe."""
-        self.learn(ctx, m.news)
-        self.object_to(ctx, src, m.news)
+        self.apply_piggybacked(ctx, m.news)
+        self.send_refutation(ctx, src, m.news)
         self.correct_stale_leave(ctx, src, m.news)
         if m.asker != self.me:
-            ctx.send(m.asker, Ack(m.number, m.asker, self.news_for(m.asker)))
+            ctx.send(m.asker, Ack(m.number, m.asker, self.updates_to_piggyback(m.asker)))
         elif m.number == self.number and self.asked is not None:
             ctx.cancel_timer(AnswerDue(self.number))
             self.asked = None
-            self.answered(ctx)
+            self.on_probe_success(ctx)
 
-    def answered(self, ctx: Context) -> None:
+    def on_probe_success(self, ctx: Context) -> None:
         """Handle a successful probe. This is a hook for subclasses."""
 
-    def unanswered(self, ctx: Context, member: NodeId) -> None:
+    def on_probe_failure(self, ctx: Context, member: NodeId) -> None:
         """Suspect a member that did not answer a probe (SWIM paper, section 4.2).
 
         If the suspicion mechanism is disabled, declare the member failed immediately.
         """
         state = State.SUSPECTED if self.suspicion else State.FAILED
-        self.believe(ctx, News(member, state, self.about(member).incarnation, self.me))
+        self.apply_update(ctx, News(member, state, self.latest_update(member).incarnation, self.me))
 
     def period_us(self) -> int:
         """Return the length of the protocol period."""
         return self.interval_us
 
-    def patience_us(self) -> int:
+    def probe_timeout_us(self) -> int:
         """Return the timeout of a direct probe."""
         return self.timeout_us
 
@@ -318,7 +318,9 @@ class Swim:
                 return member
         return None
 
-    def some(self, ctx: Context, many: int, but: NodeId | None = None) -> Iterable[NodeId]:
+    def choose_members(
+        self, ctx: Context, many: int, but: NodeId | None = None
+    ) -> Iterable[NodeId]:
         """Choose up to ``many`` active members at random.
 
         This node and the node passed as ``but`` are excluded.
@@ -333,34 +335,34 @@ class Swim:
 
     def is_here(self, member: NodeId) -> bool:
         """Return whether ``member`` is another member that has neither failed nor left."""
-        return member != self.me and self.about(member).state not in _GONE
+        return member != self.me and self.latest_update(member).state not in _GONE
 
     # -- the membership list (sections 4.1, 4.2) ----------------------------------------------
 
-    def about(self, member: NodeId) -> News:
+    def latest_update(self, member: NodeId) -> News:
         """Return the latest known update about ``member``."""
         return self.known.get(member) or News(
             member, State.LEFT if member in self.outside else State.ALIVE, 0, member
         )
 
-    def learn(self, ctx: Context, told: Iterable[News]) -> None:
+    def apply_piggybacked(self, ctx: Context, updates: Iterable[News]) -> None:
         """Apply the updates piggybacked on a message."""
-        for news in told:
-            self.believe(ctx, news)
+        for news in updates:
+            self.apply_update(ctx, news)
 
-    def believe(self, ctx: Context, news: News) -> None:
+    def apply_update(self, ctx: Context, news: News) -> None:
         """Apply a membership update and queue it for gossip, if it supersedes the local record."""
         if news.member == self.me:
             self.refute(ctx, news)
             return
-        old = self.about(news.member)
-        if not news.beats(old):
-            self.repeated(ctx, news, old)
+        old = self.latest_update(news.member)
+        if not news.supersedes(old):
+            self.on_stale_update(ctx, news, old)
             return
         self.known = self.known.set(news.member, news)
         self.spreading = self.spreading.set(news.member, 0)
         if news.state is State.SUSPECTED:
-            self.await_objection(ctx, news)
+            self.start_suspicion_timer(ctx, news)
         elif old.state is State.SUSPECTED:
             ctx.cancel_timer(SuspicionDue(news.member))
         if news.state is State.FAILED and old.state is not State.FAILED:
@@ -368,7 +370,7 @@ class Swim:
         elif old.state is State.FAILED and news.state is not State.FAILED:
             ctx.observe(Trust(self.detector, news.member))
 
-    def repeated(self, ctx: Context, news: News, old: News) -> None:
+    def on_stale_update(self, ctx: Context, news: News, old: News) -> None:
         """Handle a duplicate or outdated update. This is a hook for subclasses."""
 
     def refute(self, ctx: Context, news: News) -> None:
@@ -378,18 +380,18 @@ class Swim:
         """
         self.incarnation = max(self.incarnation, news.incarnation)
         if self.gone and news.state is not State.LEFT:
-            self.tell_of_me(State.LEFT)
+            self.gossip_own_state(State.LEFT)
         elif not self.gone and news.state is not State.ALIVE:
             self.incarnation = max(self.incarnation, news.incarnation + 1)
-            self.tell_of_me(State.ALIVE)
+            self.gossip_own_state(State.ALIVE)
 
-    def object_to(self, ctx: Context, src: NodeId, told: Iterable[News]) -> None:
+    def send_refutation(self, ctx: Context, src: NodeId, updates: Iterable[News]) -> None:
         """Send ``src`` a refutation if its membership updates say that this member is not alive.
 
         The refutation is sent directly because gossip may no longer reach ``src``.
         """
         if not self.gone and any(
-            news.member == self.me and news.state is not State.ALIVE for news in told
+            news.member == self.me and news.state is not State.ALIVE for news in updates
         ):
             ctx.send(src, Everything((self.known[self.me],), answer=False))
 
@@ -400,27 +402,27 @@ class Swim:
         """
         for news in updates:
             if news.member == src and news.state is State.LEFT and self.is_here(src):
-                ctx.send(src, Everything((self.about(src),), answer=False))
+                ctx.send(src, Everything((self.latest_update(src),), answer=False))
 
-    def tell_of_me(self, state: State) -> None:
+    def gossip_own_state(self, state: State) -> None:
         """Queue an update about this member's own state for dissemination."""
         self.known = self.known.set(self.me, News(self.me, state, self.incarnation, self.me))
         self.spreading = self.spreading.set(self.me, 0)
 
-    def await_objection(self, ctx: Context, news: News) -> None:
+    def start_suspicion_timer(self, ctx: Context, news: News) -> None:
         """Start the timeout within which a suspected member must refute the suspicion."""
         after_us = suspicion_us(self.suspicion, len(self.members), self.interval_us)
         ctx.set_timer(SuspicionDue(news.member), after=after_us)
 
     @on_timer(SuspicionDue)
-    def confirm(self, ctx: Context, t: SuspicionDue) -> None:
+    def confirm_failure(self, ctx: Context, t: SuspicionDue) -> None:
         """Declare a member failed when its suspicion times out."""
-        incarnation = self.about(t.member).incarnation
-        self.believe(ctx, News(t.member, State.FAILED, incarnation, self.me))
+        incarnation = self.latest_update(t.member).incarnation
+        self.apply_update(ctx, News(t.member, State.FAILED, incarnation, self.me))
 
     # -- dissemination (section 4.1) ----------------------------------------------------------
 
-    def news_for(self, dst: NodeId) -> tuple[News, ...]:
+    def updates_to_piggyback(self, dst: NodeId) -> tuple[News, ...]:
         """Select the membership updates to piggyback on a message, least transmitted first.
 
         If this node believes that ``dst`` has failed or left, that update comes first, so that
@@ -430,7 +432,7 @@ class Swim:
         if self.gone:
             found = [News(self.me, State.LEFT, self.incarnation, self.me)]
         else:
-            found = [self.about(dst)] if self.accuses(dst) else []
+            found = [self.latest_update(dst)] if self.needs_chance_to_refute(dst) else []
         if self.spreading:
             least = sorted(self.spreading.raw_items(), key=lambda one: (one[1], one[0]))
             enough = retransmit_limit(self.copies, len(self.members))
@@ -441,12 +443,12 @@ class Swim:
                     found.append(self.known[member])
         return tuple(found)
 
-    def accuses(self, member: NodeId) -> bool:
+    def needs_chance_to_refute(self, member: NodeId) -> bool:
         """Return whether this node believes that ``member`` has failed or has left the group."""
-        return self.about(member).state in _GONE
+        return self.latest_update(member).state in _GONE
 
     @on_timer(ExchangeDue)
-    def exchange(self, ctx: Context, t: ExchangeDue) -> None:
+    def exchange_full_state(self, ctx: Context, t: ExchangeDue) -> None:
         """Exchange full state with a random member, to repair missed updates.
 
         Failed members are eligible, as in Serf's ``reconnect``. Otherwise the two sides of a long
@@ -468,7 +470,7 @@ class Swim:
         for one in m.news:
             failed = one.state is State.FAILED and self.suspicion > 0
             known = News(one.member, State.SUSPECTED, one.incarnation, one.by) if failed else one
-            self.believe(ctx, known)
+            self.apply_update(ctx, known)
         if m.answer:
             ctx.send(src, Everything(tuple(before.values()), answer=False))
 
@@ -478,8 +480,8 @@ class Swim:
     def leave(self, ctx: Context, id: int, op: Leave) -> None:
         """Leave the group and notify a few members, which gossip the update."""
         self.gone = True
-        self.tell_of_me(State.LEFT)
-        self.announce(ctx)
+        self.gossip_own_state(State.LEFT)
+        self.announce_own_state(ctx)
         ctx.reply(id, ok())
 
     @on_operation(Join)
@@ -487,13 +489,13 @@ class Swim:
         """Join the group with a new incarnation number."""
         self.gone = False
         self.incarnation += 1
-        self.tell_of_me(State.ALIVE)
-        self.announce(ctx)
+        self.gossip_own_state(State.ALIVE)
+        self.announce_own_state(ctx)
         ctx.reply(id, ok())
 
-    def announce(self, ctx: Context) -> None:
+    def announce_own_state(self, ctx: Context) -> None:
         """Send this member's own state directly to a few random members."""
-        for member in self.some(ctx, self.proxies):
+        for member in self.choose_members(ctx, self.proxies):
             ctx.send(member, Everything((self.known[self.me],), answer=False))
 
 

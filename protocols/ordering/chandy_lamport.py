@@ -150,10 +150,10 @@ class Bank:
             ctx.set_timer(PayDue(), after=self.pay_us)
 
     @on_timer(PayDue)
-    def pay_somebody(self, ctx: Context, t: PayDue) -> None:
+    def pay_random_peer(self, ctx: Context, t: PayDue) -> None:
         """Pay a random peer and schedule the next payment."""
-        if most := min(self.most, self.balance):
-            self.pay(ctx, ctx.choose(self.peers), ctx.choose(range(1, most + 1)))
+        if limit := min(self.most, self.balance):
+            self.pay(ctx, ctx.choose(self.peers), ctx.choose(range(1, limit + 1)))
         self.on_start(ctx)
 
     @on_operation(Balance)
@@ -193,10 +193,10 @@ class Bank:
         self.snapshots += 1
         snapshot = (self.me, self.snapshots)
         self.calls = self.calls.set(snapshot, id)
-        self.record(ctx, snapshot)
-        self.report_if_closed(ctx, snapshot)
+        self.record_local_state(ctx, snapshot)
+        self.report_if_complete(ctx, snapshot)
 
-    def record(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def record_local_state(self, ctx: Context, snapshot: SnapshotId) -> None:
         """Record the local state and send a marker on every channel (the marker-sending rule)."""
         recording = Recording(self.balance, 0, frozenset(self.peers))
         self.recordings = self.recordings.set(snapshot, recording)
@@ -207,13 +207,13 @@ class Bank:
     def receive_marker(self, ctx: Context, src: NodeId, m: Marker) -> None:
         """Record the local state on the first marker, and stop recording the marker's channel."""
         if m.snapshot not in self.recordings:
-            self.record(ctx, m.snapshot)
+            self.record_local_state(ctx, m.snapshot)
         current = self.recordings[m.snapshot]
         closed = Recording(current.balance, current.arrived, current.open - {src})
         self.recordings = self.recordings.set(m.snapshot, closed)
-        self.report_if_closed(ctx, m.snapshot)
+        self.report_if_complete(ctx, m.snapshot)
 
-    def report_if_closed(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def report_if_complete(self, ctx: Context, snapshot: SnapshotId) -> None:
         """Send this node's recorded state to the snapshot's initiator once it is complete.
 
         The state is complete when a marker has arrived on every incoming channel.

@@ -99,9 +99,9 @@ class Clocked:
             ctx.set_timer(TellDue(), after=self.tell_us)
 
     @on_timer(TellDue)
-    def tell_somebody(self, ctx: Context, t: TellDue) -> None:
+    def send_to_random_peer(self, ctx: Context, t: TellDue) -> None:
         """Send a message to a random peer and schedule the next."""
-        self.tell(ctx, ctx.choose(self.peers))
+        self.send_timestamped(ctx, ctx.choose(self.peers))
         self.on_start(ctx)
 
     @on_operation(Tell)
@@ -110,15 +110,15 @@ class Clocked:
 
         The client receives the Lamport timestamp of the send event as its result.
         """
-        self.tell(ctx, op.to)
+        self.send_timestamped(ctx, op.to)
         ctx.reply(id, ok(self.lamport.time))
 
-    def tell(self, ctx: Context, to: NodeId) -> None:
+    def send_timestamped(self, ctx: Context, to: NodeId) -> None:
         """Tick all clocks for a send event and send their timestamps to the node ``to``."""
         self.lamport = self.lamport.tick()
         self.vector = self.vector.tick(self.me)
         self.hybrid = self.hybrid.tick(ctx.now())
-        self.stamp(ctx, None)
+        self.emit_timestamps(ctx, None)
         ctx.send(to, News(self.events, self.lamport.time, self.vector, self.hybrid))
 
     @on(News)
@@ -127,9 +127,9 @@ class Clocked:
         self.lamport = self.lamport.heard(m.lamport)
         self.vector = self.vector.heard(m.vector, self.me)
         self.hybrid = self.hybrid.heard(m.hybrid, ctx.now())
-        self.stamp(ctx, (src, m.event))
+        self.emit_timestamps(ctx, (src, m.event))
 
-    def stamp(self, ctx: Context, heard: tuple[NodeId, int] | None) -> None:
+    def emit_timestamps(self, ctx: Context, heard: tuple[NodeId, int] | None) -> None:
         """Number the current event and emit its timestamps."""
         self.events += 1
         clocks = (self.lamport.time, self.vector, self.hybrid)

@@ -105,9 +105,9 @@ class RicartAgrawala:
         """Queue the operation, and request the critical section if idle."""
         self.calls = (*self.calls, id)
         if self.asked is None:
-            self.ask(ctx)
+            self.request_entry(ctx)
 
-    def ask(self, ctx: Context) -> None:
+    def request_entry(self, ctx: Context) -> None:
         """Send a request with a new Lamport timestamp to all peers."""
         self.clock = self.clock.tick()
         self.asked = self.clock.stamp(self.me)
@@ -147,4 +147,4 @@ class RicartAgrawala:
             ctx.send(peer, Reply(time))
         self.asked, self.deferred, self.calls = None, Map(), self.calls[1:]
         if self.calls:
-            self.ask(ctx)
+            self.request_entry(ctx)

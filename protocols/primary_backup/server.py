@@ -157,18 +157,18 @@ class PrimaryBackup:
         self.view, self.copied, self.waiting = m, False, ()
         if m.primary != self.me:
             self.machine = None  # a backup gets the data of this view
-        elif self.machine is None and self.may_begin():
+        elif self.machine is None and self.is_first_primary():
             self.machine, self.sessions = self.initial, Map()
         if self.me in (m.primary, m.backup):
             self.served = max(self.served, m.number)
-        self.go_on(ctx)
+        self.replicate_next(ctx)
 
-    def may_begin(self) -> bool:
+    def is_first_primary(self) -> bool:
         """Return whether this is the very first primary, which may start from the initial state."""
         return self.view.number == 1 and not self.served
 
     @property
-    def leads(self) -> bool:
+    def is_active_primary(self) -> bool:
         """Whether this server is the primary and holds the replicated state."""
         return self.view.primary == self.me and self.machine is not None
 
@@ -177,34 +177,34 @@ class PrimaryBackup:
     @on(Request)
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         """Queue a request for replication, or redirect the client to the primary."""
-        if not self.leads:
+        if not self.is_active_primary:
             primary = None if self.view.primary == self.me else self.view.primary
             ctx.send(src, Response(m.session, m.sequence, fail(NOT_LEADER), primary))
         elif not self.synchronous and read_only(m.command):
-            self.answer(ctx, m)
-        elif not self.is_waiting(m):
+            self.execute_and_reply(ctx, m)
+        elif not self.is_queued(m):
             m = stamp(m, ctx.now(), self.machine)
             if not self.synchronous:
-                self.answer(ctx, m)
+                self.execute_and_reply(ctx, m)
             self.waiting = (*self.waiting, m)
             if len(self.waiting) == 1:
-                self.go_on(ctx)
+                self.replicate_next(ctx)
 
-    def is_waiting(self, m: Request) -> bool:
+    def is_queued(self, m: Request) -> bool:
         """Return whether an earlier attempt of this request is in the queue."""
         return any(one.client == m.client and unstamp(one)[0] == m for one in self.waiting)
 
-    def go_on(self, ctx: Context) -> None:
+    def replicate_next(self, ctx: Context) -> None:
         """Send the backup a state transfer or the next queued request.
 
         If the view has no backup, execute the queued requests directly.
         """
-        if not self.leads:
+        if not self.is_active_primary:
             return
         assert self.machine is not None
         if self.view.backup is None:
             while self.waiting:
-                self.do_first(ctx)
+                self.complete_oldest_request(ctx)
         elif not self.copied:
             ctx.send(self.view.backup, Data(self.view.number, self.machine, self.sessions))
             ctx.set_timer(ResendDue(), after=self.resend_us)
@@ -215,30 +215,30 @@ class PrimaryBackup:
     @on_timer(ResendDue)
     def resend(self, ctx: Context, t: ResendDue) -> None:
         """Retransmit the unacknowledged message to the backup."""
-        self.go_on(ctx)
+        self.replicate_next(ctx)
 
     @on(DataTaken)
     def receive_data_taken(self, ctx: Context, src: NodeId, m: DataTaken) -> None:
         """Start forwarding requests once the backup has acknowledged the state transfer."""
         if m.view == self.view.number and not self.copied:
             self.copied = True
-            self.go_on(ctx)
+            self.replicate_next(ctx)
 
     @on(Done)
     def receive_done(self, ctx: Context, src: NodeId, m: Done) -> None:
         """Complete the request that the backup has acknowledged, and forward the next."""
         if m.view == self.view.number and self.waiting[:1] == (m.request,):
-            self.do_first(ctx)
-            self.go_on(ctx)
+            self.complete_oldest_request(ctx)
+            self.replicate_next(ctx)
 
-    def do_first(self, ctx: Context) -> None:
+    def complete_oldest_request(self, ctx: Context) -> None:
         """Dequeue the oldest request and, in synchronous mode, execute it and reply."""
         request, *others = self.waiting
         self.waiting = tuple(others)
         if self.synchronous:
-            self.answer(ctx, request)
+            self.execute_and_reply(ctx, request)
 
-    def answer(self, ctx: Context, request: Request) -> None:
+    def execute_and_reply(self, ctx: Context, request: Request) -> None:
         """Execute a request, with deduplication, and reply to its client."""
         assert self.machine is not None
         self.machine, self.sessions, outcome = execute(

@@ -122,32 +122,32 @@ class ViewService:
     def tick(self, ctx: Context, t: TickDue) -> None:
         """Start a new view if the primary or backup has failed, or a vacancy can be filled."""
         self.missed = Map((server, missed + 1) for server, missed in self.missed.items())
-        primary, backup = self.next_pair()
+        primary, backup = self.next_primary_and_backup()
         if (primary, backup) != (self.view.primary, self.view.backup):
             self.view, self.ready = View(self.view.number + 1, primary, backup), ()
             ctx.observe(NewView(self.view.number, primary, backup))
         ctx.set_timer(TickDue(), after=self.ping_interval_us)
 
-    def next_pair(self) -> tuple[NodeId | None, NodeId | None]:
+    def next_primary_and_backup(self) -> tuple[NodeId | None, NodeId | None]:
         """Return the primary and backup that the next view should have."""
         primary, backup = self.view.primary, self.view.backup
         if primary is None:
-            return self.idle(), None  # the first primary may be any server
+            return self.idle_server(), None  # the first primary may be any server
         if not self.ready:
             return primary, backup  # the primary has not acknowledged this view yet
-        if not self.lives(primary):
-            if backup not in self.ready or not self.lives(backup):
+        if not self.is_alive(primary):
+            if backup not in self.ready or not self.is_alive(backup):
                 return primary, backup  # nobody else has the data
             primary, backup = backup, None
-        return primary, backup if self.lives(backup) else self.idle(primary)
+        return primary, backup if self.is_alive(backup) else self.idle_server(primary)
 
-    def lives(self, server: NodeId | None) -> bool:
+    def is_alive(self, server: NodeId | None) -> bool:
         """Return whether ``server`` has pinged recently enough to be considered alive."""
         return server is not None and self.missed.get(server, DEAD) <= self.dead_pings
 
-    def idle(self, primary: NodeId | None = None) -> NodeId | None:
+    def idle_server(self, primary: NodeId | None = None) -> NodeId | None:
         """Return a live server other than ``primary``, or None."""
-        return next((s for s in self.missed if s != primary and self.lives(s)), None)
+        return next((s for s in self.missed if s != primary and self.is_alive(s)), None)
 
 
 def check_parameters(process: ViewService) -> None:

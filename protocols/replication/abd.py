@@ -146,13 +146,13 @@ class AbdServer(RegisterServer):
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Start a write, which queries a majority for their version tags and uses a higher tag."""
-        self.accept(ctx, Operation(asker, key, False, value))
+        self.start_or_queue(ctx, Operation(asker, key, False, value))
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
         """Start a read, which queries a majority and writes the latest value back."""
-        self.accept(ctx, Operation(asker, key, True))
+        self.start_or_queue(ctx, Operation(asker, key, True))
 
-    def answer_again(self, ctx: Context, asker: Asker) -> None:
+    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
         """Acknowledge a retried write if this is the only server.
 
         With more servers, the original write may not have reached a majority yet.
@@ -160,25 +160,25 @@ class AbdServer(RegisterServer):
         if self.majority == 1:
             answer(ctx, asker, read=False)
 
-    def accept(self, ctx: Context, operation: Operation) -> None:
+    def start_or_queue(self, ctx: Context, operation: Operation) -> None:
         """Start an operation, or queue it behind the current one."""
         if self.current is None:
-            self.begin(ctx, operation)
+            self.start_query_phase(ctx, operation)
         else:
             self.queue = (*self.queue, operation)
 
-    def begin(self, ctx: Context, operation: Operation) -> None:
+    def start_query_phase(self, ctx: Context, operation: Operation) -> None:
         """Phase 1: query all servers for their tag and value."""
         own = self.copies.get(operation.key, UNWRITTEN)
         self.current = replace(operation, copies=Map({self.me: own}))
-        self.called = name = self.name_of(operation)
+        self.called = name = self.operation_id(operation)
         if self.give_up_us is not None:
             ctx.set_timer(GiveUp(name), after=self.give_up_us)
         for peer in self.peers:
             ctx.send(peer, Query(name, operation.key))
-        self.choose_copy(ctx)
+        self.try_start_store_phase(ctx)
 
-    def name_of(self, operation: Operation) -> Asker:
+    def operation_id(self, operation: Operation) -> Asker:
         """Return a unique id for an operation, normally the client's request id.
 
         A read that may have been attempted before gets a newly generated id, so that responses to
@@ -200,9 +200,9 @@ class AbdServer(RegisterServer):
         if current is None or self.called != m.operation or current.acks is not None:
             return
         self.current = replace(current, copies=current.copies.set(src, m.copy))
-        self.choose_copy(ctx)
+        self.try_start_store_phase(ctx)
 
-    def choose_copy(self, ctx: Context) -> None:
+    def try_start_store_phase(self, ctx: Context) -> None:
         """Start phase 2 once a majority has responded to phase 1.
 
         A read writes back the latest value found; a write stores its new value.
@@ -210,16 +210,16 @@ class AbdServer(RegisterServer):
         current, name = self.current, self.called
         if current is None or name is None or len(current.copies) < self.majority:
             return
-        tag, value = self.latest(current)
+        tag, value = self.latest_copy(current)
         if not current.is_read:
             tag, value = (tag[0] + 1, self.me), current.value
-        self.keep(current.key, (tag, value))
+        self.store_if_newer(current.key, (tag, value))
         self.current = replace(current, value=value, copies=Map(), acks=frozenset((self.me,)))
         for peer in self.peers:
             ctx.send(peer, Record(name, current.key, (tag, value)))
-        self.finish(ctx)
+        self.reply_if_stored(ctx)
 
-    def latest(self, operation: Operation) -> Copy:
+    def latest_copy(self, operation: Operation) -> Copy:
         """Return the phase 1 response with the highest tag."""
         return max(operation.copies.values(), key=lambda copy: copy[0])
 
@@ -230,9 +230,9 @@ class AbdServer(RegisterServer):
         if current is None or self.called != m.operation or current.acks is None:
             return
         self.current = replace(current, acks=current.acks | {src})
-        self.finish(ctx)
+        self.reply_if_stored(ctx)
 
-    def finish(self, ctx: Context) -> None:
+    def reply_if_stored(self, ctx: Context) -> None:
         """Reply to the client once a majority has acknowledged phase 2."""
         current, name = self.current, self.called
         if current is None or name is None or len(current.acks or ()) < self.majority:
@@ -255,11 +255,11 @@ class AbdServer(RegisterServer):
         if self.queue:
             first, *rest = self.queue
             self.queue = tuple(rest)
-            self.begin(ctx, first)
+            self.start_query_phase(ctx, first)
 
     # -- the replica ------------------------------------------------------------------------
 
-    def keep(self, key: str, copy: Copy) -> None:
+    def store_if_newer(self, key: str, copy: Copy) -> None:
         """Store ``copy`` if its tag is higher than the stored one."""
         if copy[0] > self.copies.get(key, UNWRITTEN)[0]:
             self.copies = self.copies.set(key, copy)
@@ -272,7 +272,7 @@ class AbdServer(RegisterServer):
     @on(Record)
     def receive_record(self, ctx: Context, src: NodeId, m: Record) -> None:
         """Store the value if it is newer, and acknowledge in either case."""
-        self.keep(m.key, m.copy)
+        self.store_if_newer(m.key, m.copy)
         ctx.send(src, AckRecord(m.operation))
 
 
@@ -284,6 +284,6 @@ class OneAtATime(AbdServer):
         if self.current is None:  # else the request has not been taken, and may come again
             super().write_once(ctx, asker, key, value)
 
-    def accept(self, ctx: Context, operation: Operation) -> None:
+    def start_or_queue(self, ctx: Context, operation: Operation) -> None:
         if self.current is None:
-            self.begin(ctx, operation)
+            self.start_query_phase(ctx, operation)

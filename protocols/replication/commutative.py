@@ -84,7 +84,7 @@ class Commutative:
             ctx.reply(id, fail(f"{op.item!r}: Add takes a whole number, for a counter"))
             return
         self.added += op.item
-        self.tell_all(ctx, op.item)
+        self.broadcast(ctx, op.item)
         ctx.reply(id, ok())
 
     @on_operation(Insert, Erase)
@@ -96,9 +96,9 @@ class Commutative:
         if isinstance(op, Insert):
             self.added += len(op.text)
             at = len(self.data.letters) if op.at is None else max(op.at, 0)
-            self.tell_all(ctx, self.data.typed(self.me, at, op.text))
+            self.broadcast(ctx, self.data.prepare_insert(self.me, at, op.text))
         else:
-            self.tell_all(ctx, self.data.erased(max(op.at, 0), max(op.count, 0)))
+            self.broadcast(ctx, self.data.prepare_delete(max(op.at, 0), max(op.count, 0)))
         ctx.reply(id, ok())
 
     @on_operation(Read)
@@ -106,16 +106,18 @@ class Commutative:
         """Return the local replica's value, which may be stale."""
         ctx.reply(id, ok(self.data.value if self.kind == "text" else self.data))
 
-    def tell_all(self, ctx: Context, operation: Any) -> None:
+    def broadcast(self, ctx: Context, operation: Any) -> None:
         """Broadcast an operation. It is delivered locally at once."""
         self.causal.send_to_all(inner_context(self, "causal", ctx), operation)
 
     @on_observation(Delivered)
-    def take_effect(self, ctx: Context, told: Delivered) -> None:
+    def apply_delivered(self, ctx: Context, delivered: Delivered) -> None:
         """Apply a delivered operation, local or remote, to this replica."""
-        ctx.observe(told)
+        ctx.observe(delivered)
         self.data = (
-            self.data.apply(told.content) if self.kind == "text" else self.data + told.content
+            self.data.apply(delivered.content)
+            if self.kind == "text"
+            else self.data + delivered.content
         )
 
 

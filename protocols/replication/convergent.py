@@ -141,11 +141,11 @@ class Convergent:
             ctx.reply(id, fail(f"{op.item!r}: a {self.kind} takes {what}"))
             return
         if self.kind == "last-write":
-            self.change(self.data.write(self.me, item, ctx.now()))
+            self.apply_change(self.data.write(self.me, item, ctx.now()))
         elif self.kind == "siblings":
-            self.change(self.data.written_now(self.me, item))
+            self.apply_change(self.data.write_delta(self.me, item))
         else:
-            self.change(self.data.added(self.me, item))
+            self.apply_change(self.data.added(self.me, item))
         if self.kind == "counter":
             self.added += item
         ctx.reply(id, ok())
@@ -154,7 +154,7 @@ class Convergent:
     def remove(self, ctx: Context, id: int, op: Remove) -> None:
         """Remove an item from the set. Reply False if this CRDT is not a set."""
         if self.kind == "set":
-            self.change(self.data.removed(op.item))
+            self.apply_change(self.data.removed(op.item))
         ctx.reply(id, ok(self.kind == "set"))
 
     @on_operation(Read)
@@ -171,32 +171,32 @@ class Convergent:
             if self.send == "all":
                 ctx.send(peer, State(self.data))
             elif self.merged_by.get(peer, 0) < self.changes:
-                ctx.send(peer, News(self.news_for(peer), self.changes))
+                ctx.send(peer, News(self.deltas_for(peer), self.changes))
         ctx.set_timer(t, after=self.period_us)
 
     @on(State)
     def receive_state(self, ctx: Context, src: NodeId, m: State) -> None:
         """Merge a peer's full state."""
-        self.change(m.data)
+        self.apply_change(m.data)
 
-    def change(self, change: Any) -> None:
+    def apply_change(self, change: Any) -> None:
         """Merge a local or remote change into this replica's state.
 
         In delta mode, a change that adds information is also buffered for sending to peers.
         """
-        before, self.data = self.data, self.merged(change)
+        before, self.data = self.data, self.merged_with(change)
         if self.data != before:
             self.changes += 1  # in either mode, since a restart may switch to deltas
             if self.send == "news":
                 self.news = self.news.append(change)
 
-    def merged(self, other: Any) -> Any:
+    def merged_with(self, other: Any) -> Any:
         """Return the join of the local state and ``other``."""
         return self.data.merge(other)
 
     # -- delta replication ------------------------------------------------------------------------
 
-    def news_for(self, peer: NodeId) -> Any:
+    def deltas_for(self, peer: NodeId) -> Any:
         """Return the merged deltas that ``peer`` has not acknowledged.
 
         If some of those deltas were already discarded, return the full state instead.
@@ -209,7 +209,7 @@ class Convergent:
     @on(News)
     def receive_news(self, ctx: Context, src: NodeId, m: News) -> None:
         """Merge a peer's deltas and acknowledge them."""
-        self.change(m.data)
+        self.apply_change(m.data)
         ctx.send(src, Merged(m.upto))
 
     @on(Merged)

@@ -7,7 +7,7 @@ Papers
   Shapiro, Preguiça, Baquero, Zawirski, "A comprehensive study of Convergent and Commutative
   Replicated Data Types", INRIA RR-7506, 2011; its specifications are cited by number. `Seen` and
   `AddWinsSet`: Bieniusa et al., "An optimized conflict-free replicated set", INRIA RR-8083,
-  2012. `added`, `removed` and `written_now` give deltas: Almeida, Shoker, Baquero, JPDC 111, 2018.
+  2012. `added`, `removed` and `write_delta` give deltas: Almeida, Shoker, Baquero, JPDC 111, 2018.
 """
 
 from __future__ import annotations
@@ -136,13 +136,13 @@ class Seen:
     def __contains__(self, dot: Dot) -> bool:
         return dot[1] <= self.upto.get(dot[0], 0) or dot in self.apart
 
-    def any_of(self, dots: frozenset[Dot]) -> bool:
+    def contains_any(self, dots: frozenset[Dot]) -> bool:
         """Return whether this causal context contains any of ``dots``."""
         if not self.upto:  # fast path for deltas, which are compared with large sets
             return not self.apart.isdisjoint(dots)
         return any(dot in self for dot in dots)
 
-    def next(self, me: NodeId) -> Dot:
+    def next_dot(self, me: NodeId) -> Dot:
         """Return the next unused update id (dot) of node ``me``."""
         last = max((n for node, n in self.apart if node == me), default=0)
         return me, max(last, self.upto.get(me, 0)) + 1
@@ -186,7 +186,7 @@ class AddWinsSet(Generic[T]):
 
     def added(self, me: NodeId, item: T) -> Self:
         """Return the delta that adds ``item`` at node ``me``."""
-        dot = self.seen.next(me)
+        dot = self.seen.next_dot(me)
         old = self.dots.get(item, frozenset())
         return type(self)(Map({item: frozenset({dot})}), Seen(apart=old | {dot}))
 
@@ -197,7 +197,7 @@ class AddWinsSet(Generic[T]):
     def merge(self, other: Self, /) -> Self:
         """Merge two sets, keeping each addition unless one side has seen and removed it."""
         dots = self.dots
-        concerned = [item for item, mine in self.dots.raw_items() if other.seen.any_of(mine)]
+        concerned = [item for item, mine in self.dots.raw_items() if other.seen.contains_any(mine)]
         for item in dict.fromkeys((*in_order(concerned), *other.dots)):
             mine, theirs = (one.dots.get(item, frozenset()) for one in (self, other))
             kept = (
@@ -230,9 +230,9 @@ class Siblings:
 
     def write(self, me: NodeId, value: Any) -> Self:
         """Return the register with all observed values replaced by ``value``."""
-        return self.merge(self.written_now(me, value))
+        return self.merge(self.write_delta(me, value))
 
-    def written_now(self, me: NodeId, value: Any) -> Self:
+    def write_delta(self, me: NodeId, value: Any) -> Self:
         """Return the delta that replaces all observed values with ``value``."""
         change = self.written.added(me, value)
         for old in self.written.dots:

@@ -90,7 +90,7 @@ class Operation:
     stored: frozenset[NodeId] = frozenset()
     answered: bool = False
 
-    def silent(self) -> list[NodeId]:
+    def unresponsive_replicas(self) -> list[NodeId]:
         """Return the replicas for which neither the replica nor its fallback has responded."""
         heard = self.stored if self.chosen is not None else self.found
         return [owner for owner, node in self.places.items() if not {owner, node} & {*heard}]
@@ -125,7 +125,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         """Validate the parameters, start a new incarnation and schedule background repair."""
         check_parameters(self)
         self.boots += 1
-        self.begin_upkeep(ctx)
+        self.start_background_timers(ctx)
 
     # -- get() and put(), §4.5 ------------------------------------------------------------
 
@@ -138,13 +138,13 @@ class Dynamo(RegisterServer, DynamoCopies):
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
         """Start coordinating a get."""
-        self.begin(ctx, asker, key, is_read=True)
+        self.begin_operation(ctx, asker, key, is_read=True)
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Start coordinating a put."""
-        self.begin(ctx, asker, key, is_read=False, value=value)
+        self.begin_operation(ctx, asker, key, is_read=False, value=value)
 
-    def begin(
+    def begin_operation(
         self, ctx: Context, asker: Asker, key: str, *, is_read: bool, value: Any = None
     ) -> None:
         """Ask the first N nodes of the preference list for all versions that they have."""
@@ -172,12 +172,14 @@ class Dynamo(RegisterServer, DynamoCopies):
         if operation.chosen is None:
             operation = replace(operation, found=operation.found.set(src, m.versions))
             if len(operation.found) >= self.r:
-                operation = self.choose(ctx, m.operation, operation)
+                operation = self.reconcile_versions(ctx, m.operation, operation)
         elif operation.is_read:
             operation = self.repair(ctx, m.operation, operation, src, m.versions)
-        self.go_on(ctx, m.operation, operation)
+        self.reply_if_quorum(ctx, m.operation, operation)
 
-    def choose(self, ctx: Context, name: OperationId, operation: Operation) -> Operation:
+    def reconcile_versions(
+        self, ctx: Context, name: OperationId, operation: Operation
+    ) -> Operation:
         """Merge the versions that the read quorum returned.
 
         A get then repairs stale replicas; a put writes a new version that supersedes the merged
@@ -193,18 +195,18 @@ class Dynamo(RegisterServer, DynamoCopies):
             for node, found in operation.found.items():
                 operation = self.repair(ctx, name, operation, node, found)
             return operation
-        chosen = versions.write(self.me, self.next_time(ctx, versions), operation.value)
+        chosen = versions.write(self.me, self.next_timestamp(ctx, versions), operation.value)
         for node, owner in operation.asked.items():  # a replaced node may only have been slow
-            self.put(ctx, name, operation.key, chosen, owner, node)
+            self.send_versions(ctx, name, operation.key, chosen, owner, node)
         return replace(operation, chosen=chosen)
 
-    def next_time(self, ctx: Context, known: Versions) -> int:
+    def next_timestamp(self, ctx: Context, known: Versions) -> int:
         """Return a new version's timestamp: the local time, raised above all known timestamps."""
         known_us = max(known.clock.values(), default=0)
         self.latest_us = max(ctx.now(), known_us + 1, self.latest_us + 1)
         return self.latest_us
 
-    def put(
+    def send_versions(
         self,
         ctx: Context,
         name: OperationId,
@@ -230,7 +232,7 @@ class Dynamo(RegisterServer, DynamoCopies):
             return replace(operation, stored=operation.stored | {node})
         if self.read_repair and operation.chosen is not None:
             owner = operation.asked[node]
-            self.put(ctx, name, operation.key, operation.chosen, owner, node)
+            self.send_versions(ctx, name, operation.key, operation.chosen, owner, node)
         return operation
 
     @on(Stored)
@@ -239,23 +241,23 @@ class Dynamo(RegisterServer, DynamoCopies):
         operation = self.operations.get(m.operation)
         if operation is not None:
             stored = operation.stored | {src}
-            self.go_on(ctx, m.operation, replace(operation, stored=stored))
+            self.reply_if_quorum(ctx, m.operation, replace(operation, stored=stored))
 
-    def go_on(self, ctx: Context, name: OperationId, operation: Operation) -> None:
+    def reply_if_quorum(self, ctx: Context, name: OperationId, operation: Operation) -> None:
         """Reply to the client once the operation has its quorum.
 
         Discard the operation's state once all N replicas have acknowledged it.
         """
-        if not operation.answered and self.may_answer(operation):
+        if not operation.answered and self.has_quorum(operation):
             value = operation.chosen.value if operation.chosen and operation.is_read else None
             answer(ctx, operation.asker, read=operation.is_read, value=value)
             operation = replace(operation, answered=True)
-        if operation.answered and not operation.silent():
-            self.end(ctx, name)
+        if operation.answered and not operation.unresponsive_replicas():
+            self.end_operation(ctx, name)
         else:
             self.operations = self.operations.set(name, operation)
 
-    def may_answer(self, operation: Operation) -> bool:
+    def has_quorum(self, operation: Operation) -> bool:
         """Return whether the coordinator may reply to the client.
 
         Every operation needs its read quorum. A put also needs W write acknowledgements, as does a
@@ -266,7 +268,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         at_once = operation.is_read and (self.quorum == "sloppy" or not self.read_repair)
         return at_once or len(operation.stored) >= self.w
 
-    def end(self, ctx: Context, name: OperationId) -> None:
+    def end_operation(self, ctx: Context, name: OperationId) -> None:
         """Discard an operation's state and cancel its timers."""
         self.operations = self.operations.delete(name)
         ctx.cancel_timer(GiveUp(name))
@@ -275,20 +277,20 @@ class Dynamo(RegisterServer, DynamoCopies):
     # -- sloppy quorums, §4.6 -------------------------------------------------------------
 
     @on_timer(SilenceDue)
-    def replace_silent(self, ctx: Context, t: SilenceDue) -> None:
+    def use_fallback_nodes(self, ctx: Context, t: SilenceDue) -> None:
         """Replace unresponsive replicas with the next nodes of the preference list."""
         operation = self.operations.get(t.operation)
         if operation is None or (operation.is_read and operation.answered):
             return
         order = preference_list(self.members, operation.key)
         spare = [node for node in order if node not in operation.asked]
-        for owner, node in zip(operation.silent(), spare, strict=False):
+        for owner, node in zip(operation.unresponsive_replicas(), spare, strict=False):
             asked, places = operation.asked.set(node, owner), operation.places.set(owner, node)
             operation = replace(operation, asked=asked, places=places)
             if operation.chosen is None:
                 ctx.send(node, GetVersions(t.operation, operation.key))
             else:
-                self.put(ctx, t.operation, operation.key, operation.chosen, owner, node)
+                self.send_versions(ctx, t.operation, operation.key, operation.chosen, owner, node)
         self.operations = self.operations.set(t.operation, operation)
         ctx.set_timer(t, after=self.silence_us)
 
@@ -307,7 +309,7 @@ class Dynamo(RegisterServer, DynamoCopies):
             outcome = info(NO_QUORUM) if unknown else fail(NO_QUORUM)
             asker = operation.asker
             ctx.send(asker.node, Response(asker.session, asker.request, outcome))
-        self.end(ctx, t.operation)
+        self.end_operation(ctx, t.operation)
 
 
 def check_parameters(node: Dynamo) -> None:

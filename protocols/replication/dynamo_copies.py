@@ -73,14 +73,14 @@ class DynamoCopies:
     copies: Copies = durable(Map())
     hints: Map[NodeId, Copies] = durable(Map())
 
-    def begin_upkeep(self, ctx: Context) -> None:
+    def start_background_timers(self, ctx: Context) -> None:
         """Start the timers for hinted handoff, anti-entropy and tombstone collection."""
         if self.hand_off_us is not None:
             ctx.set_timer(HandOffDue(), after=self.hand_off_us)
         if self.compare_us is not None:
             ctx.set_timer(CompareDue(), after=(1, self.compare_us))
         for key, versions in self.copies.items():
-            self.remember_death(ctx, key, versions)
+            self.schedule_tombstone_collection(ctx, key, versions)
 
     def owners(self, key: str) -> tuple[NodeId, ...]:
         """Return the N replicas of ``key``."""
@@ -100,46 +100,46 @@ class DynamoCopies:
     def receive_put_versions(self, ctx: Context, src: NodeId, m: PutVersions) -> None:
         """Store the versions as a replica, or as a hint for another node (Dynamo paper, §4.6)."""
         if m.hint is None:
-            self.keep(ctx, m.key, m.versions)
+            self.merge_versions(ctx, m.key, m.versions)
         else:
             hinted = self.hints.get(m.hint, Map())
             merged = hinted.get(m.key, NO_VERSIONS).merge(m.versions)
             self.hints = self.hints.set(m.hint, hinted.set(m.key, merged))
         ctx.send(src, Stored(m.operation))
 
-    def keep(self, ctx: Context, key: str, versions: Versions) -> None:
+    def merge_versions(self, ctx: Context, key: str, versions: Versions) -> None:
         """Merge ``versions`` into the stored versions of ``key``."""
         held = self.copies.get(key, NO_VERSIONS)
         merged = held.merge(versions)
-        if self.is_forgotten(ctx, merged):
+        if self.is_expired_tombstone(ctx, merged):
             if held.siblings:
                 self.copies = self.copies.delete(key)
         elif merged != held:
             self.copies = self.copies.set(key, merged)
-            self.remember_death(ctx, key, merged)
+            self.schedule_tombstone_collection(ctx, key, merged)
 
     # -- tombstones -----------------------------------------------------------------------
 
-    def is_forgotten(self, ctx: Context, versions: Versions) -> bool:
+    def is_expired_tombstone(self, ctx: Context, versions: Versions) -> bool:
         """Return whether ``versions`` holds only tombstones that are past their retention time."""
         if versions.death is None or self.tombstones_us is None:
             return False
         return ctx.now() >= versions.death + self.tombstones_us
 
-    def remember_death(self, ctx: Context, key: str, versions: Versions) -> None:
+    def schedule_tombstone_collection(self, ctx: Context, key: str, versions: Versions) -> None:
         """Schedule garbage collection if ``versions`` is a tombstone."""
         if versions.death is not None and self.tombstones_us is not None:
             left_us = versions.death + self.tombstones_us - ctx.now()
             ctx.set_timer(CollectDue(key), after=max(1, left_us))
 
     @on_timer(CollectDue)
-    def collect(self, ctx: Context, t: CollectDue) -> None:
+    def collect_tombstone(self, ctx: Context, t: CollectDue) -> None:
         """Garbage-collect an expired tombstone, unless the key has been rewritten."""
         versions = self.copies.get(t.key, NO_VERSIONS)
-        if self.is_forgotten(ctx, versions):
+        if self.is_expired_tombstone(ctx, versions):
             self.copies = self.copies.delete(t.key)
         else:
-            self.remember_death(ctx, t.key, versions)
+            self.schedule_tombstone_collection(ctx, t.key, versions)
 
     # -- hinted handoff, §4.6 -------------------------------------------------------------
 
@@ -155,7 +155,7 @@ class DynamoCopies:
     def receive_hand_off(self, ctx: Context, src: NodeId, m: HandOff) -> None:
         """Merge handed-off versions and acknowledge them."""
         for key, versions in m.copies.items():
-            self.keep(ctx, key, versions)
+            self.merge_versions(ctx, key, versions)
         ctx.send(src, TakenOver(m.copies))
 
     @on(TakenOver)
@@ -175,21 +175,21 @@ class DynamoCopies:
 
     # -- anti-entropy with Merkle trees, §4.7 ---------------------------------------------
 
-    def shared(self, other: NodeId) -> Copies:
+    def copies_shared_with(self, other: NodeId) -> Copies:
         """Return the locally stored versions of the keys that node ``other`` also replicates."""
         return Map((key, held) for key, held in self.copies.items() if other in self.owners(key))
 
-    def tree(self, other: NodeId) -> MerkleTree:
+    def merkle_tree_for(self, other: NodeId) -> MerkleTree:
         """Build the Merkle tree of the keys shared with ``other``."""
-        return MerkleTree.of(self.shared(other), self.depth)
+        return MerkleTree.of(self.copies_shared_with(other), self.depth)
 
     @on_timer(CompareDue)
-    def compare(self, ctx: Context, t: CompareDue) -> None:
+    def start_anti_entropy(self, ctx: Context, t: CompareDue) -> None:
         """Start anti-entropy by sending a Merkle root hash to a random node."""
         others = tuple(node for node in self.members if node != self.me)
         if others:
             other = ctx.choose(others)
-            ctx.send(other, Compare(self.tree(other).at((ROOT,))))
+            ctx.send(other, Compare(self.merkle_tree_for(other).hashes_at((ROOT,))))
         if self.compare_us is not None:
             ctx.set_timer(t, after=self.compare_us)
 
@@ -200,26 +200,26 @@ class DynamoCopies:
         For a differing inner node, reply with its children's hashes; for a differing leaf, send the
         leaf's data.
         """
-        tree = self.tree(src)
+        tree = self.merkle_tree_for(src)
         if any(index >= len(tree.hashes) for index, _ in m.hashes):
             return  # the sender's tree is deeper: a restart is changing ``depth``
-        indexes = tree.differing(m.hashes)
+        indexes = tree.differing_indexes(m.hashes)
         if indexes and tree.is_leaf(indexes[0]):
-            ctx.send(src, Exchange(indexes, self.copies_in(src, indexes)))
+            ctx.send(src, Exchange(indexes, self.copies_in_leaves(src, indexes)))
         elif indexes:
-            ctx.send(src, Compare(tree.at(children_of(indexes))))
+            ctx.send(src, Compare(tree.hashes_at(children_of(indexes))))
 
     @on(Exchange)
     def receive_exchange(self, ctx: Context, src: NodeId, m: Exchange) -> None:
         """Merge the sender's versions and send back those that it lacks."""
         for key, versions in m.copies.items():
-            self.keep(ctx, key, versions)
-        mine = self.copies_in(src, m.leaves)
+            self.merge_versions(ctx, key, versions)
+        mine = self.copies_in_leaves(src, m.leaves)
         newer = Map((key, held) for key, held in mine.items() if m.copies.get(key) != held)
         if newer:
             ctx.send(src, HandOff(newer))
 
-    def copies_in(self, other: NodeId, leaves: tuple[int, ...]) -> Copies:
+    def copies_in_leaves(self, other: NodeId, leaves: tuple[int, ...]) -> Copies:
         """Return the data shared with ``other`` that falls into the given Merkle leaves."""
-        shared = self.shared(other).items()
+        shared = self.copies_shared_with(other).items()
         return Map((key, held) for key, held in shared if leaf_of(key, self.depth) in leaves)

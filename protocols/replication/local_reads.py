@@ -106,14 +106,14 @@ class LocalReads(RegisterServer):
         if self.order == "total" and self.me != first:
             ctx.send(first, Ordered(asker, key, value))
         else:
-            self.spread(ctx, self.me, asker, key, value)
+            self.broadcast_write(ctx, self.me, asker, key, value)
 
     @on(Ordered)
     def receive_ordered(self, ctx: Context, src: NodeId, m: Ordered) -> None:
         """As the sequencer, broadcast a write as the next in the total order."""
-        self.spread(ctx, src, m.asker, m.key, m.value)
+        self.broadcast_write(ctx, src, m.asker, m.key, m.value)
 
-    def spread(self, ctx: Context, at: NodeId, asker: Asker, key: str, value: Any) -> None:
+    def broadcast_write(self, ctx: Context, at: NodeId, asker: Asker, key: str, value: Any) -> None:
         """Number a write, send it to all peers and apply it locally."""
         number = self.applied.get(self.me, 0) + 1
         update = Update(number, self.applied, at, asker, key, value)
@@ -125,11 +125,11 @@ class LocalReads(RegisterServer):
     def receive_update(self, ctx: Context, src: NodeId, m: Update) -> None:
         """Buffer an update, then apply all updates that have become deliverable."""
         self.early = (*self.early, (src, m))
-        while ready := [one for one in self.early if self.is_in_time(*one)]:
+        while ready := [one for one in self.early if self.is_deliverable(*one)]:
             self.early = tuple(one for one in self.early if one != ready[0])
             self.apply(ctx, *ready[0])
 
-    def is_in_time(self, sender: NodeId, m: Update) -> bool:
+    def is_deliverable(self, sender: NodeId, m: Update) -> bool:
         """Return whether all updates that must precede ``m`` have been applied."""
         if self.order == "none":
             return True

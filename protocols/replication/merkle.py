@@ -55,11 +55,11 @@ class MerkleTree:
         """Return whether the tree node at index ``place`` is a leaf."""
         return 2 * place >= len(self.hashes)
 
-    def at(self, places: Iterable[int]) -> Hashes:
+    def hashes_at(self, places: Iterable[int]) -> Hashes:
         """Return the (index, hash) pairs of the given tree nodes."""
         return tuple((place, self.hashes[place]) for place in places)
 
-    def differing(self, others: Hashes) -> tuple[int, ...]:
+    def differing_indexes(self, others: Hashes) -> tuple[int, ...]:
         """Return the indexes at which another tree's hashes differ from this tree's."""
         return tuple(place for place, hashed in others if self.hashes[place] != hashed)
 
@@ -69,7 +69,7 @@ class MerkleTree:
         compared = 0
         while True:
             compared += len(places)
-            places = self.differing(other.at(places))
+            places = self.differing_indexes(other.hashes_at(places))
             if not places or self.is_leaf(places[0]):
                 return places, compared
             places = children_of(places)

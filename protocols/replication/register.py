@@ -124,9 +124,9 @@ class RegisterServer:
             self.written = self.written.set(asker.node, asker.number)
             self.write(ctx, asker, key, value)
         elif asker.number == last:
-            self.answer_again(ctx, asker)
+            self.on_write_retry(ctx, asker)
 
-    def answer_again(self, ctx: Context, asker: Asker) -> None:
+    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
         """Handle a retry of a client's latest write. By default, ignore the retry.
 
         A subclass may acknowledge the retry if the original write has taken effect.

@@ -36,7 +36,7 @@ class SingleCopy(RegisterServer):
         self.values = self.values.set(key, value)
         answer(ctx, asker, read=False)
 
-    def answer_again(self, ctx: Context, asker: Asker) -> None:
+    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
         """Acknowledge a retried write, which was stored on its first arrival."""
         answer(ctx, asker, read=False)
 

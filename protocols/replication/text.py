@@ -61,23 +61,23 @@ class Text:
     @property
     def value(self) -> str:
         """The visible text, without tombstones."""
-        return "".join(self.letters[name] for name in self._names())
+        return "".join(self.letters[name] for name in self._character_ids())
 
-    def _names(self) -> Iterator[CharacterId]:
+    def _character_ids(self) -> Iterator[CharacterId]:
         name = self.right.get(START)
         while name is not None:
             yield name
             name = self.right.get(name)
 
     def _visible(self) -> list[CharacterId]:
-        return [name for name in self._names() if self.letters[name]]
+        return [name for name in self._character_ids() if self.letters[name]]
 
-    def typed(self, me: NodeId, at: int, letters: str) -> Typed:
+    def prepare_insert(self, me: NodeId, at: int, letters: str) -> Typed:
         """Return the operation that inserts ``letters`` at index ``at``, clamped to the end."""
         left = [START, *self._visible()][: at + 1][-1]
         return Typed(left, (self.time + 1, me), letters)
 
-    def erased(self, at: int, count: int) -> Erased:
+    def prepare_delete(self, at: int, count: int) -> Erased:
         """Return the operation that deletes up to ``count`` characters from index ``at``."""
         return Erased(tuple(self._visible()[at : at + count]))
 

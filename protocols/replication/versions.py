@@ -31,7 +31,7 @@ class Version:
         """The version's unique id: the (time, writer) of its vector's latest entry."""
         return max((time_us, node) for node, time_us in self.clock.raw_items())
 
-    def replaces(self, other: Version) -> bool:
+    def supersedes(self, other: Version) -> bool:
         """Return whether this version's vector dominates or equals that of ``other``."""
         mine = self.clock
         return all(mine.get(node, 0) >= time_us for node, time_us in other.clock.raw_items())
@@ -79,6 +79,6 @@ class Versions:
         kept = [
             one
             for one in known.values()
-            if not any(two is not one and two.replaces(one) for two in known.values())
+            if not any(two is not one and two.supersedes(one) for two in known.values())
         ]
         return Versions(tuple(sorted(kept, key=lambda version: version.name)))

@@ -120,7 +120,7 @@ class WebServer:
         return caches[ring_position(page) % len(caches)]
 
     @on_operation(Use)
-    def use(self, ctx: Context, id: int, op: Use) -> None:
+    def set_hashing_scheme(self, ctx: Context, id: int, op: Use) -> None:
         if not 1 <= op.caches <= len(self.cache) or op.way not in get_args(HashingScheme):
             allowed = f"1 to {len(self.cache)} caches, by {' or '.join(get_args(HashingScheme))}"
             ctx.reply(id, fail(f"{op.caches} by {op.way!r}: allowed are {allowed}"))
@@ -183,7 +183,7 @@ class Database:
         ctx.set_timer(Found(src, m.page, m.read), after=self.busy_until_us - ctx.now())
 
     @on_timer(Found)
-    def deliver(self, ctx: Context, t: Found) -> None:
+    def finish_lookup(self, ctx: Context, t: Found) -> None:
         caches = self.delivered.get(t.page, frozenset())
         self.delivered = self.delivered.set(t.page, caches | {t.cache})
         ctx.send(t.cache, Deliver(t.page, t.read))

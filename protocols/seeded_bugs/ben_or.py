@@ -16,7 +16,7 @@ class DecidesOnOneProposal(BenOr):
     decide, because a decided server takes part in only one more round.
     """
 
-    def is_sure(self, proposals: int) -> bool:
+    def can_decide(self, proposals: int) -> bool:
         return proposals > 0
 
 
@@ -39,9 +39,9 @@ class BeginsAnew(BenOr):
     the same round, so that both values get a majority.
     """
 
-    def come_back(self, ctx: Context) -> None:
+    def recover(self, ctx: Context) -> None:
         self.round, self.reports, self.proposals = 0, Map(), Map()
         self.decided = self.last_round = None
         self.value = int(self.me in self.ones)
         self.begin_round(ctx)
-        self.go_on(ctx)
+        self.advance_rounds(ctx)

@@ -71,8 +71,8 @@ class TakesWhatComes(FifoBroadcast):
 
     @on(Data)
     def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
-        if m.number > self.count(m.sender):
-            self.take(ctx, m.sender, m.content)
+        if m.number > self.received_count(m.sender):
+            self.accept_in_order(ctx, m.sender, m.content)
 
 
 @process
@@ -82,7 +82,7 @@ class DoesNotWait(CausalBroadcast):
     A reply can be delivered before the message that it responds to.
     """
 
-    def has_causes(self, m: Stamped) -> bool:
+    def dependencies_delivered(self, m: Stamped) -> bool:
         return True
 
 
@@ -104,10 +104,10 @@ class DeliversItsOwnAtOnce(SequencedBroadcast):
     (Picto issue 24).
     """
 
-    def arrived(self, ctx: Context, sender: NodeId, content: Any) -> None:
+    def on_fifo_delivery(self, ctx: Context, sender: NodeId, content: Any) -> None:
         if sender == self.me and not isinstance(content, Next):
-            super().deliver(ctx, sender, self.count(sender), content)
-        super().arrived(ctx, sender, content)
+            super().deliver(ctx, sender, self.received_count(sender), content)
+        super().on_fifo_delivery(ctx, sender, content)
 
     def deliver(self, ctx: Context, sender: NodeId, number: int, content: Any) -> None:
         if sender != self.me:

@@ -54,7 +54,7 @@ class OutlivesItsLease(ChainServer):
     "Jepsen: Redis", 2013).
     """
 
-    def serves(self, ctx: Context) -> bool:
+    def can_serve(self, ctx: Context) -> bool:
         return self.machine is not None
 
 

@@ -33,13 +33,15 @@ class NamesLettersAgain(Commutative):
 
     time: int = volatile(0)
 
-    def tell_all(self, ctx: Context, operation: Any) -> None:
+    def broadcast(self, ctx: Context, operation: Any) -> None:
         if isinstance(operation, Typed):
             operation = replace(operation, name=(self.time + 1, self.me))
-        super().tell_all(ctx, operation)
+        super().broadcast(ctx, operation)
 
     @on_observation(Delivered)
-    def take_effect(self, ctx: Context, told: Delivered) -> None:
-        super().take_effect(ctx, told)
-        if isinstance(told.content, Typed):
-            self.time = max(self.time, told.content.name[0] + len(told.content.letters) - 1)
+    def apply_delivered(self, ctx: Context, delivered: Delivered) -> None:
+        super().apply_delivered(ctx, delivered)
+        if isinstance(delivered.content, Typed):
+            self.time = max(
+                self.time, delivered.content.name[0] + len(delivered.content.letters) - 1
+            )

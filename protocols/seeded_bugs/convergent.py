@@ -49,7 +49,7 @@ class TrustsTheLinks(Convergent):
     until it is acknowledged (Almeida et al. 2018, algorithm 2).
     """
 
-    def news_for(self, peer: NodeId) -> Any:
-        news = super().news_for(peer)
+    def deltas_for(self, peer: NodeId) -> Any:
+        news = super().deltas_for(peer)
         self.merged_by = self.merged_by.set(peer, self.changes)
         return news

@@ -24,7 +24,7 @@ class ForgetsDeletions(Dynamo):
     ``gc_grace_seconds``.
     """
 
-    def is_forgotten(self, ctx: Context, versions: Versions) -> bool:
+    def is_expired_tombstone(self, ctx: Context, versions: Versions) -> bool:
         return versions.death is not None
 
 
@@ -63,7 +63,7 @@ class CountsInMemory(Dynamo):
 
     counted: int = volatile(0)
 
-    def next_time(self, ctx: Context, known: Versions) -> int:
+    def next_timestamp(self, ctx: Context, known: Versions) -> int:
         self.counted += 1
         return self.counted
 
@@ -76,5 +76,5 @@ class TrustsItsClock(Dynamo):
     Cassandra, which uses timestamps without version vectors.
     """
 
-    def next_time(self, ctx: Context, known: Versions) -> int:
+    def next_timestamp(self, ctx: Context, known: Versions) -> int:
         return ctx.now()

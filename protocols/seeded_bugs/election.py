@@ -56,8 +56,8 @@ class StopsNothing(ChangRoberts):
 
     @on(Number)
     def receive_number(self, ctx: Context, src: NodeId, m: Number) -> None:
-        if m.number < self.own:
-            ctx.send(self.next, m)
+        if m.number < self.own_id:
+            ctx.send(self.successor, m)
         super().receive_number(ctx, src, m)
 
 
@@ -70,7 +70,7 @@ class SleepersStopNumbers(ChangRoberts):
 
     @on(Number)
     def receive_number(self, ctx: Context, src: NodeId, m: Number) -> None:
-        if m.number >= self.own or self.role is Role.CANDIDATE:
+        if m.number >= self.own_id or self.role is Role.CANDIDATE:
             super().receive_number(ctx, src, m)
 
 

@@ -53,7 +53,7 @@ class AppliesOnArrival(LocalReads):
     A delayed update overwrites a newer one, and the replicas diverge.
     """
 
-    def is_in_time(self, sender: NodeId, m: Update) -> bool:
+    def is_deliverable(self, sender: NodeId, m: Update) -> bool:
         return True
 
 
@@ -66,11 +66,11 @@ class DoesNotAskForOrder(LocalReads):
     """
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
-        self.spread(ctx, self.me, asker, key, value)
+        self.broadcast_write(ctx, self.me, asker, key, value)
 
-    def is_in_time(self, sender: NodeId, m: Update) -> bool:
+    def is_deliverable(self, sender: NodeId, m: Update) -> bool:
         causes = all(count <= self.applied.get(node, 0) for node, count in m.after.items())
-        return causes and super().is_in_time(sender, m)
+        return causes and super().is_deliverable(sender, m)
 
 
 @process
@@ -81,5 +81,5 @@ class KnowsItsOwnWritesOnly(LocalReads):
     memory", Distributed Computing 9, 1995). Here an effect can be visible before its cause.
     """
 
-    def is_in_time(self, sender: NodeId, m: Update) -> bool:
+    def is_deliverable(self, sender: NodeId, m: Update) -> bool:
         return m.number == self.applied.get(sender, 0) + 1

@@ -22,7 +22,7 @@ class KeepsAccusationsSecret(Swim):
     311).
     """
 
-    def accuses(self, member: NodeId) -> bool:
+    def needs_chance_to_refute(self, member: NodeId) -> bool:
         return False
 
 
@@ -35,17 +35,17 @@ class RefutesInTheSameIncarnation(Swim):
 
     def refute(self, ctx: Context, news: News) -> None:
         if not self.gone and news.state is not State.ALIVE:
-            self.tell_of_me(State.ALIVE)
+            self.gossip_own_state(State.ALIVE)
 
 
 @process(clock=True)
 class NeverFeelsWell(Lifeguard):
     """Never lowers its Local Health Multiplier after a successful probe (section IV-A).
 
-    After transient trouble, its probe interval and timeout stay long, which delays crash detection.
+    After a transient fault, its probe interval and timeout stay long, which delays crash detection.
     """
 
-    def answered(self, ctx: Context) -> None:
+    def on_probe_success(self, ctx: Context) -> None:
         self.waiting = 0
 
 
@@ -57,9 +57,9 @@ class BelievesOneAccuser(Lifeguard):
     has no time to refute it.
     """
 
-    def repeated(self, ctx: Context, news: News, old: News) -> None:
+    def on_stale_update(self, ctx: Context, news: News, old: News) -> None:
         same = news.state is old.state is State.SUSPECTED and news.incarnation == old.incarnation
         accusers = self.accusers.get(news.member, ())
         if same and 0 < len(accusers) <= self.confirmations:
             self.accusers = self.accusers.set(news.member, (*accusers, news.by))
-            self.set_end(ctx, news.member)
+            self.reset_suspicion_timer(ctx, news.member)

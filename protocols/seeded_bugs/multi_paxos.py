@@ -29,7 +29,7 @@ class LearnsOldVotes(MultiPaxos):
     A different value may have been chosen in a later ballot that this server missed.
     """
 
-    def is_current(self, vote: Vote | None, ballot: Ballot) -> bool:
+    def accepted_in_ballot(self, vote: Vote | None, ballot: Ballot) -> bool:
         return vote is not None
 
 

@@ -48,9 +48,9 @@ class TrustsItsWallClock(Clocked):
     With clock skew, a message can be received at an earlier timestamp than it was sent.
     """
 
-    def stamp(self, ctx: Context, heard: tuple[NodeId, int] | None) -> None:
+    def emit_timestamps(self, ctx: Context, heard: tuple[NodeId, int] | None) -> None:
         self.hybrid = HybridClock(ctx.now())
-        super().stamp(ctx, heard)
+        super().emit_timestamps(ctx, heard)
 
 
 @process(clock=True)
@@ -131,7 +131,7 @@ class PollsBalances(Bank):
     payee after it.
     """
 
-    def record(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def record_local_state(self, ctx: Context, snapshot: SnapshotId) -> None:
         self.recordings = self.recordings.set(snapshot, Recording(self.balance, 0, frozenset()))
         for peer in self.peers if snapshot[0] == self.me else ():
             ctx.send(peer, Marker(snapshot))
@@ -141,10 +141,10 @@ class PollsBalances(Bank):
 class IgnoresWhatIsOnItsWay(Bank):
     """Records node states but not channel states, so a snapshot misses money in flight."""
 
-    def report_if_closed(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def report_if_complete(self, ctx: Context, snapshot: SnapshotId) -> None:
         one = self.recordings[snapshot]
         self.recordings = self.recordings.set(snapshot, replace(one, arrived=0))
-        super().report_if_closed(ctx, snapshot)
+        super().report_if_complete(ctx, snapshot)
 
 
 @timer
@@ -161,7 +161,7 @@ class MarksLater(Bank):
     A payment made in between is counted twice.
     """
 
-    def record(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def record_local_state(self, ctx: Context, snapshot: SnapshotId) -> None:
         recording = Recording(self.balance, 0, frozenset(self.peers))
         self.recordings = self.recordings.set(snapshot, recording)
         ctx.set_timer(MarkersDue(snapshot), after=20_000)

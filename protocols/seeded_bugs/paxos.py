@@ -30,7 +30,7 @@ class PrefersItsOwn(PaxosServer):
     a proposer adopts the highest-ballot value reported to it.
     """
 
-    def value_for(self, own: Proposal) -> Proposal:
+    def choose_proposal(self, own: Proposal) -> Proposal:
         return own
 
 
@@ -42,7 +42,7 @@ class TakesFirstVote(PaxosServer):
     Made Simple" that a proposer adopts the highest-ballot value reported to it.
     """
 
-    def value_for(self, own: Proposal) -> Proposal:
+    def choose_proposal(self, own: Proposal) -> Proposal:
         votes = [vote for vote in self.prepares.values() if vote is not None]
         return min(votes, key=lambda vote: vote[0])[1] if votes else own
 

@@ -18,7 +18,7 @@ class ForgetsPrepared(Pbft):
     The new view can assign a different request to a sequence number that some replicas executed.
     """
 
-    def certificates(self) -> tuple[Votes, ...]:
+    def prepared_certificates(self) -> tuple[Votes, ...]:
         return ()
 
 
@@ -29,8 +29,8 @@ class SkipsCommits(Pbft):
     If it has prepared at too few replicas, a view change can discard it.
     """
 
-    def commit(self, ctx: Context, vote: Vote) -> None:
-        super().commit(ctx, vote)
+    def send_commit(self, ctx: Context, vote: Vote) -> None:
+        super().send_commit(ctx, vote)
         if vote.sequence > self.last_applied:
             self.committed = self.committed.set(vote.sequence, vote.proposal)
             self.execute_committed(ctx)
@@ -44,8 +44,8 @@ class IgnoresLaterViews(Pbft):
     view, the view change deadlocks. An earlier release of splitbrain had this bug.
     """
 
-    def quorum_has_left(self, views: list[int]) -> bool:
-        return views.count(self.view) >= self.needed
+    def has_view_change_quorum(self, views: list[int]) -> bool:
+        return views.count(self.view) >= self.quorum_size
 
 
 @process
@@ -53,7 +53,7 @@ class CredulousClient(PbftClient):
     """A PBFT client that accepts the first reply instead of waiting for f + 1."""
 
     @property
-    def enough(self) -> int:
+    def reply_quorum(self) -> int:
         return 1
 
 

@@ -21,8 +21,8 @@ class ReadsAlone(PrimaryBackup):
 
     @on(Request)
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
-        if self.leads and read_only(m.command):
-            self.answer(ctx, m)
+        if self.is_active_primary and read_only(m.command):
+            self.execute_and_reply(ctx, m)
         else:
             super().receive_request(ctx, src, m)
 
@@ -35,7 +35,7 @@ class BeginsAgain(PrimaryBackup):
     data set ("Safety of replication when master has persistence turned off").
     """
 
-    def may_begin(self) -> bool:
+    def is_first_primary(self) -> bool:
         return True
 
 
@@ -46,6 +46,6 @@ class MovesOnTooEarly(ViewService):
     It can promote a backup that has no data yet, and the deposed primary discards the only copy.
     """
 
-    def next_pair(self) -> tuple[NodeId | None, NodeId | None]:
+    def next_primary_and_backup(self) -> tuple[NodeId | None, NodeId | None]:
         self.ready = tuple(self.missed)
-        return super().next_pair()
+        return super().next_primary_and_backup()

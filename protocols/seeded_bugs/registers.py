@@ -29,12 +29,12 @@ class ReadsWithoutWritingBack(AbdServer):
     atomic (Lamport, "On Interprocess Communication", 1986).
     """
 
-    def choose_copy(self, ctx: Context) -> None:
+    def try_start_store_phase(self, ctx: Context) -> None:
         current = self.current
         if current is None or not current.is_read or len(current.copies) < self.majority:
-            super().choose_copy(ctx)
+            super().try_start_store_phase(ctx)
             return
-        answer(ctx, current.asker, read=True, value=self.latest(current)[1])
+        answer(ctx, current.asker, read=True, value=self.latest_copy(current)[1])
         self.begin_next(ctx)
 
 
@@ -45,7 +45,7 @@ class LastToArrive(AbdServer):
     A delayed old write overwrites a newer one.
     """
 
-    def keep(self, key: str, copy: Copy) -> None:
+    def store_if_newer(self, key: str, copy: Copy) -> None:
         self.copies = self.copies.set(key, copy)
 
 
@@ -80,7 +80,7 @@ class CountsOldAnswers(AbdServer):
     The read can return a value that no majority stores, and a later read may return an older one.
     """
 
-    def name_of(self, operation: Operation) -> Asker:
+    def operation_id(self, operation: Operation) -> Asker:
         return operation.asker
 
 
@@ -91,7 +91,7 @@ class AnswersOnce(AbdServer):
     If the first response was lost, the client never gets one. Deduplication must resend it.
     """
 
-    def answer_again(self, ctx: Context, asker: Asker) -> None:
+    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
         pass
 
 

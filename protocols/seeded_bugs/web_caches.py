@@ -56,5 +56,5 @@ class AnswersTheLatest(Database):
         self.latest = src
 
     @on_timer(Found)
-    def deliver(self, ctx: Context, t: Found) -> None:
-        super().deliver(ctx, Found(self.latest or t.cache, t.page, t.read))
+    def finish_lookup(self, ctx: Context, t: Found) -> None:
+        super().finish_lookup(ctx, Found(self.latest or t.cache, t.page, t.read))

@@ -119,20 +119,22 @@ class TrainingCluster:
         self.schedule_failure(ctx, FailureDue(rack=False))
         self.schedule_failure(ctx, FailureDue(rack=True))
 
-    def domains(self, t: FailureDue) -> range:
+    def failure_domains(self, t: FailureDue) -> range:
         """Return the first machine of each failure domain."""
         return range(0, self.machines, self.machines_per_rack if t.rack else 1)
 
     def schedule_failure(self, ctx: Context, t: FailureDue) -> None:
         """Draw the next failure among all domains; one that hits a down machine has no effect."""
-        rate = (self.rack_failure_rate if t.rack else self.failure_rate) * len(self.domains(t))
+        rate = (self.rack_failure_rate if t.rack else self.failure_rate) * len(
+            self.failure_domains(t)
+        )
         if rate:
             ctx.set_timer(t, after=ceil(-log(_uniform(ctx)) * _THOUSAND_DAYS / rate))
 
     @on_timer(FailureDue)
     def fail_at_random(self, ctx: Context, t: FailureDue) -> None:
         """Fail all machines of a random failure domain."""
-        domains = self.domains(t)
+        domains = self.failure_domains(t)
         first = domains[int(_uniform(ctx) * len(domains))]
         self.take_down(ctx, tuple(range(first, min(first + domains.step, domains.stop))))
         self.schedule_failure(ctx, t)
@@ -167,7 +169,7 @@ class TrainingCluster:
         if delays:
             ctx.cancel_timer(CheckpointLoaded())
             ctx.set_timer(FailureDetected(), after=min(delays))
-        self.enter(ctx, "detection")
+        self.enter_phase(ctx, "detection")
 
     @on_timer(RepairDone)
     def finish_repair(self, ctx: Context, t: RepairDone) -> None:
@@ -181,12 +183,12 @@ class TrainingCluster:
     def restart(self, ctx: Context, t: FailureDetected) -> None:
         """Replace the failed machines by standbys, or wait for repairs."""
         if len(self.standbys) < self.missing:
-            self.enter(ctx, "waiting")
+            self.enter_phase(ctx, "waiting")
             return
         # Like the message-level scheduler, use the lowest-numbered healthy machines.
         healthy = (m for m in reversed(range(self.machines)) if m not in self.down)
         self.standbys, self.missing = tuple(islice(healthy, len(self.standbys) - self.missing)), 0
-        self.enter(ctx, "restart")
+        self.enter_phase(ctx, "restart")
         ctx.set_timer(CheckpointLoaded(), after=self.restart_us)
 
     @on_timer(CheckpointLoaded)
@@ -195,9 +197,9 @@ class TrainingCluster:
         if self.missing:
             ctx.set_timer(FailureDetected(), after=self.collective_timeout_us)
         else:
-            self.enter(ctx, "training")
+            self.enter_phase(ctx, "training")
 
-    def enter(self, ctx: Context, phase: Phase) -> None:
+    def enter_phase(self, ctx: Context, phase: Phase) -> None:
         """Change the phase and report it."""
         self.phase = phase
         ctx.observe(JobPhase(phase, (), (self.checkpoint_every_us, self.save_us)))

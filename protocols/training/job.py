@@ -204,7 +204,7 @@ class TrainingScheduler:
     @on_timer(CollectiveTimeout)
     def abort(self, ctx: Context, t: CollectiveTimeout) -> None:
         """Stop all ranks, losing the work since the last checkpoint."""
-        self.announce(ctx, ())
+        self.begin_attempt(ctx, ())
         self.ring, self.shards = (), Map()
         ctx.cancel_timer(t)
         ctx.cancel_timer(RestartDone())
@@ -221,11 +221,11 @@ class TrainingScheduler:
     @on_timer(RestartDone)
     def launch(self, ctx: Context, t: RestartDone) -> None:
         """Resume training from the last checkpoint."""
-        self.announce(ctx, self.ring)
+        self.begin_attempt(ctx, self.ring)
         ctx.observe(JobPhase("training", self.ring))
         ctx.set_timer(CollectiveTimeout(), after=self.collective_timeout_us)
 
-    def announce(self, ctx: Context, ring: tuple[NodeId, ...]) -> None:
+    def begin_attempt(self, ctx: Context, ring: tuple[NodeId, ...]) -> None:
         """Begin a new attempt, which fences all messages of earlier ones."""
         self.attempt += 1
         for worker in self.ring:

@@ -34,7 +34,7 @@ class RumorLimitNotReset(RumorMongering):
 class BullyAnyoneAnswersProbe(Bully):
     """Answers liveness probes even after it has been deposed."""
 
-    def receive_question(self, ctx: Context, src: NodeId, m: Any) -> None:
+    def receive_probe(self, ctx: Context, src: NodeId, m: Any) -> None:
         ctx.send(src, IAmHere())
 
 

@@ -118,7 +118,9 @@ def test_anti_entropy_never_goes_back_to_an_older_entry(exchange) -> None:
 def test_only_a_member_itself_raises_its_incarnation(member) -> None:
     verify(
         [member(me=node, members=PAIR, exchange_us=None) for node in PAIR],
-        always("incarnation", lambda s: s["n1"].about("n2").incarnation <= s["n2"].incarnation),
-        sometimes("refutation", lambda s: s["n1"].about("n2").incarnation > 0),
+        always(
+            "incarnation", lambda s: s["n1"].latest_update("n2").incarnation <= s["n2"].incarnation
+        ),
+        sometimes("refutation", lambda s: s["n1"].latest_update("n2").incarnation > 0),
         timeouts={"n1": 4, "n2": 0},
     )

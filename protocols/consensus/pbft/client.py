@@ -29,11 +29,11 @@ class PbftClient(SessionClient):
     replies: Map[NodeId, Reply] = volatile(Map())
 
     @property
-    def enough(self) -> int:
+    def reply_quorum(self) -> int:
         """The number of matching replies needed: f + 1, so at least one replier is correct."""
         return (len(self.servers) - 1) // 3 + 1
 
-    def probe(self, ctx: Context) -> NodeId:
+    def next_server(self, ctx: Context) -> NodeId:
         """Return the primary of the view named in the last accepted reply."""
         return primary_of(self.view, self.servers)
 
@@ -41,22 +41,22 @@ class PbftClient(SessionClient):
         """Sign and send a request, so that no replica can forge one."""
         ctx.send(server, ClientRequest(ctx.sign(request)))
 
-    def ask(self, ctx: Context, server: NodeId) -> None:
+    def start_attempt(self, ctx: Context, server: NodeId) -> None:
         """Send the request to the primary, or to all replicas if the last call was abandoned."""
         if self.doubts:
-            self.ask_all(ctx)
+            self.multicast_request(ctx)
         else:
-            super().ask(ctx, server)
+            super().start_attempt(ctx, server)
 
     @on_timer(RequestTimeout)
-    def give_up_waiting(self, ctx: Context, t: RequestTimeout) -> None:
+    def on_request_timeout(self, ctx: Context, t: RequestTimeout) -> None:
         """Multicast the request after a timeout, or abandon it if no attempts remain."""
         if self.attempts_used_up():
             self.give_up(ctx)
         else:
-            self.ask_all(ctx)
+            self.multicast_request(ctx)
 
-    def ask_all(self, ctx: Context) -> None:
+    def multicast_request(self, ctx: Context) -> None:
         """Multicast the request to all replicas, which relay it to the primary.
 
         See the PBFT paper, §4.1.
@@ -78,7 +78,7 @@ class PbftClient(SessionClient):
         if not self.ticket or (m.session, m.sequence) != (self.session, self.sequence):
             return
         self.replies = self.replies.set(src, m)
-        if sum(reply.result == m.result for reply in self.replies.values()) >= self.enough:
+        if sum(reply.result == m.result for reply in self.replies.values()) >= self.reply_quorum:
             self.view, self.doubts = m.view, False
             self.complete(ctx, ok(m.result))
 

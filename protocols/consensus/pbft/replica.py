@@ -12,19 +12,20 @@ Assumptions
 The paper's parts
   The client (§4.1)          :mod:`splitbrain.protocols.consensus.pbft.client`
   The messages               :mod:`splitbrain.protocols.consensus.pbft.messages`
-  Pre-prepare (§4.2)         ``order_waiting``, ``receive_pre_prepare``
-  Prepare (§4.2)             ``accept``, ``receive_prepare``, ``count_prepares``
+  Pre-prepare (§4.2)         ``send_pre_prepares``, ``receive_pre_prepare``
+  Prepare (§4.2)             ``accept_pre_prepare``, ``receive_prepare``, ``count_prepares``
   Commit (§4.2)              ``receive_commit``, ``execute_committed``
   Checkpoints (§4.3)         ``take_checkpoint``, ``receive_checkpoint``, ``make_stable``
-  Watermarks (§4.3)          ``low``, ``high``
-  View change (§4.4)         ``suspect_primary``, ``leave_view``, ``receive_view_change``
-  New view (§4.4)            ``open_view``, ``receive_new_view``, ``enter_view``
-  Retransmission (thesis)    ``tell_status``, ``receive_status``
+  Watermarks (§4.3)          ``low_watermark``, ``high_watermark``
+  View change (§4.4)         ``suspect_primary``, ``start_view_change``, ``receive_view_change``
+  New view (§4.4)            ``send_new_view``, ``receive_new_view``, ``enter_view``
+  Retransmission (thesis)    ``send_status``, ``receive_status``
 Left out
   The optimizations of §5: authenticators, digests, tentative execution, read-only requests and
   batching. Backups do not validate the primary's timestamps.
 Invariants
-  ``low`` ≤ executed ≤ ``high``. A replica signs one vote at most for each phase, view and number.
+  ``low_watermark`` ≤ executed ≤ ``high_watermark``. A replica signs one vote at most for each
+  phase, view and number.
 How to run it
   ``Pbft(me="n1", members=("n1", "n2", "n3", "n4"))`` on four nodes; the machines are those of Raft.
 """
@@ -159,14 +160,14 @@ class Pbft:
             self.machine = self.initial
         if self.active:
             self.take_role(ctx)
-        self.count_reports(ctx)
+        self.count_view_changes(ctx)
         ctx.set_timer(StatusDue(), after=self.status_us)
 
     @property
-    def needed(self) -> int:
+    def quorum_size(self) -> int:
         """The quorum size, 2f + 1 of 3f + 1. Any two quorums share a correct replica."""
-        many = len(self.members)
-        return many - (many - 1) // 3 if self.quorum is None else self.quorum
+        size = len(self.members)
+        return size - (size - 1) // 3 if self.quorum is None else self.quorum
 
     @property
     def primary(self) -> NodeId:
@@ -184,14 +185,14 @@ class Pbft:
         return self.chosen.last_index
 
     @property
-    def low(self) -> int:
+    def low_watermark(self) -> int:
         """The low watermark: the last stable checkpoint."""
         return last_stable(self.stable)
 
     @property
-    def high(self) -> int:
+    def high_watermark(self) -> int:
         """The high watermark: the highest sequence number that this replica accepts."""
-        return self.low + 2 * self.checkpoint_every
+        return self.low_watermark + 2 * self.checkpoint_every
 
     def multicast(self, ctx: Context, message: object) -> None:
         """Send ``message`` to all other replicas."""
@@ -218,7 +219,7 @@ class Pbft:
             self.await_execution(ctx, m.signed)
             if src == request.client and self.primary != self.me:
                 ctx.send(self.primary, m)
-            self.order_waiting(ctx)
+            self.send_pre_prepares(ctx)
 
     def reply(self, ctx: Context, request: Request, result: object) -> None:
         """Send a request's result to its client."""
@@ -231,7 +232,7 @@ class Pbft:
         """
         new, before = request.value, self.waiting.get(request.value.client)
         if self.active and not self.waiting:
-            self.set_patience(ctx)
+            self.start_view_change_timer(ctx)
         if before is None:
             self.queue = (*self.queue, new)
         elif (new.session, new.sequence) < (before.value.session, before.value.sequence):
@@ -242,7 +243,7 @@ class Pbft:
         """Return whether ``request`` is neither executed nor acknowledged by its client."""
         return classify_request(self.sessions, request, 0, 0) is FRESH
 
-    def set_patience(self, ctx: Context) -> None:
+    def start_view_change_timer(self, ctx: Context) -> None:
         """Start the view-change timer, doubled for each view that made no progress.
 
         See the PBFT paper, §4.5.2.
@@ -251,14 +252,14 @@ class Pbft:
 
     # -- the normal case (§4.2) ---------------------------------------------------------------
 
-    def order_waiting(self, ctx: Context) -> None:
+    def send_pre_prepares(self, ctx: Context) -> None:
         """As primary, multicast pre-prepares for the pending requests, in order of arrival."""
         if self.role is not Role.LEADER:
             return
         ordered = [order.value.proposal.request for order in self.orders.values()]
         for request in [self.waiting[first.client] for first in self.queue]:
             if (
-                self.numbered < self.high
+                self.numbered < self.high_watermark
                 and request not in ordered
                 and self.is_fresh(request.value)
             ):
@@ -266,7 +267,7 @@ class Pbft:
                 vote = Vote(Phase.PRE_PREPARE, self.view, self.numbered + 1, proposal)
                 order = ctx.sign(vote)
                 self.multicast(ctx, PrePrepare(order))
-                self.accept(ctx, order)
+                self.accept_pre_prepare(ctx, order)
 
     @on(PrePrepare)
     def receive_pre_prepare(self, ctx: Context, src: NodeId, m: PrePrepare) -> None:
@@ -275,13 +276,13 @@ class Pbft:
         if (
             (self.active, self.view, self.primary) == (True, vote.view, m.signed.by)
             and vote.phase is Phase.PRE_PREPARE
-            and self.low < vote.sequence <= self.high
+            and self.low_watermark < vote.sequence <= self.high_watermark
             and vote.sequence not in self.orders
             and (request is None or request.by == request.value.client)
         ):
-            self.accept(ctx, m.signed)
+            self.accept_pre_prepare(ctx, m.signed)
 
-    def accept(self, ctx: Context, order: Signed[Vote]) -> None:
+    def accept_pre_prepare(self, ctx: Context, order: Signed[Vote]) -> None:
         """Log a PRE-PREPARE and, if this replica is a backup, multicast a matching PREPARE."""
         vote, request = order.value, order.value.proposal.request
         self.orders = self.orders.set(vote.sequence, order)
@@ -297,13 +298,13 @@ class Pbft:
     @on(Prepare)
     def receive_prepare(self, ctx: Context, src: NodeId, m: Prepare) -> None:
         """Log a valid PREPARE and check whether its request has prepared."""
-        if self.is_vote(m.signed, Phase.PREPARE) and not self.has_prepared(m.signed.value):
+        if self.is_valid_vote(m.signed, Phase.PREPARE) and not self.has_prepared(m.signed.value):
             self.prepares = with_vote(self.prepares, m.signed)
             self.count_prepares(ctx, m.signed.value.sequence)
 
-    def is_vote(self, signed: Signed[Vote], phase: Phase) -> bool:
+    def is_valid_vote(self, signed: Signed[Vote], phase: Phase) -> bool:
         """Return whether a vote is signed by a member, in ``phase`` and between the watermarks."""
-        between = self.low < signed.value.sequence <= self.high
+        between = self.low_watermark < signed.value.sequence <= self.high_watermark
         return between and signed.value.phase is phase and signed.by in self.members
 
     def has_prepared(self, vote: Vote) -> bool:
@@ -325,11 +326,11 @@ class Pbft:
         match = Vote(Phase.PREPARE, self.view, sequence, order.value.proposal)
         votes = self.prepares.get(sequence, NO_VOTES).values()
         prepares = tuple(vote for vote in votes if vote.value == match and vote.by != order.by)
-        if 1 + len(prepares) >= self.needed:
+        if 1 + len(prepares) >= self.quorum_size:
             self.prepared = self.prepared.set(sequence, (order, *prepares))
-            self.commit(ctx, order.value)
+            self.send_commit(ctx, order.value)
 
-    def commit(self, ctx: Context, vote: Vote) -> None:
+    def send_commit(self, ctx: Context, vote: Vote) -> None:
         """Multicast a COMMIT for a prepared request."""
         commit = ctx.sign(Vote(Phase.COMMIT, vote.view, vote.sequence, vote.proposal))
         self.multicast(ctx, Commit(commit))
@@ -338,7 +339,10 @@ class Pbft:
     @on(Commit)
     def receive_commit(self, ctx: Context, src: NodeId, m: Commit) -> None:
         """Count a valid COMMIT for a request that has not been executed."""
-        if self.is_vote(m.signed, Phase.COMMIT) and m.signed.value.sequence > self.last_applied:
+        if (
+            self.is_valid_vote(m.signed, Phase.COMMIT)
+            and m.signed.value.sequence > self.last_applied
+        ):
             self.count_commits(ctx, m.signed)
 
     def count_commits(self, ctx: Context, commit: Signed[Vote]) -> None:
@@ -351,7 +355,7 @@ class Pbft:
         sequence = commit.value.sequence
         votes = self.commits[sequence].values()
         if sequence > self.last_applied and (
-            sum(vote.value == commit.value for vote in votes) >= self.needed
+            sum(vote.value == commit.value for vote in votes) >= self.quorum_size
         ):
             self.committed = self.committed.set(sequence, commit.value.proposal)
             self.execute_committed(ctx)
@@ -374,9 +378,9 @@ class Pbft:
             if not sequence % self.checkpoint_every:
                 self.take_checkpoint(ctx)
         if self.last_applied > before:
-            self.wait_for_others(ctx)
+            self.drop_executed_requests(ctx)
 
-    def wait_for_others(self, ctx: Context) -> None:
+    def drop_executed_requests(self, ctx: Context) -> None:
         """Remove executed requests from the queue of pending client requests.
 
         Restart the view-change timer only if the oldest pending request was executed (Castro's
@@ -395,7 +399,7 @@ class Pbft:
         if self.active and served:
             self.idle_views = 0
             if self.waiting:
-                self.set_patience(ctx)
+                self.start_view_change_timer(ctx)
             else:
                 ctx.cancel_timer(PrimaryLate())
 
@@ -407,49 +411,55 @@ class Pbft:
         self.states = self.states.set(state.sequence, state)
         mark = ctx.sign(Mark(state.sequence, digest(state)))
         self.multicast(ctx, Checkpoint(mark))
-        self.count_marks(ctx, mark)
+        self.count_checkpoints(ctx, mark)
 
     @on(Checkpoint)
     def receive_checkpoint(self, ctx: Context, src: NodeId, m: Checkpoint) -> None:
         """Count a CHECKPOINT that is newer than its signer's previous one."""
         before = self.marks.get(m.signed.by)
         if before is None or before.value.sequence < m.signed.value.sequence:
-            self.count_marks(ctx, m.signed)
+            self.count_checkpoints(ctx, m.signed)
 
-    def count_marks(self, ctx: Context, mark: Signed[Mark]) -> None:
+    def count_checkpoints(self, ctx: Context, mark: Signed[Mark]) -> None:
         """Record a CHECKPOINT, which becomes stable once 2f + 1 replicas sign the same digest."""
         self.marks = self.marks.set(mark.by, mark)
         proof = tuple(one for one in self.marks.values() if one.value == mark.value)
-        if is_stable(proof, self.members, self.needed):
+        if is_stable(proof, self.members, self.quorum_size):
             self.make_stable(ctx, proof)
 
     def make_stable(self, ctx: Context, proof: Proof) -> None:
         """Garbage-collect the log up to a stable checkpoint, if this replica has reached it."""
         stable = last_stable(proof)
-        if stable <= self.low or stable not in self.states:
+        if stable <= self.low_watermark or stable not in self.states:
             return
         self.stable = proof
-        self.orders, self.prepares = after(self.orders, stable), after(self.prepares, stable)
-        self.commits, self.prepared = after(self.commits, stable), after(self.prepared, stable)
-        self.states = after(self.states, stable - 1)
+        self.orders, self.prepares = (
+            entries_after(self.orders, stable),
+            entries_after(self.prepares, stable),
+        )
+        self.commits, self.prepared = (
+            entries_after(self.commits, stable),
+            entries_after(self.prepared, stable),
+        )
+        self.states = entries_after(self.states, stable - 1)
         self.chosen = self.chosen.discard(stable)
-        self.order_waiting(ctx)
+        self.send_pre_prepares(ctx)
 
     @on(Transfer)
     def receive_state(self, ctx: Context, src: NodeId, m: Transfer) -> None:
         """Adopt a stable checkpoint, and install its state if that is ahead of this replica."""
         state = m.state
-        if not m.stable or not is_stable(m.stable, self.members, self.needed):
+        if not m.stable or not is_stable(m.stable, self.members, self.quorum_size):
             return
         if state.sequence <= self.last_applied:
             self.make_stable(ctx, m.stable)
         elif m.stable[0].value == Mark(state.sequence, digest(state)):
             self.chosen = Log(first=state.sequence + 1)
             self.time_us, self.machine, self.sessions = state.time_us, state.machine, state.sessions
-            self.committed = after(self.committed, state.sequence)
+            self.committed = entries_after(self.committed, state.sequence)
             self.states = self.states.set(state.sequence, state)
             self.make_stable(ctx, m.stable)
-            self.wait_for_others(ctx)
+            self.drop_executed_requests(ctx)
             self.execute_committed(ctx)
 
     # -- view changes (§4.4) ------------------------------------------------------------------
@@ -458,19 +468,19 @@ class Pbft:
     def suspect_primary(self, ctx: Context, t: PrimaryLate) -> None:
         """Start a view change when the view-change timer expires."""
         self.idle_views += 1
-        self.leave_view(ctx, self.view + 1)
+        self.start_view_change(ctx, self.view + 1)
 
-    def leave_view(self, ctx: Context, view: int) -> None:
+    def start_view_change(self, ctx: Context, view: int) -> None:
         """Stop participating in older views and multicast a VIEW-CHANGE for ``view``."""
         self.step_down(ctx)
         self.view, self.role, self.orders = view, Role.CANDIDATE, Map()
         ctx.cancel_timer(PrimaryLate())
-        report = ctx.sign(Report(view, self.stable, self.certificates()))
+        report = ctx.sign(Report(view, self.stable, self.prepared_certificates()))
         self.reports = self.reports.set(self.me, report)
         self.multicast(ctx, ViewChange(report))
-        self.count_reports(ctx)
+        self.count_view_changes(ctx)
 
-    def certificates(self) -> tuple[Votes, ...]:
+    def prepared_certificates(self) -> tuple[Votes, ...]:
         """Return P, the certificates of all requests prepared since the stable checkpoint."""
         return tuple(self.prepared.values())
 
@@ -480,11 +490,15 @@ class Pbft:
         by, report = m.signed.by, m.signed.value
         before = self.reports.get(by)
         newer = before is None or before.value.view < report.view
-        if newer and by in self.members and is_valid_view_change(report, self.members, self.needed):
+        if (
+            newer
+            and by in self.members
+            and is_valid_view_change(report, self.members, self.quorum_size)
+        ):
             self.reports = self.reports.set(by, m.signed)
-            self.count_reports(ctx)
+            self.count_view_changes(ctx)
 
-    def count_reports(self, ctx: Context) -> None:
+    def count_view_changes(self, ctx: Context) -> None:
         """Count the VIEW-CHANGE messages received so far, and act on them (PBFT paper, §4.5.2).
 
         If f + 1 replicas have moved to later views, join their view change. Once 2f + 1 replicas
@@ -492,25 +506,25 @@ class Pbft:
         """
         views = [report.value.view for report in self.reports.values()]
         ahead = sorted(view for view in views if view > self.view)
-        if len(ahead) > len(self.members) - self.needed:
-            self.leave_view(ctx, ahead[0])
+        if len(ahead) > len(self.members) - self.quorum_size:
+            self.start_view_change(ctx, ahead[0])
         elif not self.active:
             # Start the timer once, or a Byzantine replica could postpone it with every report.
-            if self.timed_view < self.view and self.quorum_has_left(views):
+            if self.timed_view < self.view and self.has_view_change_quorum(views):
                 self.timed_view = self.view
-                self.set_patience(ctx)
-            if self.primary == self.me and views.count(self.view) >= self.needed:
-                self.open_view(ctx)
+                self.start_view_change_timer(ctx)
+            if self.primary == self.me and views.count(self.view) >= self.quorum_size:
+                self.send_new_view(ctx)
 
-    def quorum_has_left(self, views: list[int]) -> bool:
+    def has_view_change_quorum(self, views: list[int]) -> bool:
         """Return whether 2f + 1 replicas have asked to move to this replica's view or beyond.
 
         Later views count because a replica retransmits only its latest VIEW-CHANGE, so its message
         for this view may never arrive.
         """
-        return sum(view >= self.view for view in views) >= self.needed
+        return sum(view >= self.view for view in views) >= self.quorum_size
 
-    def open_view(self, ctx: Context) -> None:
+    def send_new_view(self, ctx: Context) -> None:
         """As the new primary, multicast NEW-VIEW and enter the view."""
         reports = tuple(one for one in self.reports.values() if one.value.view == self.view)
         orders = tuple(
@@ -527,7 +541,7 @@ class Pbft:
         new = m.signed.value.view > self.view or (
             m.signed.value.view == self.view and not self.active
         )
-        if new and is_valid_new_view(m.signed, self.members, self.needed):
+        if new and is_valid_new_view(m.signed, self.members, self.quorum_size):
             self.enter_view(ctx, m.signed)
 
     def enter_view(self, ctx: Context, opening: Signed[Opening]) -> None:
@@ -540,12 +554,12 @@ class Pbft:
         self.numbered = max(self.orders, default=last_stable(stable))
         self.make_stable(ctx, stable)
         if self.waiting:
-            self.set_patience(ctx)
+            self.start_view_change_timer(ctx)
         else:
             ctx.cancel_timer(PrimaryLate())
         for order in self.orders.values():
-            self.accept(ctx, order)
-        self.order_waiting(ctx)
+            self.accept_pre_prepare(ctx, order)
+        self.send_pre_prepares(ctx)
 
     def step_down(self, ctx: Context) -> None:
         """Emit SteppedDown if this replica is the primary."""
@@ -561,11 +575,11 @@ class Pbft:
     # -- retransmission (thesis, §5.2) --------------------------------------------------------
 
     @on_timer(StatusDue)
-    def tell_status(self, ctx: Context, t: StatusDue) -> None:
+    def send_status(self, ctx: Context, t: StatusDue) -> None:
         """Multicast a status message if nothing was executed during the last interval."""
         ctx.set_timer(t, after=self.status_us)
         if self.last_applied == self.told:
-            status = Status(self.view, self.active, self.last_applied, self.low)
+            status = Status(self.view, self.active, self.last_applied, self.low_watermark)
             self.multicast(ctx, status)
         self.told = self.last_applied
 
@@ -574,8 +588,8 @@ class Pbft:
         """Answer a replica's status report by retransmitting the messages and certificates it
         lacks.
         """
-        if m.stable < self.low:
-            ctx.send(src, Transfer(self.stable, self.states[self.low]))
+        if m.stable < self.low_watermark:
+            ctx.send(src, Transfer(self.stable, self.states[self.low_watermark]))
         if self.me in self.marks and self.marks[self.me].value.sequence > m.stable:
             ctx.send(src, Checkpoint(self.marks[self.me]))
         if not self.active and m.view <= self.view:
@@ -583,10 +597,10 @@ class Pbft:
         elif self.opening is not None and (m.view, m.active) < (self.view, self.active):
             ctx.send(src, NewView(self.opening))
         if self.role is Role.LEADER:
-            for order in after(self.orders, m.executed).values():
+            for order in entries_after(self.orders, m.executed).values():
                 ctx.send(src, PrePrepare(order))
         for kind, ballots in ((Prepare, self.prepares), (Commit, self.commits)):
-            for votes in after(ballots, m.executed).values():
+            for votes in entries_after(ballots, m.executed).values():
                 if self.me in votes:
                     ctx.send(src, kind(votes[self.me]))
 
@@ -603,7 +617,7 @@ def with_vote(ballots: Ballots, signed: Signed[Vote]) -> Ballots:
     return ballots.set(signed.value.sequence, votes.set(signed.by, signed))
 
 
-def after(log: Map[int, V], sequence: int) -> Map[int, V]:
+def entries_after(log: Map[int, V], sequence: int) -> Map[int, V]:
     """Return the entries of ``log`` with sequence numbers above ``sequence``."""
     return Map((number, value) for number, value in log.items() if number > sequence)
 
@@ -615,7 +629,7 @@ def shared_parameters() -> tuple[str, ...]:
 
 def check_parameters(process: Pbft) -> None:
     """Raise ValueError for an impossible quorum size or a non-positive interval."""
-    many = len(process.members)
-    if process.quorum is not None and not 0 < process.quorum <= many:
-        raise ValueError(f"quorum {process.quorum} is invalid, expected: from 1 to {many} replicas")
+    size = len(process.members)
+    if process.quorum is not None and not 0 < process.quorum <= size:
+        raise ValueError(f"quorum {process.quorum} is invalid, expected: from 1 to {size} replicas")
     check_minimums(process, checkpoint_every=1, view_timeout_us=1, status_us=1)

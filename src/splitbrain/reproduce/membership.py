@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from math import e
 from random import Random
 
-from splitbrain.protocols.membership.lifeguard import remaining_us
+from splitbrain.protocols.membership.lifeguard import remaining_suspicion_us
 from splitbrain.protocols.membership.swim import Ping, Swim, retransmit_limit, suspicion_us
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.reproduce.comparison_table import Row, Source
@@ -87,6 +87,6 @@ def memberlist_rows() -> Iterator[Row]:
             f"{size} members: retransmit limit", copies, retransmit_limit(3, size)
         )
     for confirmed, passed_s, left_ms in ((0, 0, 30_000), (1, 2, 14_000), (2, 3, 4_810)):
-        left_us = remaining_us(confirmed, 3, passed_s * SECOND, 2 * SECOND, 30 * SECOND)
+        left_us = remaining_suspicion_us(confirmed, 3, passed_s * SECOND, 2 * SECOND, 30 * SECOND)
         name = f"suspicion confirmed by {confirmed}, after {passed_s} s: remaining timeout, ms"
         yield _MEMBERLIST.row(name, left_ms, left_us / MS)

@@ -13,20 +13,20 @@ from splitbrain.protocols.clients.policy import Backoff, ClientOptions
 
 def test_backoff_doubles_up_to_the_cap() -> None:
     backoff = Backoff(base_us=10 * MS, factor=2, cap_us=50 * MS, jitter=0.5)
-    assert [backoff.pause(number) for number in range(5)] == [
+    assert [backoff.delay_range_us(number) for number in range(5)] == [
         (5 * MS, 10 * MS),
         (10 * MS, 20 * MS),
         (20 * MS, 40 * MS),
         (25 * MS, 50 * MS),
         (25 * MS, 50 * MS),
     ]
-    assert backoff.pause(10**9) == (25 * MS, 50 * MS)
+    assert backoff.delay_range_us(10**9) == (25 * MS, 50 * MS)
 
 
 def test_jitter_is_a_fraction_of_the_backoff() -> None:
-    assert Backoff(base_us=100, cap_us=100, jitter=0).pause(3) == (100, 100)
-    assert Backoff(base_us=100, cap_us=100, jitter=1).pause(3) == (0, 100)
-    assert Backoff(base_us=100, factor=1, jitter=0).pause(10**9) == (100, 100)
+    assert Backoff(base_us=100, cap_us=100, jitter=0).delay_range_us(3) == (100, 100)
+    assert Backoff(base_us=100, cap_us=100, jitter=1).delay_range_us(3) == (0, 100)
+    assert Backoff(base_us=100, factor=1, jitter=0).delay_range_us(10**9) == (100, 100)
 
 
 @given(
@@ -36,9 +36,9 @@ def test_backoff_is_monotonic_and_capped(
     base: int, factor: int, more: int, jitter: float, number: int
 ) -> None:
     backoff = Backoff(base, factor, base + more, jitter)
-    low, high = backoff.pause(number)
+    low, high = backoff.delay_range_us(number)
     assert 0 <= low <= high <= base + more
-    assert high <= backoff.pause(number + 1)[1]
+    assert high <= backoff.delay_range_us(number + 1)[1]
 
 
 @pytest.mark.parametrize(

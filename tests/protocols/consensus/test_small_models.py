@@ -20,7 +20,7 @@ NODES = ("n1", "n2", "n3")
 class Proposer(MultiPaxos):
     """A server that proposes its own value for slot 1, if free, instead of sending heartbeats."""
 
-    def keep_leading(self, ctx: Context, t: HeartbeatDue) -> None:
+    def on_heartbeat_timeout(self, ctx: Context, t: HeartbeatDue) -> None:
         if not self.accepts and not self.chosen.last_index:
             self.propose(ctx, 1, Value(None, NODES.index(self.me)))
 

@@ -5,7 +5,11 @@ from __future__ import annotations
 import pytest
 
 from splitbrain.protocols.api import MS, SECOND, Map
-from splitbrain.protocols.membership.lifeguard import Lifeguard, only_the_unwell_fail, remaining_us
+from splitbrain.protocols.membership.lifeguard import (
+    Lifeguard,
+    only_the_unwell_fail,
+    remaining_suspicion_us,
+)
 from splitbrain.protocols.membership.swim import News, State
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
 
@@ -25,7 +29,7 @@ def test_remaining_suspicion_time_matches_memberlist(
     confirmed: int, passed_s: int, left_ms: int
 ) -> None:
     """memberlist's TestSuspicion_remainingSuspicionTime: three wanted, 2 s to 30 s."""
-    found = remaining_us(confirmed, 3, passed_s * SECOND, 2 * SECOND, 30 * SECOND)
+    found = remaining_suspicion_us(confirmed, 3, passed_s * SECOND, 2 * SECOND, 30 * SECOND)
     assert found == left_ms * MS
 
 
@@ -34,11 +38,11 @@ def test_awareness_stays_within_its_limits() -> None:
     member = Lifeguard(me="n1", members=("n1", "n2"))
     scores = []
     for change in (0, -1, -10, 1, -1, 10, -1, -1, -1, -1, -1, -1, -1, -1):
-        member.feel(change)
+        member.adjust_local_health(change)
         scores.append(member.awareness)
     assert scores == [0, 0, 0, 1, 0, 7, 6, 5, 4, 3, 2, 1, 0, 0]
-    member.feel(2)
-    assert (member.period_us(), member.patience_us()) == (3 * SECOND, 1500 * MS)
+    member.adjust_local_health(2)
+    assert (member.period_us(), member.probe_timeout_us()) == (3 * SECOND, 1500 * MS)
 
 
 @pytest.mark.parametrize(

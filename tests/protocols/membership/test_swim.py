@@ -43,18 +43,18 @@ def test_precedence_is_that_of_section_4_2() -> None:
         return News("n1", state, incarnation, "n2")
 
     alive, suspected = State.ALIVE, State.SUSPECTED
-    assert said(alive, 2).beats(said(suspected, 1))
-    assert not said(alive, 1).beats(said(suspected, 1))
-    assert said(suspected, 1).beats(said(alive, 1))
-    assert not said(suspected, 0).beats(said(alive, 1))
-    assert said(State.FAILED, 1).beats(said(suspected, 1))
-    assert not said(suspected, 2).beats(said(State.FAILED, 1))
+    assert said(alive, 2).supersedes(said(suspected, 1))
+    assert not said(alive, 1).supersedes(said(suspected, 1))
+    assert said(suspected, 1).supersedes(said(alive, 1))
+    assert not said(suspected, 0).supersedes(said(alive, 1))
+    assert said(State.FAILED, 1).supersedes(said(suspected, 1))
+    assert not said(suspected, 2).supersedes(said(State.FAILED, 1))
 
 
 @given(PIECES, PIECES)
 def test_update_precedence_is_asymmetric(one, other) -> None:
     """If two updates overrode each other, they could circulate forever."""
-    assert not (one.beats(other) and other.beats(one))
+    assert not (one.supersedes(other) and other.supersedes(one))
 
 
 @pytest.mark.parametrize(
@@ -143,7 +143,7 @@ def test_update_about_the_receiver_is_piggybacked_exactly_once(state: State) -> 
     updates = (News("n2", State.ALIVE, 1, "n2"), News("n4", state, 0, "n3"))
     member = started("n1")
     step(member, Receive("n3", Ack(0, "n1", updates)))
-    assert sorted(member.news_for("n4"), key=lambda news: news.member) == list(updates)
+    assert sorted(member.updates_to_piggyback("n4"), key=lambda news: news.member) == list(updates)
 
 
 def test_suspect_and_trust_alternate() -> None:

@@ -132,10 +132,10 @@ def test_asynchronous_primary_crash_loses_acknowledged_writes(synchronous: bool)
 def test_restarted_server_never_starts_from_the_initial_state() -> None:
     server = PrimaryBackup(me="s1", view_service="vs")
     sent(server, "vs", View(1, "s1"))
-    assert server.leads
+    assert server.is_active_primary
     again = restarted(server)
     sent(again, "vs", View(1, "s1"))
-    assert (again.leads, again.sessions) == (False, Map())
+    assert (again.is_active_primary, again.sessions) == (False, Map())
 
 
 def test_a_restarted_backup_takes_no_old_data() -> None:

@@ -58,7 +58,7 @@ class Repeats(FifoBroadcast):
 
     @on(Data)
     def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
-        self.take(ctx, m.sender, m.content)
+        self.accept_in_order(ctx, m.sender, m.content)
 
 
 @process
@@ -96,15 +96,17 @@ def test_insertion_before_its_predecessor_arrives_is_lost(cls, there) -> None:
 
 def test_edits_translate_indexes_to_character_ids() -> None:
     text = Text().apply(Typed(START, (1, "n1"), "ac"))
-    assert text.typed("n2", 1, "b") == Typed((1, "n1"), (3, "n2"), "b")
-    assert text.typed("n2", 99, "d").after == (2, "n1")
-    assert text.erased(1, 5) == Erased(((2, "n1"),))
-    assert text.apply(text.typed("n2", 1, "b")).apply(text.erased(0, 1)).value == "bc"
+    assert text.prepare_insert("n2", 1, "b") == Typed((1, "n1"), (3, "n2"), "b")
+    assert text.prepare_insert("n2", 99, "d").after == (2, "n1")
+    assert text.prepare_delete(1, 5) == Erased(((2, "n1"),))
+    assert (
+        text.apply(text.prepare_insert("n2", 1, "b")).apply(text.prepare_delete(0, 1)).value == "bc"
+    )
 
 
 @given(st.permutations(["n1", "n2", "n3"]))
 def test_concurrent_insertions_are_not_interleaved(order) -> None:
-    words = {me: Text().typed(me, 0, 3 * me[1]) for me in order}
+    words = {me: Text().prepare_insert(me, 0, 3 * me[1]) for me in order}
     text = Text()
     for me in order:
         text = text.apply(words[me])

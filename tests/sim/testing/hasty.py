@@ -25,7 +25,7 @@ class Hasty(AbdServer):
             ctx.send(asker.node, Response(asker.session, asker.request, refusal, leader=primary))
             return
         copy = ((self.copies.get(key, UNWRITTEN)[0][0] + 1, self.me), value)
-        self.keep(key, copy)
+        self.store_if_newer(key, copy)
         for peer in self.peers:
             ctx.send(peer, Record(asker, key, copy))
         answer(ctx, asker, read=False)

@@ -25,7 +25,7 @@ class Begins(Pbft):
         super().on_start(ctx)
         if self.first is not None:
             self.waiting, self.queue = Map({self.first.by: self.first}), (self.first.value,)
-            self.order_waiting(ctx)
+            self.send_pre_prepares(ctx)
 
     def reply(self, ctx: Context, request: Request, result: object) -> None:
         pass

@@ -120,9 +120,9 @@ def test_three_equal_digests_make_a_checkpoint_stable_and_move_the_watermarks() 
     assert isinstance(mine, Checkpoint) and mine.signed.by == "n4"
     told(made, Checkpoint(signed("n1", Mark(1, "another"))))
     told(made, Checkpoint(signed("n2", mine.signed.value)))
-    assert (made.low, made.high) == (0, 2)
+    assert (made.low_watermark, made.high_watermark) == (0, 2)
     told(made, Checkpoint(signed("n3", mine.signed.value)))
-    assert (made.low, made.high, len(made.orders)) == (1, 3, 0)
+    assert (made.low_watermark, made.high_watermark, len(made.orders)) == (1, 3, 0)
 
 
 def test_lagging_replica_installs_a_certified_checkpoint() -> None:
@@ -133,7 +133,7 @@ def test_lagging_replica_installs_a_certified_checkpoint() -> None:
     told(made, Transfer(proof, replace(state, time_us=8)))
     assert made.last_applied == 0
     told(made, Transfer(proof, state))
-    assert (made.last_applied, made.low, made.time_us) == (48, 48, 7)
+    assert (made.last_applied, made.low_watermark, made.time_us) == (48, 48, 7)
 
 
 # -- view changes (§4.4) ----------------------------------------------------------------------
@@ -221,7 +221,7 @@ def test_status_recovers_the_proof_of_a_checkpoint_already_reached() -> None:
         told(ahead, Checkpoint(signed(node, ahead.marks["n3"].value)))
     for message in told(ahead, Status(0, True, 1, 0), "n4"):
         told(behind, message, "n3")
-    assert behind.low == 1
+    assert behind.low_watermark == 1
 
 
 def test_a_new_view_begins_with_what_prepared_last_and_fills_the_gaps() -> None:
@@ -275,7 +275,7 @@ def test_status_triggers_retransmission() -> None:
 
 
 def test_impossible_quorum_is_rejected() -> None:
-    assert replica().needed == 3
+    assert replica().quorum_size == 3
     with pytest.raises(ValueError, match="quorum 5 is invalid, expected: from 1 to 4"):
         check_parameters(Pbft(me="n1", members=NODES, quorum=5))
     with pytest.raises(ValueError, match="checkpoint_every 0"):
