@@ -134,6 +134,11 @@ $(ESLINT)/node_modules/.package-lock.json: $(ESLINT)/package-lock.json
 	$(PIP) -e '.[plot,test,rich,dask,grpc,tracing,dev]'
 	@touch $@
 
+# Everything that CI needs, with one build of the editable installation.
+.venv/.all: .venv/.examples
+	$(PIP) -e '.[dev,docs]'
+	@touch .venv/.dev .venv/.docs $@
+
 .venv/.uv: .venv/.ready
 	$(PIP) 'uv>=0.9,<1'
 	@touch $@
