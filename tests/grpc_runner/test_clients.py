@@ -60,3 +60,36 @@ async def _move_while_connecting() -> None:
     await line.close()
     await servers.channel.close()
     await server.stop(None)
+
+
+def test_close_ends_a_stream_whose_call_fails_at_the_same_moment() -> None:
+    """A read that is cancelled after its call has failed raises the call's error instead."""
+    calls: list[object] = []
+
+    class Failing:
+        def process(self, node: str) -> Any:
+            return self
+
+        def Converse(self) -> Any:
+            calls.append(self)
+            return self
+
+        async def read(self) -> None:
+            try:
+                await asyncio.Event().wait()
+            except asyncio.CancelledError:
+                if len(calls) > 1:
+                    raise
+                empty = grpc.aio.Metadata()
+                raise grpc.aio.AioRpcError(grpc.StatusCode.UNAVAILABLE, empty, empty) from None
+
+        def cancel(self) -> None:
+            pass
+
+    async def open_and_close() -> None:
+        stream = ClientStream("n1", Failing(), [], lambda node, letter: None)
+        await asyncio.sleep(0)
+        await asyncio.wait_for(stream.close(), 5)
+
+    asyncio.run(open_and_close())
+    assert len(calls) == 1

@@ -145,14 +145,12 @@ class ClientStream:
 
     async def _run(self) -> None:
         while True:
-            try:
+            # gRPC raises CancelledError if only the node's channel was closed, and can turn this
+            # task's cancellation into the call's error. So ask the task whether to stop.
+            with contextlib.suppress(*STREAM_ERRORS, asyncio.CancelledError):
                 await self._run_stream()
-            except STREAM_ERRORS:
-                pass
-            except asyncio.CancelledError:  # also if only the node's channel was closed
-                task = asyncio.current_task()
-                if task is None or task.cancelling():
-                    raise
+            if self._task.cancelling():
+                return
             self._open = False
             await asyncio.sleep(RECONNECT_DELAY_S)
 
