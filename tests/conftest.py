@@ -14,6 +14,7 @@ from hypothesis import HealthCheck, settings
 
 from tests.durations import FOLDER, DurationRecorder
 from tests.interpreters import (
+    ROOT,
     VERSIONS,
     EnvironmentUnavailable,
     environment_for,
@@ -31,6 +32,9 @@ settings.register_profile("ci", BUSY_MACHINE, derandomize=True, database=None)
 settings.register_profile("dev", BUSY_MACHINE, derandomize=False)
 settings.register_profile("fresh", BUSY_MACHINE, derandomize=False, max_examples=1000)
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "ci" if os.environ.get("CI") else "dev"))
+
+# Tests that isolate the user's cache would otherwise make matplotlib index the fonts each time.
+os.environ.setdefault("MPLCONFIGDIR", str(ROOT / "build" / "matplotlib"))
 
 # Background jobs of a shell ignore SIGINT, and the tests' child processes would inherit that.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

@@ -23,7 +23,6 @@ QUICK = ("anti-entropy-partition", "gc-pause-local-pause-guard", "rumor-push-pul
 """Short scenarios of three protocols, which are not marked slow."""
 
 
-@cache
 def one_of_each() -> list[str]:
     """Return the first bundled scenario of each protocol."""
     first: dict[str, str] = {}
@@ -86,41 +85,33 @@ def test_quick_scenarios_are_bundled() -> None:
 
 
 @pytest.mark.parametrize("name", quick_or_slow(one_of_each()))
-def test_a_scenario_runs_the_same_twice(name: str) -> None:
-    assert fingerprint(run(name)) == local_fingerprint(name)
-
-
-@pytest.mark.parametrize("name", quick_or_slow(one_of_each()))
-def test_another_seed_gives_another_run(name: str) -> None:
-    other = run_scenario(load(name), 2)
-    assert other.digest != local_fingerprint(name)[0]
-    # The events must differ, not only the seed in the header.
-    assert other.cluster.recorder is not None
-    ones, others = run(name).cluster.recorder, other.cluster.recorder
-    assert ones is not None
-    assert ones.events() != others.events()
-
-
-@pytest.mark.parametrize("name", quick_or_slow(one_of_each()))
-def test_a_trace_can_be_replayed(name: str) -> None:
-    recorder = run(name).cluster.recorder
+def test_only_the_seed_changes_a_run(name: str) -> None:
+    """Repeat a run with progress reports, as a replay, without a trace and with another seed."""
+    first = run(name)
+    recorder = first.cluster.recorder
     assert recorder is not None
-    trace = parse_trace(recorder.lines())
-    assert rerun(trace, Path("trace")).digest == trace.digest == local_fingerprint(name)[0]
 
-
-@pytest.mark.parametrize("name", quick_or_slow(one_of_each()))
-def test_progress_reports_and_tracing_do_not_change_a_run(name: str) -> None:
-    """Progress reports split the run into slices; an untraced run takes different code paths."""
-    seen: list[int] = []
-    told = run_scenario(load(name), 1, progress=lambda now, end: seen.append(now))
+    seen: list[int] = []  # progress reports split the run into slices
+    sliced = run_scenario(load(name), 1, progress=lambda now, end: seen.append(now))
     assert len(seen) > 10
-    assert fingerprint(told) == local_fingerprint(name)
-    untraced = run_scenario(load(name), 1, trace=False)
-    plain = [(t, node, repr(what)) for t, node, what, _ in untraced.observations]
-    assert plain == [(t, node, repr(what)) for t, node, what, _ in told.observations]
-    assert untraced.to_json()["messages"] == told.to_json()["messages"]
-    assert untraced.metrics == told.metrics
+    assert fingerprint(sliced) == fingerprint(first)
+
+    trace = parse_trace(recorder.lines())
+    assert rerun(trace, Path("trace")).digest == trace.digest == first.digest
+
+    untraced = run_scenario(load(name), 1, trace=False)  # takes different code paths
+    assert observations(untraced) == observations(first)
+    assert untraced.to_json()["messages"] == first.to_json()["messages"]
+    assert untraced.metrics == first.metrics
+
+    other = run_scenario(load(name), 2)
+    assert other.digest != first.digest
+    assert other.cluster.recorder is not None
+    assert other.cluster.recorder.events() != recorder.events()  # not only the headers differ
+
+
+def observations(run: RunResult) -> list[tuple[int, str, str]]:
+    return [(time_us, node, repr(what)) for time_us, node, what, _ in run.observations]
 
 
 PARTS = 6
@@ -131,6 +122,9 @@ EACH_SIZE = [
         for part in range(PARTS)
     ),
 ]
+
+# CI runs a third of the library on the newest Python, where changes accumulate.
+IN_CI = [(VERSIONS[-1], "library-1"), (VERSIONS[-1], "library-4")]
 
 
 @pytest.mark.slow
@@ -152,8 +146,7 @@ def test_fingerprints_match_in_another_process(names: list[str], hash_seed: str)
             version,
             *size.values,
             id=f"{version}-{size.id}",
-            # CI runs the whole library only on the newest Python, where changes accumulate.
-            marks=() if size.id == "quick" or version == VERSIONS[-1] else pytest.mark.long,
+            marks=() if size.id == "quick" or (version, size.id) in IN_CI else pytest.mark.long,
         )
         for version in VERSIONS
         for size in EACH_SIZE
