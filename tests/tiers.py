@@ -12,6 +12,8 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable
 from pathlib import Path
 
+import pytest
+
 from tests.durations import FOLDER, Duration, costs, read_durations
 
 TESTS = Path(__file__).resolve().parent
@@ -34,6 +36,12 @@ def tier_of(name: str, markers: Collection[str], expensive: Collection[str]) -> 
             raise ValueError(f"{name} is a smoke test, so it cannot be marked {marked}")
         return "fast"
     return marked or ("expensive" if name in expensive else "fast")
+
+
+def long_except(kept: Collection[object], cases: Collection[object]) -> list[object]:
+    """Return ``cases`` for ``parametrize``, all marked ``long`` except those that CI keeps."""
+    assert kept and all(case in cases for case in kept), f"{kept} are not among the cases"
+    return [case if case in kept else pytest.param(case, marks=pytest.mark.long) for case in cases]
 
 
 def read_expensive() -> set[str]:

@@ -11,6 +11,7 @@ from splitbrain.protocols.canonical import plain
 from splitbrain.protocols.step import field_names, flat, snapshot
 from splitbrain.scenarios.runs.result import RunResult
 from tests.browser.conftest import Open, run_first_seed
+from tests.tiers import long_except
 
 
 @pytest.fixture(scope="module")
@@ -67,18 +68,21 @@ def test_final_viewer_states_match_the_processes(page: Any, run: RunResult) -> N
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
-    [
-        "raft-split-brain",
-        "raft-rolling-restarts",
-        "raft-snapshot-lagging-follower",
-        "abd-rolling-restarts",
-        "paxos-crashes",
-        "flapping-node",
-        "anti-entropy-partition",
-        "raft-disk-wiped",
-        "raft-slow-disk",
-        "raft-chaos-safety",
-    ],
+    long_except(
+        ["raft-snapshot-lagging-follower", "raft-disk-wiped", "paxos-crashes"],
+        [
+            "raft-split-brain",
+            "raft-rolling-restarts",
+            "raft-snapshot-lagging-follower",
+            "abd-rolling-restarts",
+            "paxos-crashes",
+            "flapping-node",
+            "anti-entropy-partition",
+            "raft-disk-wiped",
+            "raft-slow-disk",
+            "raft-chaos-safety",
+        ],
+    ),
 )
 def test_viewer_states_match_after_long_runs(name: str, open_page: Open) -> None:
     run = run_first_seed(name)

@@ -9,6 +9,7 @@ import pytest
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
 from splitbrain.classroom.lessons.runner import guide, measure_number, play
 from tests.browser.conftest import drawn
+from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 COLOURS = """([name, top]) => {
@@ -22,7 +23,8 @@ COLOURS = """([name, top]) => {
 DIAGRAM, OVERVIEW = ["diagram", 40], ["overview", 0]
 
 
-@pytest.mark.parametrize("name", NAMES)
+# In CI, test_layout.py opens every chapter of the other lessons.
+@pytest.mark.parametrize("name", long_except(["two-generals", "raft-figure-8"], NAMES))
 def test_lesson_can_be_completed_by_keyboard(open_page: Any, name: str) -> None:
     one = lesson(name)
     scene = play(one)

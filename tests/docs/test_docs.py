@@ -19,9 +19,12 @@ import pytest
 
 from docs.pictures import DOCS, INCLUDED, PICTURES, pages, picture_blocks
 from splitbrain.cli import main
+from splitbrain.scenarios.loader import library
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
+from tests.scenarios.test_library import BREAKING
 
 ROOT = DOCS.parent
+LIBRARY = library()
 PAGES = {page.stem: page.read_text(encoding="utf-8") for page in pages() if page.stem != "api"}
 """The text of each page. tests/api runs the examples of the API reference."""
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
@@ -108,13 +111,49 @@ def test_python_examples_run(page: str, tmp_path: Path) -> None:
         assert result.returncode == 0, result.stderr
 
 
+def library_run(line: str, output: str) -> str | None:
+    """Return the scenario of a command that only runs it, as tests/scenarios does anyway."""
+    command, *rest = line.partition("#")[0].split()
+    plain = command == "run" and len(rest) == 1 and not output.strip()
+    return rest[0] if plain and rest[0] in LIBRARY else None
+
+
+def own_commands(page: str) -> list[tuple[str, str]]:
+    """Return the commands that are run in order in the page's folder."""
+    return [
+        (line, output)
+        for line, output in commands(page)
+        if not (page in NOT_RUN or PLACEHOLDER.search(line) or TOO_LONG.search(line))
+        and (page == "README" or not library_run(line, output))
+    ]
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("page", [page for page in PAGES if commands(page) and page not in NOT_RUN])
+@pytest.mark.parametrize("page", [page for page in PAGES if own_commands(page)])
 def test_commands_exit_and_print_as_shown(page: str, tmp_path: Path) -> None:
     save_files(page, tmp_path)
-    for line, output in commands(page):
-        if not PLACEHOLDER.search(line) and not TOO_LONG.search(line):
-            check_command(line, output, tmp_path)
+    for line, output in own_commands(page):
+        check_command(line, output, tmp_path)
+
+
+LIBRARY_RUNS = [
+    pytest.param(line, name, id=f"{page}-{name}")
+    for page in PAGES
+    for line, output in commands(page)
+    if (name := library_run(line, output))
+]
+
+
+@pytest.mark.parametrize(("line", "name"), LIBRARY_RUNS)
+def test_shown_exit_code_matches_the_scenario_verdict(line: str, name: str) -> None:
+    assert shown_exit_code(line) == (1 if name in BREAKING else 0)
+
+
+@pytest.mark.slow
+@pytest.mark.long
+@pytest.mark.parametrize(("line", "name"), LIBRARY_RUNS)
+def test_library_scenario_exits_as_shown(line: str, name: str, tmp_path: Path) -> None:
+    check_command(line, "", tmp_path)
 
 
 @pytest.mark.slow
@@ -124,13 +163,17 @@ def test_symmetry_example_passes(tmp_path: Path) -> None:
     check_command(line, output, tmp_path)
 
 
+def shown_exit_code(line: str) -> int:
+    code = re.search(r"# exit (\d)", line)
+    return int(code[1] if code else 0)
+
+
 def check_command(line: str, output: str, folder: Path) -> None:
     arguments, _, redirect = line.partition("#")[0].partition(" > ")
     result = python(folder, "-m", "splitbrain", *shlex.split(arguments))
     if redirect:
         (folder / redirect.strip()).write_text(result.stdout, encoding="utf-8")
-    code = re.search(r"# exit (\d)", line)
-    assert result.returncode == int(code[1] if code else 0), (line, result.stdout, result.stderr)
+    assert result.returncode == shown_exit_code(line), (line, result.stdout, result.stderr)
     printed = {"", "…", *result.stdout.splitlines()}
     assert [shown for shown in output.splitlines() if shown not in printed] == [], result.stdout
 

@@ -12,6 +12,7 @@ from splitbrain.grpc_runner.fault_cycles import KINDS, cycles
 from splitbrain.grpc_runner.runner import run_real
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
+from tests.tiers import long_except
 
 
 @pytest.mark.slow
@@ -33,7 +34,7 @@ def children() -> list[str]:
 
 @pytest.mark.slow
 @pytest.mark.timeout(400)
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", long_except(["crashes"], KINDS))
 @pytest.mark.realtime
 def test_no_acknowledged_write_is_lost_and_no_process_left(
     kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -72,6 +72,7 @@ def test_chaos_scenarios_exercise_every_enabled_feature(name: str) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("name", CHAOS)
 def test_chaos_scenarios_pass_twenty_seeds(name: str) -> None:
     for seed in range(3, 23):

@@ -244,7 +244,7 @@ def recovered_or_refused(path: Path, states: list[dict[str, Any]]) -> int | None
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("some", [300, pytest.param(5_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("some", [300, pytest.param(5_000, marks=pytest.mark.long)])
 def test_damage_to_any_file_is_found(tmp_path: Path, some: int) -> None:
     """Flip a bit in, or truncate, META, the snapshot and each segment.
 

@@ -70,10 +70,10 @@ def test_seeded_bug_is_caught_where_the_correct_protocol_passes(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [3, pytest.param(10, marks=pytest.mark.long)])
+@pytest.mark.long
 @pytest.mark.parametrize("name", sorted({name for _, name in SHOWN}))
-def test_correct_protocol_passes_several_seeds(name: str, seeds: int) -> None:
-    assert [seed for seed in range(1, seeds + 1) if not right_passes(name, seed)] == []
+def test_correct_protocol_passes_several_seeds(name: str) -> None:
+    assert [seed for seed in range(1, 11) if not right_passes(name, seed)] == []
 
 
 # -- fuzzing scenarios ----------------------------------------------------------------------------

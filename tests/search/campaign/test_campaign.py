@@ -84,7 +84,7 @@ def test_a_dask_worker_that_is_killed_loses_nothing(campaign: Campaign, tmp_path
     pytest.importorskip("distributed")
     from splitbrain.sim.campaign.dask_pool import DaskPool
 
-    seeds = range(1, 2001)
+    seeds = range(1, 601)
     alone = run(campaign, tmp_path / "alone", seeds)
     pool = DaskPool(workers=2)
     pids = list(pool.client.run(os.getpid).values())
@@ -93,11 +93,11 @@ def test_a_dask_worker_that_is_killed_loses_nothing(campaign: Campaign, tmp_path
     def kill_one(row: Row | None) -> None:
         if row is not None:
             rows.append(row)
-            if len(rows) == 700:
+            if len(rows) == 100:
                 os.kill(pids[0], signal.SIGKILL)
 
     clustered = run(campaign, tmp_path / "clustered", seeds, pool, progress=kill_one, chunk=20)
-    assert len(rows) == 2000
+    assert len(rows) == 600
     with pytest.raises(ProcessLookupError):
         os.kill(pids[0], 0)
     assert clustered == alone

@@ -8,6 +8,7 @@ from benchmarks.museum import MAX_FAULTS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS, SeededBug
 from splitbrain.search.mutants.search_strategies import by_campaign
 from splitbrain.search.mutants.shrinking import case_of, shrink_failure, test_fails, without_mistake
+from tests.tiers import long_except
 
 SHOWN = [mistake for mistake in SEEDED_BUGS.values() if mistake.scenarios]
 
@@ -24,7 +25,9 @@ def test_removing_the_seeded_bug_makes_the_generated_test_pass() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("mistake", SHOWN[2::5], ids=lambda m: f"{m.protocol}:{m.name}")
+@pytest.mark.parametrize(
+    "mistake", long_except(SHOWN[2::20], SHOWN[2::5]), ids=lambda m: f"{m.protocol}:{m.name}"
+)
 def test_generated_tests_fail_only_with_the_seeded_bug(mistake: SeededBug) -> None:
     """A small budget gives larger cases than documented, but they still isolate the bug."""
     small = shrink_failure(by_campaign(mistake), runs=30)

@@ -217,6 +217,7 @@ def test_reduction_requires_bfs() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_reduction_preserves_a_raft_election_with_a_crash() -> None:
     """Two candidates, terms up to 2: all schedules, with and without the reduction."""
     model = election(3, crashes=1, timeouts={"n1": 1, "n2": 1}, history_commutes=True)

@@ -61,6 +61,7 @@ def test_randomized_search_finds_two_leaders(strategy) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_election_is_safe_with_four_messages_in_flight() -> None:
     """Terms up to 2, a crash and a timeout on each node: every state, and no two leaders."""
     found = explore(election(3, crashes=1, timeouts=1, messages=4))

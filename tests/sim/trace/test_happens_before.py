@@ -196,6 +196,7 @@ def test_unknown_events_are_refused() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_a_hundred_thousand_events() -> None:
     trace = make_trace(Settings(nodes=5, events=100_000, faults=[(9_000, "crash", "n2")]))
     clocks = vector_clocks(trace)
