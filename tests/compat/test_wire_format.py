@@ -40,6 +40,11 @@ def test_processes_keep_their_names_and_fields(release: str) -> None:
             assert missing(fields[group].split(), getattr(spec, group)) == [], path
 
 
+def runnable(cls: type) -> type:
+    """Complete a base class, such as a part of Raft, as a user must before it can run."""
+    return cls if hasattr(cls, "on_start") else type("Own", (cls,), {"on_start": lambda *_: None})
+
+
 @since("4b29ed2")
 def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
     classes = recorded(release, "classes")
@@ -47,7 +52,7 @@ def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
     for codec in classes["codecs"]:
         expected = classes["common"]["classes"] + codec["classes"]
         for path in codec["processes"]:
-            lost = missing(expected, Codec.for_process(resolve_name(path)).names)
+            lost = missing(expected, Codec.for_process(runnable(resolve_name(path))).names)
             assert [signatures[number] for number in lost] == [], path
 
 

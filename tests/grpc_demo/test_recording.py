@@ -143,7 +143,7 @@ class Forgetful(RaftServer):
 
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: str, m: AppendEntries) -> None:
-        self.hear_leader(ctx)
+        self.record_leader_contact(ctx)
 
 
 def test_another_protocol_does_not_replay(tmp_path: Path) -> None:

@@ -20,6 +20,6 @@ class LocalRead(RaftServer):
 class CommitsAlone(RaftServer):
     """A leader that commits what it alone has stored (against §5.3)."""
 
-    def advance_commit(self, ctx: Context) -> None:
+    def advance_commit_index(self, ctx: Context) -> None:
         """Commit the whole log without waiting for a majority."""
         self.commit_to(ctx, self.last_index)

@@ -56,9 +56,9 @@ class ReadServed:
 class InstrumentedServer(RaftServer):
     """A correct server that also emits observations for rejected entries and served reads."""
 
-    def back_up(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
+    def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
         ctx.observe(BackedUp(peer))
-        super().back_up(ctx, peer, m)
+        super().decrement_next_index(ctx, peer, m)
 
     def answer_read(self, ctx: Context, request: Request) -> None:
         ctx.observe(ReadServed())
@@ -82,7 +82,7 @@ class ReadsAtOnce(InstrumentedServer):
 class ChangesAtOnce(RaftServer):
     """A server that switches configuration in one step, without joint consensus."""
 
-    def changed(self, operation: ChangeMembership) -> Configuration:
+    def next_configuration(self, operation: ChangeMembership) -> Configuration:
         new = [change.node for change in operation.changes]  # type: ignore[attr-defined]
         return Configuration((*self.configuration.voters, *new))
 

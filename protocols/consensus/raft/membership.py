@@ -1,21 +1,24 @@
 """Cluster membership changes (§6; dissertation §4): by joint consensus, or one server at a time.
 
-A server uses the latest configuration in its log, committed or not. The leader accepts a change
-only after committing both the previous change and an entry of its own term. Without the second
-condition, single-server changes are unsafe (Ongaro, raft-dev, July 2015). New voters first catch up
-on the log (see ``staging``). A leader that is removed from the voters steps down once its removal
-is committed.
+A change is safe if the old and the new configuration can never form disjoint majorities. Adding or
+removing one voter guarantees that. Any larger change passes through a joint configuration, in which
+elections and commitment need a majority of the old voters and one of the new (see ``quorum``).
+
+A server uses the latest configuration in its log, committed or not. Committing a configuration thus
+proves that a majority already uses it, and that the previous one can decide nothing any more.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import pairwise
 from typing import Any
 
 from splitbrain.protocols.api import Context, operation
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.clients.messages import NOT_LEADER, STEPPED_DOWN
 from splitbrain.protocols.consensus.raft.admin import Asker, answer
+from splitbrain.protocols.consensus.raft.check_quorum import CheckQuorum
 from splitbrain.protocols.consensus.raft.configuration import (
     AddLearner,
     AddVoter,
@@ -23,8 +26,8 @@ from splitbrain.protocols.consensus.raft.configuration import (
     Configuration,
     Remove,
 )
+from splitbrain.protocols.consensus.raft.entries import Entry
 from splitbrain.protocols.consensus.raft.observations import ConfigurationChanged
-from splitbrain.protocols.consensus.raft.serving import Serving
 from splitbrain.protocols.consensus.raft.state import Role
 
 CHANGE_IN_PROGRESS = "another change is under way"
@@ -72,16 +75,13 @@ def _change(raw: object) -> Change:
     return _CHANGES[word](node)
 
 
-class Membership(Serving):
-    """The membership change handlers of a Raft server."""
+class Membership(CheckQuorum):
+    """Keeps the configuration in step with the log, and changes it on request."""
 
     # -- the configuration in use ---------------------------------------------------------
 
     def load_configurations(self) -> None:
-        """Load the latest configuration from the log, the snapshot or the parameters.
-
-        See the Raft dissertation, §4.1.
-        """
+        """Load the latest configuration from the log, the snapshot or the parameters."""
         if self.snapshot is not None:
             base = (self.snapshot.last_index, self.snapshot.configuration)
         else:
@@ -93,9 +93,9 @@ class Membership(Serving):
             if index > base[0] and isinstance(entry.command, Configuration)
         ]
         self.configurations = (base, *later)
-        self.use(self.configurations[-1][1])
+        self.activate_configuration(self.configurations[-1][1])
 
-    def use(self, configuration: Configuration) -> None:
+    def activate_configuration(self, configuration: Configuration) -> None:
         """Make ``configuration`` the active one and recompute the peer list."""
         staged = () if self.staging is None else self.staging.nodes
         members = configuration.members()
@@ -103,55 +103,92 @@ class Membership(Serving):
         everybody = (*members, *(node for node in staged if node not in members))
         self.others = tuple(node for node in everybody if node != self.me)
 
-    def adopt(self, index: int, configuration: Configuration) -> None:
-        """Adopt a configuration as soon as it is appended to the log (Raft dissertation, §4.1)."""
+    def append_entry(self, ctx: Context, command: object) -> None:
+        """Let a configuration take effect as soon as the leader appends it."""
+        super().append_entry(ctx, command)
+        if type(command) is Configuration:
+            self.on_configuration_appended(ctx, self.log.last_index, command)
+
+    def on_configuration_appended(
+        self, ctx: Context, index: int, configuration: Configuration
+    ) -> None:
+        """Adopt the leader's new configuration, and start replicating to its members."""
+        self.adopt_configuration(index, configuration)
+        self.init_next_and_match_index(ctx)
+        self.reset_quorum_timer(ctx)  # the new voters have had no time to reply
+
+    def append_new_entries(self, index: int, entries: tuple[Entry, ...]) -> None:
+        """Let a configuration take effect as soon as a follower appends it."""
+        super().append_new_entries(index, entries)
+        for entry_index, entry in enumerate(entries, index):
+            if type(entry.command) is Configuration:
+                self.adopt_configuration(entry_index, entry.command)
+
+    def adopt_configuration(self, index: int, configuration: Configuration) -> None:
+        """Use the configuration at log index ``index`` from now on (dissertation §4.1)."""
         self.configurations = (*self.configurations, (index, configuration))
-        self.use(configuration)
+        self.activate_configuration(configuration)
 
-    def unadopt_from(self, index: int) -> None:
-        """Revert the configurations at or after ``index`` when the log is truncated.
+    def delete_conflicting_entries(self, index: int) -> None:
+        """Undo the configurations among the deleted entries."""
+        super().delete_conflicting_entries(index)
+        self.revert_configurations_from(index)
 
-        See the Raft dissertation, §4.1.
-        """
+    def revert_configurations_from(self, index: int) -> None:
+        """Fall back to the last configuration before ``index`` (dissertation §4.1)."""
         if self.configurations[-1][0] >= index:
             self.configurations = tuple(c for c in self.configurations if c[0] < index)
-            self.use(self.configurations[-1][1])
+            self.activate_configuration(self.configurations[-1][1])
+
+    @property
+    def promotable(self) -> bool:
+        """Whether this server is a voter, or its removal is not yet committed."""
+        # A removed server may be the only one whose log is recent enough to win, so it must be able
+        # to campaign. Its own vote does not count (dissertation §4.2.2, figure 4.6).
+        if super().promotable:
+            return True
+        changes = pairwise(self.configurations)
+        return any(
+            old.is_voter(self.me) and at > self.commit_index for (_, old), (at, _) in changes
+        )
 
     # -- changing it ----------------------------------------------------------------------
 
     def change_membership(self, ctx: Context, asker: Asker, operation: ChangeMembership) -> None:
-        """Validate a membership change, then catch up its new voters or propose it directly."""
-        refused = self.why_no_change(operation)
+        """Validate a membership change and submit it."""
+        refused = self.reason_to_reject_change(operation)
         if refused:
             answer(ctx, asker, fail(refused))
             return
         try:
-            change = self.changed(operation)
+            change = self.next_configuration(operation)
         except ValueError as error:
             answer(ctx, asker, fail(str(error)))
             return
-        present = self.configuration
-        new = tuple(n for n in change.members() if change.is_voter(n) and not present.is_voter(n))
-        if new and self.options.catch_up_rounds:
-            self.stage(ctx, asker, change, new)
-        else:
-            self.propose_change(ctx, asker, change)
+        self.submit_change(ctx, asker, change)
 
-    def why_no_change(self, operation: ChangeMembership) -> str | None:
+    def submit_change(self, ctx: Context, asker: Asker, change: Configuration) -> None:
+        """Start a valid membership change."""
+        self.propose_change(ctx, asker, change)
+
+    def reason_to_reject_change(self, operation: ChangeMembership) -> str | None:
         """Return the reason why a membership change cannot start now, or None if it can."""
         if self.role is not Role.LEADER:
             return NOT_LEADER
         if self.transfer is not None:
             return f"leadership is being transferred to {self.transfer.to}"
+        # Majorities overlap only between consecutive configurations, so allow one change at a time.
         if self.staging is not None or self.configurations[-1][0] > self.commit_index:
             return CHANGE_IN_PROGRESS
         if self.configuration.voters_outgoing and operation.changes:
             return "the configuration is joint: leave it first (no changes)"
+        # An earlier leader's uncommitted change may exist in a log that this leader has not seen.
+        # Committing in this term ensures that it can never take over (Ongaro, raft-dev, July 2015).
         if not self.committed_in_own_term:
             return NOTHING_COMMITTED
         return None
 
-    def changed(self, operation: ChangeMembership) -> Configuration:
+    def next_configuration(self, operation: ChangeMembership) -> Configuration:
         """Return the configuration that ``operation`` leads to. Raise ValueError if invalid."""
         present, changes = self.configuration, operation.changes
         if present.voters_outgoing or not changes:
@@ -166,22 +203,20 @@ class Membership(Serving):
         self.change_asker = (self.last_index + 1, asker)
         self.propose(ctx, change)
 
-    def configuration_committed(
+    def on_configuration_committed(
         self, ctx: Context, index: int, configuration: Configuration
     ) -> None:
-        """Complete the membership request, and step down if no longer a voter.
-
-        See the Raft dissertation, §4.2.2.
-        """
+        """Complete the membership request, and step down if no longer a voter."""
         ctx.observe(ConfigurationChanged(index, configuration))
         asked = self.change_asker
         leaves = configuration.voters_outgoing and configuration.auto_leave
         if asked is not None and asked[0] == index and not leaves:
             self.change_asker = None
             answer(ctx, asked[1], ok())
+        # A removed leader stays until now, because it has to commit its own removal (§6).
         leading = self.role is Role.LEADER and index == self.configurations[-1][0]
         if leading and not configuration.is_voter(self.me):
-            self.follow(ctx, self.current_term, None)
+            self.become_follower(ctx, self.current_term, None)
 
     def leave_joint_if_due(self, ctx: Context) -> None:
         """Propose leaving joint consensus once the joint configuration is committed.
@@ -195,10 +230,13 @@ class Membership(Serving):
             self.change_asker = (self.last_index + 1, self.change_asker[1])
         self.propose(ctx, present.leave_joint())
 
-    def give_up_change(self, ctx: Context) -> None:
-        """Abandon a membership change on losing leadership. A logged change may still commit."""
-        if self.staging is not None:
-            self.end_staging(ctx, NOT_LEADER)
+    def step_down(self, ctx: Context) -> None:
+        """Abandon a membership change in progress."""
+        super().step_down(ctx)
+        self.abort_membership_change(ctx)
+
+    def abort_membership_change(self, ctx: Context) -> None:
+        """Report a proposed change as indeterminate, because the next leader may commit it."""
         if self.change_asker is not None:
             answer(ctx, self.change_asker[1], info(STEPPED_DOWN))
             self.change_asker = None

@@ -1,398 +1,105 @@
-"""Log replication (§5.3) and commitment (§5.4.2), with pipelining (dissertation §10.2).
+"""Log replication and commitment: AppendEntries (figure 2, §5.3 and §5.4.2).
 
-A heartbeat is an empty AppendEntries whose ``prev_log_index`` is the last entry sent, so a follower
-that missed entries rejects the heartbeat. An idle leader sends all followers the same heartbeat.
+A leader creates at most one entry per index in its term, and a follower accepts entries only if its
+log matches the leader's just before them. By induction, two logs that agree on the term at some
+index are identical up to that index (Log Matching).
+
+The leader probes a follower with one message at a time until it finds where their logs match. From
+then on it pipelines: it advances next_index when it sends, not when the reply arrives (dissertation
+§10.2). A follower that missed a message rejects the next one, and is probed again.
 """
 
 from __future__ import annotations
 
-from splitbrain.protocols.api import Context, Log, Map, NodeId, in_order, on, on_timer
-from splitbrain.protocols.client import Outcome, info
-from splitbrain.protocols.clients.messages import STEPPED_DOWN, Request
+from splitbrain.protocols.api import Context, Map, NodeId, on, on_timer
 from splitbrain.protocols.consensus.raft import quorum
-from splitbrain.protocols.consensus.raft.configuration import Configuration
+from splitbrain.protocols.consensus.raft.election import Election
 from splitbrain.protocols.consensus.raft.entries import NOOP, Entry
 from splitbrain.protocols.consensus.raft.messages import AppendEntries, AppendReply, InstallSnapshot
-from splitbrain.protocols.consensus.raft.observations import BecameLeader, Committed, SteppedDown
+from splitbrain.protocols.consensus.raft.observations import BecameLeader, Committed
 from splitbrain.protocols.consensus.raft.progress import Progress
-from splitbrain.protocols.consensus.raft.sessions import execute, expire
-from splitbrain.protocols.consensus.raft.state import (
-    UNKNOWN,
-    BatchDue,
-    HeartbeatDue,
-    LeaseDue,
-    QuorumDue,
-    Role,
-)
-from splitbrain.protocols.consensus.raft.transfer import Transferring
+from splitbrain.protocols.consensus.raft.state import UNKNOWN, HeartbeatDue, Role
 
 
-class Replication(Transferring):
-    """The log replication and commitment handlers of a Raft server."""
+class Replication(Election):
+    """The rules of figure 2 that replicate, commit and apply log entries."""
 
-    # -- beginning and end of a term ------------------------------------------------------
-
-    def lead(self, ctx: Context) -> None:
-        """Become leader: initialize next_index (§5.3) and append a no-op (Raft paper, §8)."""
-        self.role, self.leader, self.votes = Role.LEADER, self.me, Map()
-        self.log_clock = (self.log_time_us or ctx.now(), ctx.now())
-        self.start_tracking(ctx)
-        self.transfer_settled(ctx, self.me)
-        ctx.observe(BecameLeader(self.current_term))
-        ctx.set_timer(HeartbeatDue(), after=self.options.heartbeat_us)
-        self.await_quorum(ctx)
-        if self.options.noop:
-            self.append_entry(ctx, NOOP)
-            for peer in self.others:
-                self.probe(ctx, peer)
-            self.advance_commit(ctx)
-        else:
-            self.beat(ctx)
-
-    def start_tracking(self, ctx: Context) -> None:
-        """Initialize the replication state of new peers and drop that of removed ones."""
-        fresh = [peer for peer in self.others if peer not in self.next_index]
-        kept = {peer: index for peer, index in self.match_index.items() if peer in self.others}
-        self.match_index = Map({**dict.fromkeys(fresh, 0), **kept, self.me: self.last_index})
-        then = self.last_index + 1
-        self.next_index = Map({p: self.next_index.get(p, then) for p in self.others})
-        self.progress = Map({p: self.progress.get(p, Progress.PROBE) for p in self.others})
-        self.sending = Map({p: s for p, s in self.sending.items() if p in self.others})
-
-    def lay_down(self, ctx: Context) -> None:
-        """Step down as leader, reporting uncommitted client requests as indeterminate.
-
-        See the Raft paper, §5.3.
-        """
-        ctx.observe(SteppedDown(self.current_term))
-        for timer in (HeartbeatDue(), QuorumDue(), BatchDue()):
-            ctx.cancel_timer(timer)
-        self.role = Role.FOLLOWER
-        for index in range(self.commit_index + 1, self.last_index + 1):
-            entry = self.log[index]
-            if entry.term == self.current_term and isinstance(entry.command, Request):
-                self.respond(ctx, entry.command, info(STEPPED_DOWN))
-        self.give_up_reads(ctx)
-        self.give_up_change(ctx)
-        self.next_index, self.match_index, self.acked = Map(), Map(), Map()
-        self.progress, self.sending = Map(), Map()
-        self.active, self.round, self.round_times = frozenset(), 0, Log()
-        self.lease_from_us, self.batching, self.handed_over = None, False, False
-
-    def await_quorum(self, ctx: Context) -> None:
-        """Restart the CheckQuorum timer, if that option is enabled."""
-        if self.options.check_quorum:
-            ctx.set_timer(QuorumDue(), after=self.options.election_timeout_us[0])
-
-    @on_timer(QuorumDue)
-    def check_quorum(self, ctx: Context, t: QuorumDue) -> None:
-        """Step down unless a quorum responded within an election timeout (dissertation §6.2)."""
-        heard = Map(dict.fromkeys((self.me, *in_order(self.active)), True))
-        self.active = frozenset()
-        if quorum.vote_result(self.configuration, heard) is quorum.VoteResult.WON:
-            self.await_quorum(ctx)
-        else:
-            self.follow(ctx, self.current_term, None)
-
-    # -- sending --------------------------------------------------------------------------
-
-    def propose(self, ctx: Context, command: object) -> None:
-        """§5.3: append the command as a new entry and replicate it."""
-        self.append_entry(ctx, command)
-        if not self.options.batch_us:
-            self.replicate(ctx)
-        elif not self.batching:
-            self.batching = True
-            ctx.set_timer(BatchDue(), after=self.options.batch_us)
-        self.advance_commit(ctx)
-
-    def append_entry(self, ctx: Context, command: object) -> None:
-        """Append a command to the leader's own log (Leader Append-Only)."""
-        self.log = self.log.append(Entry(self.current_term, command, self.log_now_us(ctx)))
-        index = self.log.last_index
-        self.match_index = self.match_index.set(self.me, index)
-        if type(command) is Configuration:
-            self.begin_change(ctx, index, command)
-
-    def begin_change(self, ctx: Context, index: int, configuration: Configuration) -> None:
-        """Adopt a newly appended configuration and restart the CheckQuorum timer for its voters."""
-        self.adopt(index, configuration)
-        self.start_tracking(ctx)
-        self.await_quorum(ctx)
-
-    def log_now_us(self, ctx: Context, least_us: int = 0) -> int:
-        """Return the timestamp in µs for a new log entry (dissertation §6.3).
-
-        This log time continues from the last entry's timestamp and advances with each heartbeat.
-        Between heartbeats it follows the leader's clock, but for at most two heartbeat intervals,
-        so a clock jump neither stops log time nor makes it jump.
-        """
-        then_us, clock_us = self.log_clock
-        passed_us = min(max(least_us, ctx.now() - clock_us), 2 * self.options.heartbeat_us)
-        return max(then_us + passed_us, self.log_time_us)
-
-    @on_timer(BatchDue)
-    def end_batch(self, ctx: Context, t: BatchDue) -> None:
-        """Replicate the batched entries."""
-        self.batching = False
-        self.replicate(ctx)
-
-    def replicate(self, ctx: Context) -> None:
-        """Send new entries to all followers in the REPLICATE state."""
-        made: dict[int, AppendEntries] = {}
-        for peer in self.others:
-            if self.progress[peer] is Progress.REPLICATE:
-                self.feed(ctx, peer, made)
-
-    def feed(self, ctx: Context, peer: NodeId, made: dict[int, AppendEntries]) -> None:
-        """Send a follower as many new entries as its pipelining window allows.
-
-        ``made`` caches the AppendEntries messages by first index, for reuse with other followers.
-        """
-        first = following = self.next_index[peer]
-        if first > self.log.last_index:
-            return
-        limit = self.match_index[peer] + (self.options.window if self.options.pipeline else 1)
-        limit = min(limit, self.log.last_index)
-        while following <= limit:
-            message = made.get(following) or self.entries_from(following)
-            if message is None:
-                self.start_sending(ctx, peer)
-                return
-            made[following] = message
-            ctx.send(peer, message)
-            following += len(message.entries)
-        if following != first:
-            self.next_index = self.next_index.set(peer, following)
-
-    def entries_from(self, index: int, most: int | None = None) -> AppendEntries | None:
-        """Build an AppendEntries message with the log entries from ``index`` onwards.
-
-        Return None if compaction has discarded the required entries.
-        """
-        prev_term = self.term_at(index - 1)
-        if prev_term == UNKNOWN or index < self.log.first:
-            return None
-        most = self.options.max_batch if most is None else most
-        entries = self.log[index : index + most]
-        return AppendEntries(
-            self.current_term, index - 1, prev_term, entries, self.commit_index, self.round
-        )
-
-    def probe(self, ctx: Context, peer: NodeId, most: int | None = None) -> None:
-        """Send a follower a single AppendEntries to find where its log matches the leader's.
-
-        Start a snapshot transfer instead if the required entries have been compacted.
-        """
-        message = self.entries_from(self.next_index[peer], most)
-        if message is None:
-            self.start_sending(ctx, peer)
-        else:
-            ctx.send(peer, message)
-
-    # -- heartbeats -----------------------------------------------------------------------
-
-    @on_timer(HeartbeatDue)
-    def keep_authority(self, ctx: Context, t: HeartbeatDue) -> None:
-        """Send periodic heartbeats so that no follower starts an election (Raft paper, §5.2)."""
-        ctx.set_timer(t, after=self.options.heartbeat_us)
-        self.log_clock = (self.log_now_us(ctx, self.options.heartbeat_us), ctx.now())
-        self.beat(ctx)
-        if self.staging is not None:
-            self.check_staging(ctx, self.staging)
-
-    def beat(self, ctx: Context) -> None:
-        """Send one round of heartbeats."""
-        self.round += 1
-        if self.options.reads == "lease":
-            self.round_times = self.round_times.append(ctx.now())
-            ctx.set_timer(LeaseDue(self.current_term, self.round), after=self.options.lease_us)
-        last, following, sending = self.log.last_index, self.next_index, self.sending
-        message = AppendEntries(
-            self.current_term, last, self.last_term, (), self.commit_index, self.round
-        )
-        for peer in self.others:
-            if peer in sending:
-                self.send_chunk(ctx, peer)
-            elif following[peer] > last:
-                ctx.send(peer, message)
-            else:
-                self.probe(ctx, peer, most=0)
-        if self.reads:
-            self.release_reads(ctx)
-
-    # -- replies --------------------------------------------------------------------------
-
-    @on(AppendReply)
-    def receive_append_reply(self, ctx: Context, src: NodeId, m: AppendReply) -> None:
-        """Advance next_index and match_index on success, or backtrack on failure.
-
-        See the Raft paper, figure 2.
-        """
-        match = self.match_index.get(src)
-        if m.term != self.current_term or match is None:
-            self.hear_other_term(ctx, src, m.term)
-            return
-        self.hear_follower(ctx, src, m.round)
-        if not m.success:
-            self.back_up(ctx, src, m)
-        elif m.index > match:
-            self.matched(ctx, src, m.index)
-        elif self.progress[src] is Progress.PROBE:
-            self.progress = self.progress.set(src, Progress.REPLICATE)
-            self.feed(ctx, src, {})
-
-    def hear_follower(self, ctx: Context, peer: NodeId, number: int) -> None:
-        """Mark a follower as active, and record that it acknowledged heartbeat round ``number``."""
-        if peer not in self.active:
-            self.active = self.active | {peer}
-        if self.reads or self.options.reads == "lease":
-            self.confirm_round(ctx, peer, number)
-
-    def matched(self, ctx: Context, peer: NodeId, index: int) -> None:
-        """Advance a follower's match_index, then commit and send further entries."""
-        self.match_index = self.match_index.set(peer, index)
-        if self.next_index[peer] <= index:
-            self.next_index = self.next_index.set(peer, index + 1)
-        compacted = index + 1 < self.log.first
-        if self.progress[peer] is not Progress.REPLICATE and not compacted:
-            self.progress = self.progress.set(peer, Progress.REPLICATE)
-            if peer in self.sending:
-                self.sending = self.sending.delete(peer)
-        if index > self.commit_index:
-            self.advance_commit(ctx)
-        if peer not in self.next_index:  # this server stepped down, or removed the follower
-            return
-        if self.progress[peer] is Progress.REPLICATE:
-            self.feed(ctx, peer, {})
-        self.target_matched(ctx, peer, index)
-        self.staged_matched(ctx, peer, index)
-
-    def back_up(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
-        """Lower next_index after a rejection, keeping it above match_index, and retry.
-
-        See the Raft paper, §5.3.
-        """
-        following, match = self.next_index[peer], self.match_index[peer]
-        progress = self.progress[peer]
-        probing = progress is Progress.PROBE
-        stale = m.index <= match or (probing and m.index != following - 1)
-        if stale or progress is Progress.SNAPSHOT:
-            return
-        earlier = m.index
-        if self.options.fast_backup:
-            earlier = min(earlier, self.last_agreement(m.hint_index, m.hint_term) + 1)
-        elif not probing and m.index - match > self.options.max_batch:
-            # The pipeline is several batches ahead (§10.2). Backing up entry by entry would start
-            # over whenever the resent batches are reordered, so the follower might never catch up.
-            earlier = match + 1
-        self.next_index = self.next_index.set(peer, max(earlier, match + 1))
-        if not probing:
-            self.progress = self.progress.set(peer, Progress.PROBE)
-        self.probe(ctx, peer)
-
-    # -- followers ------------------------------------------------------------------------
+    # -- AppendEntries RPC ----------------------------------------------------------------
 
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
-        """Handle AppendEntries: check the term and log match, store the entries and commit.
-
-        These are receiver steps 1 to 5 in figure 2 of the Raft paper.
-        """
-        if m.term < self.current_term:
-            self.refuse_old_term(ctx, src, m)
+        """Run the five receiver steps of AppendEntries."""
+        if m.term < self.current_term:  # step 1
+            self.reject_stale_term(ctx, src, m)
             return
+        # Only the leader of a term sends AppendEntries in it, so a candidate gives way too.
         if m.term > self.current_term or self.leader != src or self.role is not Role.FOLLOWER:
-            self.follow(ctx, m.term, src)
-        self.hear_leader(ctx)
-        if not self.matches(m.prev_log_index, m.prev_log_term):
-            self.refuse_entries(ctx, src, m)
+            self.become_follower(ctx, m.term, src)
+        self.record_leader_contact(ctx)
+        if not self.log_matches(m.prev_log_index, m.prev_log_term):  # step 2
+            self.reject_log_mismatch(ctx, src, m)
             return
-        verified = m.prev_log_index + len(m.entries)
-        if m.entries:
-            self.store_entries(m.prev_log_index + 1, m.entries)
+        last_new_index = m.prev_log_index + len(m.entries)
+        if m.entries:  # steps 3 and 4
+            self.truncate_and_append(m.prev_log_index + 1, m.entries)
+        # Step 5. Entries after last_new_index have not been compared with the leader's. They may be
+        # left over from a deposed leader, so leader_commit does not apply to them.
         if m.leader_commit > self.commit_index:
-            self.commit_to(ctx, min(m.leader_commit, verified))
-        ctx.send(src, AppendReply(self.current_term, True, verified, m.round))
+            self.commit_to(ctx, min(m.leader_commit, last_new_index))
+        ctx.send(src, AppendReply(self.current_term, True, last_new_index, m.round))
 
-    def refuse_old_term(
+    def reject_stale_term(
         self, ctx: Context, src: NodeId, m: AppendEntries | InstallSnapshot
     ) -> None:
-        """Reject a message from a stale term, replying with only the current term.
-
-        The sender may since have become leader of the current term. If the reply echoed the stale
-        message's heartbeat round and log index, that leader could mistake it for an acknowledgement
-        of a new message.
-        """
+        """Reject a message from an earlier term, so that its sender steps down (§5.1)."""
+        # Echo nothing of the request. The sender may since have won the current term, and would
+        # mistake the old index or heartbeat round for an acknowledgement of a new message.
         ctx.send(src, AppendReply(self.current_term, False, 0))
 
-    def hear_leader(self, ctx: Context) -> None:
-        """Reset the election timer and record contact with the current leader."""
-        self.expect_leader(ctx)
-        if self.options.reads == "lease":
-            self.promise(ctx)
-        elif self.options.sticky_leader or self.options.pre_vote:
-            self.heard_us = ctx.now()
+    def record_leader_contact(self, ctx: Context) -> None:
+        """Postpone the next election, because the current leader is alive (§5.2)."""
+        self.reset_election_timer(ctx)
 
-    def matches(self, index: int, term: int) -> bool:
-        """Return whether the local log matches the leader's entry with this ``index`` and ``term``.
-
-        Entries covered by a snapshot are committed, so they always match (§7).
-        """
+    def log_matches(self, index: int, term: int) -> bool:
+        """Return whether the log has an entry of ``term`` at ``index``: the consistency check."""
         own = self.term_at(index)
+        # Only committed entries are compacted, and every later leader has those (§7).
         return own == term or (own == UNKNOWN and index <= self.snapshot_index)
 
-    def refuse_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
-        """Reject an AppendEntries that does not match the local log (Raft paper, §5.3).
-
-        The reply includes a hint that tells the leader how far to backtrack.
-        """
-        hint = self.last_agreement(min(m.prev_log_index, self.last_index), m.prev_log_term)
+    def reject_log_mismatch(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
+        """Reject entries that do not continue this log, with a hint where the logs may match."""
+        hint = self.last_index_up_to_term(min(m.prev_log_index, self.last_index), m.prev_log_term)
         hint = max(hint, self.commit_index)
         term = self.term_at(hint)
         ctx.send(src, AppendReply(self.current_term, False, m.prev_log_index, m.round, hint, term))
 
-    def store_entries(self, index: int, entries: tuple[Entry, ...]) -> None:
-        """Delete local log entries that conflict with the leader's, and append the new entries.
-
-        These are AppendEntries receiver steps 3 and 4 in figure 2 of the Raft paper.
-        """
-        skip = max(0, self.log.first - index)
-        while skip < len(entries) and index + skip <= self.last_index:
-            if self.log[index + skip].term != entries[skip].term:
-                self.log = self.log.truncate(index + skip)
-                self.unadopt_from(index + skip)
+    def truncate_and_append(self, index: int, entries: tuple[Entry, ...]) -> None:
+        """Store ``entries`` from ``index`` on, replacing the local entries that conflict."""
+        # Truncate only at a conflict. This message may be a delayed one, and the entries after its
+        # end may have been acknowledged, and committed, since it was sent.
+        known = max(0, self.log.first - index)
+        while known < len(entries) and index + known <= self.last_index:
+            if self.log[index + known].term != entries[known].term:
+                self.delete_conflicting_entries(index + known)
                 break
-            skip += 1
-        new = entries[skip:]
-        if not new:
-            return
-        self.log = self.log.extend(new)
-        for entry_index, entry in enumerate(new, index + skip):
-            if type(entry.command) is Configuration:
-                self.adopt(entry_index, entry.command)
+            known += 1
+        if known < len(entries):
+            self.append_new_entries(index + known, entries[known:])
 
-    # -- commit and apply -----------------------------------------------------------------
+    def delete_conflicting_entries(self, index: int) -> None:
+        """Delete the entry at ``index`` and all that follow it."""
+        # None of them is committed: the leader has every committed entry, and lacks this one.
+        self.log = self.log.truncate(index)
 
-    def advance_commit(self, ctx: Context) -> None:
-        """Commit up to the highest current-term entry stored on a majority.
+    def append_new_entries(self, index: int, entries: tuple[Entry, ...]) -> None:
+        """Append the leader's entries. ``index`` is that of the first one."""
+        self.log = self.log.extend(entries)
 
-        See the Raft paper, figure 2, leaders.
-        """
-        index = quorum.committed_index(self.configuration, self.match_index)
-        if index > self.commit_index and self.may_commit(index):
-            self.commit_to(ctx, index)
-
-    def may_commit(self, index: int) -> bool:
-        """Return whether the leader may commit the entry by counting replicas.
-
-        Only entries of the current term qualify (§5.4.2).
-        """
-        return self.term_at(index) == self.current_term
+    # -- rules for all servers ------------------------------------------------------------
 
     def commit_to(self, ctx: Context, index: int) -> None:
-        """Advance the commit index to ``index``, if higher, and apply the new entries."""
-        if index <= self.commit_index:
+        """Raise commit_index to ``index``, and apply the newly committed entries."""
+        if index <= self.commit_index:  # a delayed message must not uncommit an entry
             return
         self.commit_index = index
         if self.options.observe_commits:
@@ -400,54 +107,236 @@ class Replication(Transferring):
         self.apply_committed(ctx)
 
     def apply_committed(self, ctx: Context) -> None:
-        """Apply newly committed entries in log order (Raft paper, figure 2, all servers)."""
-        configurations = []
+        """Apply the entries from last_applied + 1 to commit_index, in log order (§5.3)."""
+        applied = []
         for index in range(self.last_applied + 1, self.commit_index + 1):
             entry = self.log[index]
             self.last_applied = index
-            if type(entry.command) is Request:
-                self.apply_request(ctx, entry, entry.command)
-            elif type(entry.command) is Configuration:
-                configurations.append((index, entry.command))
-            lifetime = self.options.session_lifetime_us
-            if lifetime and index % self.options.session_sweep == 0:
-                self.sessions = expire(self.sessions, entry.time_us, lifetime)
-        for index, configuration in configurations:
-            self.configuration_committed(ctx, index, configuration)
-        self.after_applying(ctx)
+            self.apply_entry(ctx, entry)
+            applied.append((index, entry))
+        self.on_entries_applied(ctx, applied)
 
-    def after_applying(self, ctx: Context) -> None:
-        """Resume the membership changes, snapshots and reads that wait for applied entries."""
-        if self.configuration.auto_leave:
-            self.leave_joint_if_due(ctx)
-        if self.staging is not None:
-            self.resume_staging(ctx, self.staging)
-        every = self.options.snapshot_every  # dissertation §5.1.3
-        if every and self.last_applied - self.snapshot_index >= every:
-            self.take_snapshot(ctx)
-        if self.granted:
-            self.answer_granted(ctx)
-        if self.reads:
-            self.release_reads(ctx)
+    # -- rules for leaders: heartbeats ----------------------------------------------------
 
-    def apply_request(self, ctx: Context, entry: Entry, request: Request) -> None:
-        """Apply a committed client command, unless it is a duplicate.
+    def become_leader(self, ctx: Context) -> None:
+        """Initialize the leader's volatile state, and announce the new term."""
+        super().become_leader(ctx)
+        self.init_next_and_match_index(ctx)
+        ctx.observe(BecameLeader(self.current_term))
+        ctx.set_timer(HeartbeatDue(), after=self.options.heartbeat_us)
+        self.send_initial_append(ctx)
 
-        The leader that accepted the request also responds to the client.
+    def step_down(self, ctx: Context) -> None:
+        """Stop sending heartbeats, and forget the followers' progress."""
+        super().step_down(ctx)
+        ctx.cancel_timer(HeartbeatDue())
+        # Other leaders may truncate the followers' logs, so match_index holds for one term only.
+        self.next_index, self.match_index, self.progress = Map(), Map(), Map()
 
-        See the Raft paper, §8; dissertation §6.3.
-        """
-        outcome = self.execute(request, entry.time_us)
-        if self.role is Role.LEADER and entry.term == self.current_term and outcome is not None:
-            self.respond(ctx, request, outcome)
+    def init_next_and_match_index(self, ctx: Context) -> None:
+        """Start tracking the followers that are not tracked yet, and drop the removed ones."""
+        # next_index is a guess that rejections correct. match_index decides what is committed, so
+        # it starts at 0 and rises only with acknowledgements.
+        others, end = self.others, self.last_index + 1
+        self.next_index = Map({peer: self.next_index.get(peer, end) for peer in others})
+        matches = {peer: self.match_index.get(peer, 0) for peer in others}
+        self.match_index = Map({**matches, self.me: self.last_index})
+        self.progress = Map({peer: self.progress.get(peer, Progress.PROBE) for peer in others})
 
-    def execute(self, request: Request, now_us: int) -> Outcome | None:
-        """Execute a committed request and return its outcome.
+    def send_initial_append(self, ctx: Context) -> None:
+        """Send the first AppendEntries of the term to every follower."""
+        if not self.options.noop:
+            self.broadcast_heartbeat(ctx)
+            return
+        # Entries of earlier terms commit only together with one of this term (see `may_commit`).
+        # The no-op provides one without waiting for a client (§8).
+        self.append_entry(ctx, NOOP)
+        for peer in self.others:
+            self.send_probe(ctx, peer)
+        self.advance_commit_index(ctx)
 
-        Return None for a duplicate whose response the client has already acknowledged.
-        """
-        lifetime_us = self.options.session_lifetime_us
-        self.machine, self.sessions, outcome = execute(
-            self.machine, self.sessions, request, now_us, lifetime_us
+    @on_timer(HeartbeatDue)
+    def on_heartbeat_timeout(self, ctx: Context, t: HeartbeatDue) -> None:
+        """Repeat the heartbeats, so that no follower starts an election (§5.2)."""
+        ctx.set_timer(t, after=self.options.heartbeat_us)
+        self.broadcast_heartbeat(ctx)
+
+    def broadcast_heartbeat(self, ctx: Context) -> None:
+        """Send every follower an empty AppendEntries that follows the last entry sent to it."""
+        # A follower that lacks that entry rejects the heartbeat, which is how lost messages come to
+        # be retransmitted.
+        last, next_index, sending = self.log.last_index, self.next_index, self.sending
+        heartbeat = AppendEntries(
+            self.current_term, last, self.last_term, (), self.commit_index, self.round
         )
-        return outcome
+        for peer in self.others:
+            if peer in sending:
+                self.send_snapshot_chunk(ctx, peer)
+            elif next_index[peer] > last:
+                ctx.send(peer, heartbeat)
+            else:
+                self.send_probe(ctx, peer, max_entries=0)
+
+    # -- rules for leaders: commands ------------------------------------------------------
+
+    def propose(self, ctx: Context, command: object) -> None:
+        """Append a client's command to the log, and replicate it (§5.3)."""
+        self.append_entry(ctx, command)
+        self.broadcast_append(ctx)
+        self.advance_commit_index(ctx)  # the leader of a one-server cluster is a majority
+
+    def append_entry(self, ctx: Context, command: object) -> None:
+        """Append a command to the leader's own log, which never shrinks (Leader Append-Only)."""
+        self.log = self.log.append(Entry(self.current_term, command, self.new_entry_time_us(ctx)))
+        self.match_index = self.match_index.set(self.me, self.log.last_index)
+
+    def broadcast_append(self, ctx: Context) -> None:
+        """Send the new entries to all followers whose logs are known to match."""
+        cache: dict[int, AppendEntries] = {}
+        for peer in self.others:
+            if self.progress[peer] is Progress.REPLICATE:
+                self.send_append(ctx, peer, cache)
+
+    def send_append(self, ctx: Context, peer: NodeId, cache: dict[int, AppendEntries]) -> None:
+        """Send a follower the entries from its next_index on, as far as flow control allows.
+
+        ``cache`` holds the messages that were built for other followers, by first index.
+        """
+        first = index = self.next_index[peer]
+        if first > self.log.last_index:
+            return
+        window = self.options.window if self.options.pipeline else 1
+        limit = min(self.match_index[peer] + window, self.log.last_index)
+        while index <= limit:
+            message = cache.get(index) or self.build_append_entries(index)
+            if message is None:
+                self.send_snapshot(ctx, peer)
+                return
+            cache[index] = message
+            ctx.send(peer, message)
+            index += len(message.entries)
+        if index != first:
+            self.next_index = self.next_index.set(peer, index)
+
+    def send_probe(self, ctx: Context, peer: NodeId, max_entries: int | None = None) -> None:
+        """Send one AppendEntries at a follower's next_index, to find out whether the logs match."""
+        message = self.build_append_entries(self.next_index[peer], max_entries)
+        if message is None:
+            self.send_snapshot(ctx, peer)
+        else:
+            ctx.send(peer, message)
+
+    def build_append_entries(
+        self, index: int, max_entries: int | None = None
+    ) -> AppendEntries | None:
+        """Return a message with the entries from ``index`` on, or None if they were compacted."""
+        prev_term = self.term_at(index - 1)
+        if prev_term == UNKNOWN or index < self.log.first:
+            return None
+        count = self.options.max_batch if max_entries is None else max_entries
+        entries = self.log[index : index + count]
+        return AppendEntries(
+            self.current_term, index - 1, prev_term, entries, self.commit_index, self.round
+        )
+
+    # -- rules for leaders: replies -------------------------------------------------------
+
+    @on(AppendReply)
+    def receive_append_reply(self, ctx: Context, src: NodeId, m: AppendReply) -> None:
+        """Advance the follower's indexes on success, or decrement next_index and retry."""
+        match = self.match_index.get(src)
+        if m.term != self.current_term or match is None:
+            self.handle_unexpected_reply(ctx, src, m.term)
+            return
+        self.on_follower_reply(ctx, src, m.round)
+        if not m.success:
+            self.decrement_next_index(ctx, src, m)
+        elif m.index > match:  # replies can be reordered, and match_index must not decrease
+            self.advance_match_index(ctx, src, m.index)
+        elif self.progress[src] is Progress.PROBE:
+            self.progress = self.progress.set(src, Progress.REPLICATE)
+            self.send_append(ctx, src, {})
+
+    def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
+        """Ignore a reply from another term or an untracked server, except for its term."""
+        self.adopt_higher_term(ctx, term)
+
+    def advance_match_index(self, ctx: Context, peer: NodeId, index: int) -> None:
+        """Record that a follower's log matches up to ``index``, then commit and send more."""
+        self.match_index = self.match_index.set(peer, index)
+        if self.next_index[peer] <= index:
+            self.next_index = self.next_index.set(peer, index + 1)
+        if self.progress[peer] is not Progress.REPLICATE:
+            self.resume_pipelining(peer)
+        if index > self.commit_index:
+            self.advance_commit_index(ctx)
+        if peer not in self.next_index:  # a committed entry removed the follower, or this server
+            return
+        if self.progress[peer] is Progress.REPLICATE:
+            self.send_append(ctx, peer, {})
+        self.on_match_index_advanced(ctx, peer, index)
+
+    def resume_pipelining(self, peer: NodeId) -> None:
+        """Stop probing a follower whose log matches."""
+        self.progress = self.progress.set(peer, Progress.REPLICATE)
+
+    def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
+        """Lower a follower's next_index after a failed consistency check, and retry (§5.3)."""
+        match, probing = self.match_index[peer], self.progress[peer] is Progress.PROBE
+        # The rejection is stale if the follower has acknowledged that index since, or if it does
+        # not answer the latest probe. Acting on it would undo progress.
+        if m.index <= match or (probing and m.index != self.next_index[peer] - 1):
+            return
+        index = m.index
+        if self.options.fast_backup:  # skip all entries that cannot match the follower's hint
+            index = min(index, self.last_index_up_to_term(m.hint_index, m.hint_term) + 1)
+        elif not probing and m.index - match > self.options.max_batch:
+            # The pipeline is several batches ahead. Backing up entry by entry would start over
+            # whenever the resent batches are reordered, so the follower might never catch up.
+            index = match + 1
+        self.next_index = self.next_index.set(peer, max(index, match + 1))
+        if not probing:
+            self.progress = self.progress.set(peer, Progress.PROBE)
+        self.send_probe(ctx, peer)
+
+    # -- rules for leaders: commitment ----------------------------------------------------
+
+    def advance_commit_index(self, ctx: Context) -> None:
+        """Commit the highest entry that a majority stores, if it is of the current term."""
+        index = quorum.committed_index(self.configuration, self.match_index)
+        if index > self.commit_index and self.may_commit(index):
+            self.commit_to(ctx, index)
+
+    def may_commit(self, index: int) -> bool:
+        """Return whether the entry at ``index`` is committed once a majority stores it."""
+        # An older entry on a majority can still be overwritten, by a leader whose last term is
+        # higher than the entry's (§5.4.2, figure 8). Once an entry of this term is on a majority,
+        # no server without it can win an election, and that protects all earlier entries too.
+        return self.term_at(index) == self.current_term
+
+    # -- what the extensions supply -------------------------------------------------------
+
+    def apply_entry(self, ctx: Context, entry: Entry) -> None:
+        """Apply the entry at last_applied to the state machine, and answer its client."""
+        raise NotImplementedError  # serving.py
+
+    def new_entry_time_us(self, ctx: Context) -> int:
+        """Return the timestamp of a new entry."""
+        raise NotImplementedError  # serving.py
+
+    def send_snapshot(self, ctx: Context, peer: NodeId) -> None:
+        """Start sending a snapshot to a follower that needs compacted entries."""
+        raise NotImplementedError  # snapshots.py
+
+    def send_snapshot_chunk(self, ctx: Context, peer: NodeId) -> None:
+        """Continue sending a snapshot."""
+        raise NotImplementedError  # snapshots.py
+
+    def on_follower_reply(self, ctx: Context, peer: NodeId, number: int) -> None:
+        """React to a reply of the current term, which echoes heartbeat round ``number``."""
+
+    def on_match_index_advanced(self, ctx: Context, peer: NodeId, index: int) -> None:
+        """React to a follower's log now matching up to ``index``."""
+
+    def on_entries_applied(self, ctx: Context, entries: list[tuple[int, Entry]]) -> None:
+        """React to the application of ``entries``, which are paired with their indexes."""

@@ -12,18 +12,9 @@ Assumptions
   Crash-recovery with stable storage; links may lose, delay, duplicate and reorder. Safety does not
   depend on clocks, except with lease reads: then clock rates must differ by at most
   ``clock_drift_ppm``, and a leader's clock must not jump back while it is paused.
-Chapters
-  Each builds on the one before: ``state``, ``election``, ``serving`` (clients), ``membership``,
-  ``staging`` (new voters), ``transfer``, ``replication`` (with commitment), ``snapshots``.
-  ``options`` says what can be switched on and off.
-Figure 2, box by box
-  State            `RaftState`, in ``state``
-  AppendEntries    ``receive_append_entries``, and the leader's side: ``receive_append_reply``
-  RequestVote      ``receive_request_vote``, and the candidate's side: ``receive_vote_reply``
-  All servers      ``apply_committed``, ``observe_term``
-  Followers        ``miss_leader``: the election timeout elapsed
-  Candidates       ``start_election``, ``count_vote``
-  Leaders          ``lead``, ``keep_authority`` (heartbeats), ``propose``, ``advance_commit``
+Reading order
+  Figure 2 is in three files: ``state``, ``election`` and ``replication``. Every other class of
+  `RaftServer` is an extension, in a file of its own; ``options`` switches them on and off.
 Left out
   Separate storage writes (a step is durable before its messages leave), witnesses, quiescing.
 Invariants
@@ -45,16 +36,48 @@ from splitbrain.protocols.consensus.raft.admin import (
     TransferLeadership,
     answer,
 )
-from splitbrain.protocols.consensus.raft.membership import ChangeMembership
+from splitbrain.protocols.consensus.raft.batching import Batching
+from splitbrain.protocols.consensus.raft.check_quorum import CheckQuorum
+from splitbrain.protocols.consensus.raft.configuration import Configuration
+from splitbrain.protocols.consensus.raft.election import Election
+from splitbrain.protocols.consensus.raft.entries import Entry
+from splitbrain.protocols.consensus.raft.follower_reads import FollowerReads
+from splitbrain.protocols.consensus.raft.membership import ChangeMembership, Membership
+from splitbrain.protocols.consensus.raft.messages import InstallSnapshot
+from splitbrain.protocols.consensus.raft.pre_vote import PreVote
+from splitbrain.protocols.consensus.raft.reads import LeaderReads
+from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.scenario import scenario_start
+from splitbrain.protocols.consensus.raft.serving import Serving
 from splitbrain.protocols.consensus.raft.snapshots import Snapshots
-from splitbrain.protocols.consensus.raft.state import Role
+from splitbrain.protocols.consensus.raft.staging import StagingVoters
+from splitbrain.protocols.consensus.raft.state import RaftState, Role
+from splitbrain.protocols.consensus.raft.stickiness import LeaderStickiness
+from splitbrain.protocols.consensus.raft.transfer import Transferring
 
 __all__ = ["RaftServer", "Role", "scenario_start"]
 
 
 @process(clock=True)
-class RaftServer(Snapshots):
+class RaftServer(
+    # Extensions. Each overrides the rules that it changes, and calls super(). Their order here is
+    # the order of a step's effects, so changing it changes what a seed produces.
+    FollowerReads,  # dissertation §6.4
+    Transferring,  # leadership transfer, §3.10
+    Snapshots,  # §5
+    StagingVoters,  # catch-up of new servers, §4.2.1
+    Membership,  # §4
+    LeaderReads,  # ReadIndex and leases, §6.4
+    Serving,  # client sessions, §6.2 and §6.3
+    Batching,  # §10.2
+    CheckQuorum,  # §6.2
+    PreVote,  # §9.6
+    LeaderStickiness,  # §4.2.3
+    # Figure 2.
+    Replication,
+    Election,
+    RaftState,
+):
     """A complete Raft server. See `RaftState` for its parameters and state fields."""
 
     def on_start(self, ctx: Context) -> None:
@@ -64,20 +87,63 @@ class RaftServer(Snapshots):
         if self.options.follower_reads:
             self.boots += 1
         if self.options.reads == "lease":
-            self.promise(ctx)  # it may have backed a lease just before crashing
-        self.expect_leader(ctx)
+            self.promise_not_to_vote(ctx)  # it may have backed a lease just before crashing
+        self.reset_election_timer(ctx)
+
+    # -- events that concern several extensions -------------------------------------------
+
+    def on_follower_reply(self, ctx: Context, peer: NodeId, number: int) -> None:
+        """Count the reply for CheckQuorum, and for the reads and the lease."""
+        if peer not in self.active:
+            self.active = self.active | {peer}
+        if self.reads or self.options.reads == "lease":
+            self.record_round_ack(ctx, peer, number)
+
+    def on_match_index_advanced(self, ctx: Context, peer: NodeId, index: int) -> None:
+        """Continue a leadership transfer or a catch-up that waits for this follower."""
+        self.send_timeout_now_if_caught_up(ctx, peer, index)
+        self.record_catch_up_progress(ctx, peer, index)
+
+    def on_entries_applied(self, ctx: Context, entries: list[tuple[int, Entry]]) -> None:
+        """Complete the committed membership changes, then resume whatever else was waiting."""
+        for index, entry in entries:
+            if type(entry.command) is Configuration:
+                self.on_configuration_committed(ctx, index, entry.command)
+        self.resume_waiting_work(ctx)
+
+    def resume_waiting_work(self, ctx: Context) -> None:
+        """Resume the membership changes, snapshots and reads that wait for applied entries."""
+        if self.configuration.auto_leave:
+            self.leave_joint_if_due(ctx)
+        if self.staging is not None:
+            self.resume_catch_up(ctx, self.staging)
+        every = self.options.snapshot_every  # dissertation §5.1.3
+        if every and self.last_applied - self.snapshot_index >= every:
+            self.take_snapshot(ctx)
+        if self.granted:
+            self.answer_follower_reads(ctx)
+        if self.reads:
+            self.answer_confirmed_reads(ctx)
+
+    def install_snapshot(self, ctx: Context, m: InstallSnapshot) -> None:
+        """Answer the follower reads whose read index the snapshot covers."""
+        super().install_snapshot(ctx, m)
+        if self.granted:
+            self.answer_follower_reads(ctx)
+
+    # -- administration -------------------------------------------------------------------
 
     @on_operation(ChangeMembership, TransferLeadership, TakeSnapshot)
     def administer(self, ctx: Context, id: int, op: object) -> None:
         """Handle an administrative operation invoked at this node."""
-        self.carry_out(ctx, Asker(id), op)
+        self.run_admin_operation(ctx, Asker(id), op)
 
     @on(Admin)
     def receive_admin(self, ctx: Context, src: NodeId, m: Admin) -> None:
         """Handle an administrative operation received as a message."""
-        self.carry_out(ctx, Asker(m.number, src), m.operation)
+        self.run_admin_operation(ctx, Asker(m.number, src), m.operation)
 
-    def carry_out(self, ctx: Context, asker: Asker, operation: object) -> None:
+    def run_admin_operation(self, ctx: Context, asker: Asker, operation: object) -> None:
         """Run an administrative operation, whose outcome is reported to ``asker``."""
         if isinstance(operation, ChangeMembership):
             self.change_membership(ctx, asker, operation)

@@ -1,5 +1,8 @@
 """Log compaction (§7; dissertation §5): snapshots, and InstallSnapshot in chunks (figure 13).
 
+A snapshot covers only applied entries. They are committed, so every server's snapshot for an index
+is the same, and a follower can take the leader's in place of the entries.
+
 The state machine is a persistent value, so a snapshot is a reference to it and costs nothing to
 take. Chunks are parts of the machine, then of the sessions.
 """
@@ -11,14 +14,14 @@ from itertools import islice
 
 from splitbrain.protocols.api import Context, Log, Map, NodeId, on
 from splitbrain.protocols.consensus.raft.entries import Chunk, Snapshot
-from splitbrain.protocols.consensus.raft.messages import InstallSnapshot, SnapshotReply
+from splitbrain.protocols.consensus.raft.membership import Membership
+from splitbrain.protocols.consensus.raft.messages import AppendReply, InstallSnapshot, SnapshotReply
 from splitbrain.protocols.consensus.raft.observations import SnapshotTaken
 from splitbrain.protocols.consensus.raft.progress import Incoming, Progress, Sending
-from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.state import Role
 
 
-class Snapshots(Replication):
+class Snapshots(Membership):
     """Takes, sends and installs snapshots."""
 
     # -- taking ---------------------------------------------------------------------------
@@ -28,6 +31,7 @@ class Snapshots(Replication):
         index = self.last_applied
         if index <= self.snapshot_index:
             return
+        # Store the configuration as of that index: a later one may still be truncated.
         covered = [pair for pair in self.configurations if pair[0] <= index]
         self.snapshot = Snapshot(
             index,
@@ -43,19 +47,16 @@ class Snapshots(Replication):
 
     # -- sending --------------------------------------------------------------------------
 
-    def start_sending(self, ctx: Context, peer: NodeId) -> None:
-        """Start sending the snapshot to a follower whose next entry has been compacted.
-
-        See the Raft paper, §7.
-        """
+    def send_snapshot(self, ctx: Context, peer: NodeId) -> None:
+        """Start sending the snapshot to a follower whose next entry has been compacted."""
         snapshot = self.snapshot
         assert snapshot is not None, "entries are compacted only by a snapshot"
-        self.sending = self.sending.set(peer, Sending(snapshot, self.chunks_of(snapshot)))
+        self.sending = self.sending.set(peer, Sending(snapshot, self.split_into_chunks(snapshot)))
         self.progress = self.progress.set(peer, Progress.SNAPSHOT)
         self.next_index = self.next_index.set(peer, snapshot.last_index + 1)
-        self.send_chunk(ctx, peer)
+        self.send_snapshot_chunk(ctx, peer)
 
-    def chunks_of(self, snapshot: Snapshot) -> tuple[Chunk, ...]:
+    def split_into_chunks(self, snapshot: Snapshot) -> tuple[Chunk, ...]:
         """Split a snapshot into chunks of at most ``options.chunk`` items."""
         size = self.options.chunk
         chunks = [Chunk("machine", part) for part in snapshot.machine.parts(size)]
@@ -64,7 +65,7 @@ class Snapshots(Replication):
             chunks.append(Chunk("sessions", part))
         return tuple(chunks)
 
-    def send_chunk(self, ctx: Context, peer: NodeId) -> None:
+    def send_snapshot_chunk(self, ctx: Context, peer: NodeId) -> None:
         """Send a follower its first unacknowledged snapshot chunk.
 
         The leader repeats this at each heartbeat until the follower acknowledges the chunk.
@@ -89,11 +90,11 @@ class Snapshots(Replication):
         """Send the next snapshot chunk, or resume log replication after the last one."""
         match = self.match_index.get(src)
         if m.term != self.current_term or match is None:
-            self.hear_other_term(ctx, src, m.term)
+            self.handle_unexpected_reply(ctx, src, m.term)
             return
-        self.hear_follower(ctx, src, m.round)
+        self.on_follower_reply(ctx, src, m.round)
         if m.done:
-            self.sent_whole(ctx, src, m.last_index)
+            self.finish_sending_snapshot(ctx, src, m.last_index)
             return
         sending = self.sending.get(src)
         if sending is None or sending.snapshot.last_index != m.last_index:
@@ -101,46 +102,67 @@ class Snapshots(Replication):
         if m.received < len(sending.chunks) and m.received != sending.next:
             self.sending = self.sending.set(src, replace(sending, next=m.received))
             if m.received > sending.next:
-                self.send_chunk(ctx, src)
+                self.send_snapshot_chunk(ctx, src)
 
-    def sent_whole(self, ctx: Context, peer: NodeId, index: int) -> None:
+    def finish_sending_snapshot(self, ctx: Context, peer: NodeId, index: int) -> None:
         """Finish a snapshot transfer once the follower's state covers ``index``."""
         sending = self.sending.get(peer)
         if sending is not None and sending.snapshot.last_index <= index:
             self.sending = self.sending.delete(peer)
             self.progress = self.progress.set(peer, Progress.PROBE)
         if index > self.match_index.get(peer, index):
-            self.matched(ctx, peer, index)
+            self.advance_match_index(ctx, peer, index)
+
+    def resume_pipelining(self, peer: NodeId) -> None:
+        """Return to sending entries, but only if the log still has those that come next."""
+        if self.match_index[peer] + 1 >= self.log.first:
+            super().resume_pipelining(peer)
+            if peer in self.sending:
+                self.sending = self.sending.delete(peer)
+
+    def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
+        """Ignore rejections of earlier messages while a snapshot is on its way."""
+        if self.progress[peer] is not Progress.SNAPSHOT:
+            super().decrement_next_index(ctx, peer, m)
+
+    def init_next_and_match_index(self, ctx: Context) -> None:
+        """Stop sending snapshots to removed servers."""
+        super().init_next_and_match_index(ctx)
+        self.sending = Map({p: s for p, s in self.sending.items() if p in self.others})
+
+    def step_down(self, ctx: Context) -> None:
+        """Stop sending snapshots."""
+        super().step_down(ctx)
+        self.sending = Map()
 
     # -- installing -----------------------------------------------------------------------
 
     @on(InstallSnapshot)
     def receive_install_snapshot(self, ctx: Context, src: NodeId, m: InstallSnapshot) -> None:
-        """Handle a snapshot chunk from the leader, and install the snapshot once it is complete.
-
-        See InstallSnapshot in figure 13 of the Raft paper.
-        """
+        """Store a chunk, and install the snapshot once it is complete (figure 13)."""
         if m.term < self.current_term:
-            self.refuse_old_term(ctx, src, m)
+            self.reject_stale_term(ctx, src, m)
             return
         if m.term > self.current_term or self.leader != src or self.role is not Role.FOLLOWER:
-            self.follow(ctx, m.term, src)
-        self.hear_leader(ctx)
-        received, done = len(self.collect(m).chunks), False
-        if self.holds(m.last_index, m.last_term):  # 6: nothing to install, but it is committed
+            self.become_follower(ctx, m.term, src)
+        self.record_leader_contact(ctx)
+        received, done = len(self.store_chunk(m).chunks), False
+        # Step 6. Installing a snapshot that the log already covers would discard later entries,
+        # which this server may have acknowledged. The snapshot only shows what is committed.
+        if self.has_logged_or_committed(m.last_index, m.last_term):
             self.commit_to(ctx, m.last_index)
             self.incoming, done = None, True
         elif m.done and received == m.number + 1:
-            self.install(ctx, m)
+            self.install_snapshot(ctx, m)
             done = True
         reply = SnapshotReply(self.current_term, m.last_index, received, done, m.round)
         ctx.send(src, reply)
 
-    def holds(self, index: int, term: int) -> bool:
+    def has_logged_or_committed(self, index: int, term: int) -> bool:
         """Return whether this server has already logged or committed a snapshot's last entry."""
         return index <= self.commit_index or self.term_at(index) == term
 
-    def collect(self, m: InstallSnapshot) -> Incoming:
+    def store_chunk(self, m: InstallSnapshot) -> Incoming:
         """Store a received snapshot chunk (Raft paper, figure 13, steps 2 to 4).
 
         If the chunk belongs to a different snapshot than the stored chunks, discard the stored
@@ -154,7 +176,7 @@ class Snapshots(Replication):
         self.incoming = incoming
         return incoming
 
-    def install(self, ctx: Context, m: InstallSnapshot) -> None:
+    def install_snapshot(self, ctx: Context, m: InstallSnapshot) -> None:
         """Replace the log and state machine with the snapshot received from the leader.
 
         These are InstallSnapshot steps 5, 7 and 8 in figure 13 of the Raft paper.
@@ -170,8 +192,6 @@ class Snapshots(Replication):
         self.log = Log(first=m.last_index + 1)
         self.load_snapshot()
         ctx.observe(SnapshotTaken(m.last_index, installed=True))
-        if self.granted:
-            self.answer_granted(ctx)
 
     def load_snapshot(self) -> None:
         """Restore the state from the snapshot, if any, and reload the configurations."""
@@ -179,6 +199,7 @@ class Snapshots(Replication):
         if snapshot is not None:
             self.machine, self.sessions = snapshot.machine, snapshot.sessions
             index = self.commit_index = self.last_applied = snapshot.last_index
+            # A crash can leave a new snapshot beside the old log that it was meant to replace.
             if self.last_index < index or self.term_at(index) != snapshot.last_term:
                 self.log = Log(first=index + 1)
         self.load_configurations()

@@ -1,16 +1,14 @@
-"""The state of a Raft server, as in figure 2 of the Raft paper, plus optional features.
+"""The state of a Raft server: the first box of figure 2, and the fields of the extensions.
 
-Each feature (election, replication and so on) is a class that extends the previous feature's class;
-the ``server`` module lists them in order. Methods that a base class calls but a subclass implements
-are declared at the end of `RaftState`.
+All fields are declared here, because their order is part of the disk format. For figure 2 alone,
+read the first lines of each group.
 """
 
 from __future__ import annotations
 
 from enum import Enum
-from typing import TYPE_CHECKING
 
-from splitbrain.protocols.api import Context, Log, Map, NodeId, durable, process, timer, volatile
+from splitbrain.protocols.api import Log, Map, NodeId, durable, process, timer, volatile
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.consensus.raft.admin import Asker
 from splitbrain.protocols.consensus.raft.configuration import Configuration
@@ -102,20 +100,24 @@ class RaftState:
     options: RaftOptions = RaftOptions()
     priority: int = 0
 
-    # Persistent state on all servers. A torn write keeps a prefix in this order: a new term with
-    # an old vote grants nothing twice; a new snapshot with an old log loses nothing.
+    # Persistent state on all servers. Do not reorder it: a torn write keeps a prefix of the changed
+    # fields. A new term with an old vote grants nothing twice, but a new vote in an old term would
+    # replace a vote already cast. A new snapshot with an old log loses nothing, but a compacted log
+    # with an old snapshot would.
     current_term: int = durable(0)
     voted_for: NodeId | None = durable(None)
     snapshot: Snapshot | None = durable(None)
     log: Log[Entry] = durable(Log())
     boots: int = durable(0)  # incarnation number; maintained only for follower reads
 
-    # Volatile state on all servers.
+    # Volatile state on all servers. A restarted server relearns commit_index from the leader, and
+    # rebuilds its state machine by applying the log again.
     role: Role = volatile(Role.FOLLOWER)
     leader: NodeId | None = volatile(None)  # the last known leader
     commit_index: int = volatile(0)
     last_applied: int = volatile(0)
     machine: Machine = volatile(KeyValueStore())  # set at the start
+    # For the extensions:
     sessions: Map[NodeId, Session] = volatile(Map())
     configurations: tuple[tuple[int, Configuration], ...] = volatile(())  # with their indexes
     configuration: Configuration = volatile(Configuration(frozenset()))  # the last of them
@@ -130,10 +132,11 @@ class RaftState:
     # Volatile state on candidates.
     votes: Map[NodeId, bool] = volatile(Map())
 
-    # Volatile state on leaders, fresh in each term.
+    # Volatile state on leaders, reinitialized after each election.
     next_index: Map[NodeId, int] = volatile(Map())
     match_index: Map[NodeId, int] = volatile(Map())  # the leader's own too
     progress: Map[NodeId, Progress] = volatile(Map())
+    # For the extensions:
     sending: Map[NodeId, Sending] = volatile(Map())  # snapshot transfers in progress
     active: frozenset[NodeId] = volatile(frozenset())  # heard since the last QuorumDue
     round: int = volatile(0)  # heartbeat rounds so far
@@ -178,20 +181,6 @@ class RaftState:
         """Whether an entry of the current term is committed (Raft paper, §8; dissertation §6.4)."""
         return self.term_at(self.commit_index) == self.current_term
 
-    @property
-    def may_stand(self) -> bool:
-        """Whether this server may start an election.
-
-        Voters may. So may a former voter whose removal is not yet committed, because it could be
-        the only server with a log recent enough to win (dissertation §4.2.2, figure 4.6).
-        """
-        for index, configuration in reversed(self.configurations):
-            if configuration.is_voter(self.me):
-                return True
-            if index <= self.commit_index:
-                break
-        return False
-
     def term_at(self, index: int) -> int:
         """Return the term of entry ``index``: 0 for index 0, `UNKNOWN` if absent or compacted."""
         log = self.log
@@ -202,32 +191,10 @@ class RaftState:
             return snapshot.last_term
         return 0 if index == 0 else UNKNOWN
 
-    def last_agreement(self, index: int, term: int) -> int:
+    def last_index_up_to_term(self, index: int, term: int) -> int:
         """Return the last index ≤ ``index`` whose entry has a term ≤ ``term``."""
         log = self.log
         index = min(index, log.last_index)
         while index >= log.first and log[index].term > term:
             index -= 1
         return index
-
-    # -- implemented by subclasses --------------------------------------------------------
-
-    if TYPE_CHECKING:
-
-        def give_up_asked(self, ctx: Context) -> None: ...  # serving
-        def give_up_change(self, ctx: Context) -> None: ...  # membership
-        def end_staging(self, ctx: Context, why: str) -> None: ...  # staging
-        def log_now_us(self, ctx: Context) -> int: ...  # replication
-        def stage(
-            self, ctx: Context, asker: Asker, change: Configuration, nodes: tuple[NodeId, ...]
-        ) -> None: ...
-        def transfer_settled(self, ctx: Context, leader: NodeId) -> None: ...  # transfer
-        def lead(self, ctx: Context) -> None: ...  # replication
-        def lay_down(self, ctx: Context) -> None: ...
-        def start_tracking(self, ctx: Context) -> None: ...
-        def propose(self, ctx: Context, command: object) -> None: ...
-        def probe(self, ctx: Context, peer: NodeId, most: int | None = None) -> None: ...
-        def beat(self, ctx: Context) -> None: ...
-        def take_snapshot(self, ctx: Context) -> None: ...  # snapshots
-        def start_sending(self, ctx: Context, peer: NodeId) -> None: ...
-        def send_chunk(self, ctx: Context, peer: NodeId) -> None: ...

@@ -2,7 +2,8 @@
 
 The leader stops accepting requests, brings the target's log up to date and sends it TimeoutNow. The
 resulting election overrides leader stickiness (§4.2.3). If the transfer takes longer than an
-election timeout, the leader resumes normal operation.
+election timeout, the leader resumes normal operation. This is safe because TimeoutNow has the same
+effect as an election timer that fires early, and timing never affects who may win.
 """
 
 from __future__ import annotations
@@ -15,12 +16,12 @@ from splitbrain.protocols.clients.messages import NOT_LEADER
 from splitbrain.protocols.consensus.raft.admin import Asker, answer
 from splitbrain.protocols.consensus.raft.messages import TimeoutNow
 from splitbrain.protocols.consensus.raft.progress import Transfer
-from splitbrain.protocols.consensus.raft.staging import StagingVoters
+from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.state import Role, TransferDue
 
 
-class Transferring(StagingVoters):
-    """The leadership transfer handlers of a Raft server."""
+class Transferring(Replication):
+    """Hands leadership to a chosen voter, without waiting for an election timeout."""
 
     def transfer_leadership(self, ctx: Context, asker: Asker, to: NodeId) -> None:
         """Start or reject a leadership transfer. The outcome is reported to ``asker``."""
@@ -35,9 +36,9 @@ class Transferring(StagingVoters):
         else:
             self.transfer = Transfer(to, asker)
             ctx.set_timer(TransferDue(), after=self.options.election_timeout_us[1])
-            self.target_matched(ctx, to, self.match_index[to])
+            self.send_timeout_now_if_caught_up(ctx, to, self.match_index[to])
 
-    def target_matched(self, ctx: Context, peer: NodeId, index: int) -> None:
+    def send_timeout_now_if_caught_up(self, ctx: Context, peer: NodeId, index: int) -> None:
         """Send TimeoutNow once the transfer target's log is up to date."""
         transfer = self.transfer
         if transfer is None or transfer.told or peer != transfer.to or index < self.last_index:
@@ -49,34 +50,44 @@ class Transferring(StagingVoters):
     @on(TimeoutNow)
     def receive_timeout_now(self, ctx: Context, src: NodeId, m: TimeoutNow) -> None:
         """Start an election immediately, skipping PreVote."""
-        self.observe_term(ctx, m.term)
+        self.adopt_higher_term(ctx, m.term)
         follower = self.role not in (Role.LEADER, Role.CANDIDATE)
         if m.term == self.current_term and follower and self.configuration.is_voter(self.me):
             self.start_election(ctx, transfer=True)
 
-    def transfer_settled(self, ctx: Context, leader: NodeId) -> None:
-        """End a pending leadership transfer when a new leader becomes known.
+    def become_follower(self, ctx: Context, term: int, leader: NodeId | None) -> None:
+        """Resolve a pending transfer once the new leader is known."""
+        super().become_follower(ctx, term, leader)
+        if leader is not None:
+            self.resolve_transfer(ctx, leader)
 
-        The transfer succeeded if the new leader is the transfer's target.
-        """
+    def become_leader(self, ctx: Context) -> None:
+        """Fail a pending transfer, because this server was elected again."""
+        self.resolve_transfer(ctx, self.me)
+        super().become_leader(ctx)
+
+    def step_down(self, ctx: Context) -> None:
+        """Allow leases again in later terms."""
+        super().step_down(ctx)
+        self.handed_over = False
+
+    def resolve_transfer(self, ctx: Context, leader: NodeId) -> None:
+        """End a pending transfer, which succeeded if ``leader`` is its target."""
         if self.transfer is not None:
             to = self.transfer.to
             self.end_transfer(ctx, done=leader == to, why=f"{leader} leads instead of {to}")
 
     @on_timer(TransferDue)
-    def miss_transfer(self, ctx: Context, t: TransferDue) -> None:
+    def on_transfer_timeout(self, ctx: Context, t: TransferDue) -> None:
         """Abort a leadership transfer that has timed out."""
         if self.transfer is not None:
             self.end_transfer(ctx, done=False, why=f"{self.transfer.to} took too long")
 
     def end_transfer(self, ctx: Context, *, done: bool, why: str) -> None:
-        """End a leadership transfer and report its outcome to the requester.
-
-        If TimeoutNow was already sent, a failure is reported as indeterminate, because the target
-        may still win its election.
-        """
+        """End a leadership transfer and report its outcome to the requester."""
         assert self.transfer is not None
         transfer, self.transfer = self.transfer, None
         ctx.cancel_timer(TransferDue())
+        # After TimeoutNow the outcome is indeterminate: the target may still win its election.
         failed = info(why) if transfer.told else fail(why)
         answer(ctx, transfer.asker, ok() if done else failed)

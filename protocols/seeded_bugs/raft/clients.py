@@ -29,8 +29,8 @@ class AnswersBeforeCommit(RaftServer):
     A leader change can lose the acknowledged write.
     """
 
-    def take(self, ctx: Context, request: Request) -> None:
-        super().take(ctx, request)
+    def propose_request(self, ctx: Context, request: Request) -> None:
+        super().propose_request(ctx, request)
         _, answer = self.machine.apply(request.command, self.log_time_us)
         self.respond(ctx, request, ok(answer))
 
@@ -53,5 +53,5 @@ class LogTimeFromClock(RaftServer):
     neither leases nor the catch-up of new voters time out.
     """
 
-    def log_now_us(self, ctx: Context, least_us: int = 0) -> int:
+    def new_entry_time_us(self, ctx: Context, least_us: int = 0) -> int:
         return max(ctx.now(), self.log_time_us)

@@ -36,7 +36,7 @@ class CommitsPastVerified(RaftServer):
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
         super().receive_append_entries(ctx, src, m)
-        if m.term == self.current_term and self.matches(m.prev_log_index, m.prev_log_term):
+        if m.term == self.current_term and self.log_matches(m.prev_log_index, m.prev_log_term):
             self.commit_to(ctx, min(m.leader_commit, self.last_index))
 
 
@@ -59,7 +59,7 @@ class CountsLearners(RaftServer):
     An entry can commit without being stored on a majority of the voters.
     """
 
-    def advance_commit(self, ctx: Context) -> None:
+    def advance_commit_index(self, ctx: Context) -> None:
         everybody = Configuration(self.configuration.members())
         index = quorum.committed_index(everybody, self.match_index)
         if self.may_commit(index):

@@ -53,8 +53,8 @@ class VoteErasedOnStepDown(RaftServer):
     It can then vote a second time in that term.
     """
 
-    def follow(self, ctx: Context, term: int, leader: NodeId | None) -> None:
-        super().follow(ctx, term, leader)
+    def become_follower(self, ctx: Context, term: int, leader: NodeId | None) -> None:
+        super().become_follower(ctx, term, leader)
         self.voted_for = None
 
 
@@ -66,7 +66,7 @@ class StaleGrantCounted(RaftServer):
 
     @on(VoteReply)
     def receive_vote_reply(self, ctx: Context, src: NodeId, m: VoteReply) -> None:
-        self.observe_term(ctx, m.term)
+        self.adopt_higher_term(ctx, m.term)
         if self.role is Role.CANDIDATE:
             self.count_vote(ctx, src, granted=m.granted)
 
@@ -102,7 +102,7 @@ class VotesForAnyLog(RaftServer):
     A server that lacks committed entries can be elected and overwrite them.
     """
 
-    def good_enough(self, m: RequestVote | RequestPreVote) -> bool:
+    def is_up_to_date(self, m: RequestVote | RequestPreVote) -> bool:
         return True
 
 
@@ -113,7 +113,7 @@ class LongerLogWins(RaftServer):
     had a bug in comparing votes (SandTable, ZooKeeper#1).
     """
 
-    def good_enough(self, m: RequestVote | RequestPreVote) -> bool:
+    def is_up_to_date(self, m: RequestVote | RequestPreVote) -> bool:
         return m.last_log_index >= self.last_index
 
 
@@ -123,7 +123,7 @@ class VotesTwice(RaftServer):
     It checks the request's term but not votedFor, so two leaders can be elected.
     """
 
-    def could_vote_for(self, term: int, candidate: NodeId) -> bool:
+    def can_vote_for(self, term: int, candidate: NodeId) -> bool:
         return term == self.current_term
 
 
@@ -133,11 +133,11 @@ class VotesForOthersToo(RaftServer):
     In DAOS's Raft, a leader voted for other servers (SandTable, DaosRaft#1).
     """
 
-    def could_vote_for(self, term: int, candidate: NodeId) -> bool:
+    def can_vote_for(self, term: int, candidate: NodeId) -> bool:
         return term == self.current_term and self.voted_for in (None, candidate, self.me)
 
-    def believes_in_leader(self, ctx: Context) -> bool:
-        return self.role is not Role.LEADER and super().believes_in_leader(ctx)
+    def has_live_leader(self, ctx: Context) -> bool:
+        return self.role is not Role.LEADER and super().has_live_leader(ctx)
 
 
 class KeepsLeadingInNewTerm(RaftServer):
@@ -146,10 +146,10 @@ class KeepsLeadingInNewTerm(RaftServer):
     It then leads a term in which it was not elected.
     """
 
-    def observe_term(self, ctx: Context, term: int) -> None:
+    def adopt_higher_term(self, ctx: Context, term: int) -> None:
         if self.role is Role.LEADER and term > self.current_term:
             self.current_term, self.voted_for = term, None
-        super().observe_term(ctx, term)
+        super().adopt_higher_term(ctx, term)
 
 
 class NotSticky(RaftServer):
@@ -158,7 +158,7 @@ class NotSticky(RaftServer):
     A server that was removed, or that cannot receive messages, deposes one leader after another.
     """
 
-    def believes_in_leader(self, ctx: Context) -> bool:
+    def has_live_leader(self, ctx: Context) -> bool:
         return False
 
 
@@ -176,4 +176,4 @@ class WinsByHalf(RaftServer):
             self.start_election(ctx)
         elif half and self.role is Role.CANDIDATE:
             ctx.cancel_timer(ElectionTimeout())
-            self.lead(ctx)
+            self.become_leader(ctx)

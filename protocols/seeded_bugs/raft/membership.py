@@ -26,7 +26,7 @@ class NewMajorityAlone(RaftServer):
     A disjoint majority of the old voters can make conflicting decisions.
     """
 
-    def advance_commit(self, ctx: Context) -> None:
+    def advance_commit_index(self, ctx: Context) -> None:
         index = quorum.majority_index(self.configuration.voters, self.match_index)
         if self.may_commit(index):
             self.commit_to(ctx, index)
@@ -42,8 +42,8 @@ class ChangesBeforeOwnTerm(RaftServer):
     This is the single-server change bug that Ongaro reported on raft-dev in July 2015.
     """
 
-    def why_no_change(self, operation: ChangeMembership) -> str | None:
-        refused = super().why_no_change(operation)
+    def reason_to_reject_change(self, operation: ChangeMembership) -> str | None:
+        refused = super().reason_to_reject_change(operation)
         return None if refused and "committed nothing" in refused else refused
 
 
@@ -53,8 +53,8 @@ class ChangesOverlap(RaftServer):
     After two overlapping single-server changes, old and new majorities need not intersect.
     """
 
-    def why_no_change(self, operation: ChangeMembership) -> str | None:
-        refused = super().why_no_change(operation)
+    def reason_to_reject_change(self, operation: ChangeMembership) -> str | None:
+        refused = super().reason_to_reject_change(operation)
         return None if refused and "under way" in refused else refused
 
 
@@ -64,7 +64,7 @@ class KeepsTruncatedConfiguration(RaftServer):
     The server should fall back to the previous configuration in its log.
     """
 
-    def unadopt_from(self, index: int) -> None:
+    def revert_configurations_from(self, index: int) -> None:
         """Do nothing, so that a truncated configuration entry stays in use (the seeded bug)."""
 
 
@@ -77,7 +77,7 @@ class ForgetsConfiguration(RaftServer):
     def load_configurations(self) -> None:
         super().load_configurations()
         self.configurations = self.configurations[:1]
-        self.use(self.configurations[0][1])
+        self.activate_configuration(self.configurations[0][1])
 
 
 class OnlyVotersStand(RaftServer):
@@ -87,7 +87,7 @@ class OnlyVotersStand(RaftServer):
     """
 
     @property
-    def may_stand(self) -> bool:
+    def promotable(self) -> bool:
         return self.configuration.is_voter(self.me)
 
 
@@ -98,8 +98,8 @@ class StrangersDepose(RaftServer):
     added again.
     """
 
-    def hear_other_term(self, ctx: Context, src: NodeId, term: int) -> None:
-        self.observe_term(ctx, term)
+    def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
+        self.adopt_higher_term(ctx, term)
 
 
 class NoTimeForNewVoters(RaftServer):
@@ -108,6 +108,8 @@ class NoTimeForNewVoters(RaftServer):
     A healthy leader steps down right after a membership change.
     """
 
-    def begin_change(self, ctx: Context, index: int, configuration: Configuration) -> None:
-        self.adopt(index, configuration)
-        self.start_tracking(ctx)
+    def on_configuration_appended(
+        self, ctx: Context, index: int, configuration: Configuration
+    ) -> None:
+        self.adopt_configuration(index, configuration)
+        self.init_next_and_match_index(ctx)

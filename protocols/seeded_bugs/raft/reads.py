@@ -68,9 +68,9 @@ class ReadIndexMixedUp(RaftServer):
     A delayed response releases a newer read at a stale index. etcd prevents this with unique ids.
     """
 
-    def ask_read_index(self, ctx: Context, request: Request) -> None:
+    def request_read_index(self, ctx: Context, request: Request) -> None:
         self.attempts = 0
-        super().ask_read_index(ctx, request)
+        super().request_read_index(ctx, request)
 
 
 class OldRoundConfirms(RaftServer):
@@ -80,7 +80,7 @@ class OldRoundConfirms(RaftServer):
     reads. Fuzzing passed 647 seeds before it exposed this bug.
     """
 
-    def refuse_old_term(
+    def reject_stale_term(
         self, ctx: Context, src: NodeId, m: AppendEntries | InstallSnapshot
     ) -> None:
         ctx.send(src, AppendReply(self.current_term, False, 0, m.round))
@@ -92,14 +92,14 @@ class LeaseFromReply(RaftServer):
     Delayed replies extend the lease beyond the time for which followers withhold their votes.
     """
 
-    def confirm_round(self, ctx: Context, peer: NodeId, number: int) -> None:
+    def record_round_ack(self, ctx: Context, peer: NodeId, number: int) -> None:
         before = self.confirmed_round()
-        super().confirm_round(ctx, peer, number)
+        super().record_round_ack(ctx, peer, number)
         if self.confirmed_round() > before:
             self.lease_from_us = ctx.now()
 
     @on_timer(LeaseDue)
-    def end_lease(self, ctx: Context, t: LeaseDue) -> None:
+    def on_lease_timeout(self, ctx: Context, t: LeaseDue) -> None:
         """Ignore the lease timer that was set when the heartbeats were sent.
 
         This is part of the seeded bug, which measures the lease from the arrival of the replies.
@@ -113,11 +113,11 @@ class LeaseByClockAlone(RaftServer):
     reads for too long.
     """
 
-    def promise(self, ctx: Context) -> None:
+    def promise_not_to_vote(self, ctx: Context) -> None:
         self.heard_us = ctx.now()
 
     @on_timer(LeaseDue)
-    def end_lease(self, ctx: Context, t: LeaseDue) -> None:
+    def on_lease_timeout(self, ctx: Context, t: LeaseDue) -> None:
         """Ignore the lease timer, so that only the wall clock ends a lease (the seeded bug)."""
 
 
@@ -142,5 +142,5 @@ class LeaseUntilQuorumCheck(RaftServer):
     reads).
     """
 
-    def lease_holds(self, ctx: Context) -> bool:
+    def has_valid_lease(self, ctx: Context) -> bool:
         return self.committed_in_own_term

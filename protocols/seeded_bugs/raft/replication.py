@@ -24,9 +24,9 @@ class ErasesMatchingEntries(RaftServer):
     A delayed AppendEntries erases entries that were acknowledged since (RaftOS issue 26).
     """
 
-    def store_entries(self, index: int, entries: tuple[Entry, ...]) -> None:
+    def truncate_and_append(self, index: int, entries: tuple[Entry, ...]) -> None:
         self.log = self.log.truncate(max(index, self.log.first))
-        super().store_entries(index, entries)
+        super().truncate_and_append(index, entries)
 
 
 class HeartbeatErases(RaftServer):
@@ -37,7 +37,9 @@ class HeartbeatErases(RaftServer):
 
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
-        current = m.term >= self.current_term and self.matches(m.prev_log_index, m.prev_log_term)
+        current = m.term >= self.current_term and self.log_matches(
+            m.prev_log_index, m.prev_log_term
+        )
         if current and not m.entries:
             self.log = self.log.truncate(max(m.prev_log_index + 1, self.log.first))
         super().receive_append_entries(ctx, src, m)
@@ -49,7 +51,7 @@ class NoConsistencyCheck(RaftServer):
     Logs diverge below the commit index, as WRaft's did (SandTable, WRaft#1, #2).
     """
 
-    def matches(self, index: int, term: int) -> bool:
+    def log_matches(self, index: int, term: int) -> bool:
         return index <= self.last_index
 
 
@@ -72,10 +74,10 @@ class NextBelowMatch(RaftServer):
     PySyncObj and WRaft had this bug (SandTable, PySyncObj#3, WRaft#7).
     """
 
-    def back_up(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
+    def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
         self.next_index = self.next_index.set(peer, max(1, m.index))
         self.progress = self.progress.set(peer, Progress.PROBE)
-        self.probe(ctx, peer)
+        self.send_probe(ctx, peer)
 
 
 class StaleLeaderHeard(RaftServer):
@@ -87,4 +89,4 @@ class StaleLeaderHeard(RaftServer):
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
         super().receive_append_entries(ctx, src, m)
-        self.hear_leader(ctx)
+        self.record_leader_contact(ctx)

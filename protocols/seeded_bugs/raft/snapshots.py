@@ -23,7 +23,7 @@ class SnapshotOverwritesNewer(RaftServer):
     A delayed duplicate rolls the state machine back.
     """
 
-    def holds(self, index: int, term: int) -> bool:
+    def has_logged_or_committed(self, index: int, term: int) -> bool:
         return False
 
 
@@ -34,7 +34,7 @@ class SnapshotHeldByIndex(RaftServer):
     leader's entries.
     """
 
-    def holds(self, index: int, term: int) -> bool:
+    def has_logged_or_committed(self, index: int, term: int) -> bool:
         return index <= self.last_index
 
 
@@ -44,8 +44,8 @@ class SnapshotKeepsOldConfiguration(RaftServer):
     A server that missed a membership change keeps using the old members.
     """
 
-    def install(self, ctx: Context, m: InstallSnapshot) -> None:
-        super().install(ctx, replace(m, configuration=self.configuration))
+    def install_snapshot(self, ctx: Context, m: InstallSnapshot) -> None:
+        super().install_snapshot(ctx, replace(m, configuration=self.configuration))
 
 
 class SnapshotWithoutSessions(RaftServer):
@@ -54,5 +54,5 @@ class SnapshotWithoutSessions(RaftServer):
     A server that installs one applies a retried command twice and diverges.
     """
 
-    def chunks_of(self, snapshot: Snapshot) -> tuple[Chunk, ...]:
-        return tuple(c for c in super().chunks_of(snapshot) if c.kind == "machine")
+    def split_into_chunks(self, snapshot: Snapshot) -> tuple[Chunk, ...]:
+        return tuple(c for c in super().split_into_chunks(snapshot) if c.kind == "machine")

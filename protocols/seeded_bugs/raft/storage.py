@@ -42,6 +42,6 @@ class LeaderCountsUnsynced(AcksBeforeSync):
     leader counts itself after the fsync.
     """
 
-    def store_entries(self, index: int, entries: tuple[Entry, ...]) -> None:
-        super().store_entries(index, entries)
+    def truncate_and_append(self, index: int, entries: tuple[Entry, ...]) -> None:
+        super().truncate_and_append(index, entries)
         self.synced = self.log

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from splitbrain._compat.keywords import translate_keywords
+from splitbrain._compat.raft_bases import restore_raft_extensions
 
 _TABLE = "__former_names__"  # on a base class: the renames that it introduces
 _LINKED = "__linked_names__"  # on each subclass: the (former, current) pairs that apply to it
@@ -51,6 +52,7 @@ def link(cls: type) -> None:
     """Add the aliases that ``cls`` and its mixins need. Call this once the class is complete."""
     if not hasattr(cls, _TABLE):
         return
+    restore_raft_extensions(cls)
     rows = [row for base in cls.__mro__ for row in vars(base).get(_TABLE, ())]
     renames = frozenset((old, new) for old, new, _ in rows if old != new)
     clashes = _find_clashes(cls, renames)
@@ -89,7 +91,8 @@ def _can_override(base: type, name: str, cls: type) -> bool:
 
 def _with_subclasses(cls: type) -> Iterator[type]:
     yield cls
-    for subclass in type.__subclasses__(cls):
+    subclasses: list[type] = type.__subclasses__(cls)
+    for subclass in subclasses:
         yield from _with_subclasses(subclass)
 
 
@@ -116,7 +119,7 @@ def _accept_both_keywords(cls: type, name: str, keywords: dict[str, str]) -> Non
         names |= {new: old for old, new in keywords.items() if old in has and new not in has}
         if names and not names.keys() <= getattr(function, "__translates__", frozenset()):
             wrapper = translate_keywords(method, names)
-            getattr(wrapper, "__func__", wrapper).__translates__ = frozenset(names)
+            vars(getattr(wrapper, "__func__", wrapper))["__translates__"] = frozenset(names)
             setattr(cls, name, wrapper)
 
 

@@ -83,8 +83,8 @@ def leader(slip: Slip) -> type[RaftServer]:
     """Return a server class that applies the bug on each heartbeat once it has 25 entries."""
 
     class Leader(RaftServer):
-        def beat(self, ctx: Context) -> None:
-            super().beat(ctx)
+        def broadcast_heartbeat(self, ctx: Context) -> None:
+            super().broadcast_heartbeat(ctx)
             if self.commit_index >= 25 and len(self.log) > 2:
                 slip(self)
 
@@ -122,14 +122,14 @@ class LeadsAtOnce(RaftServer):
 
     def count_vote(self, ctx: Context, voter: NodeId, *, granted: bool) -> None:
         if self.role is Role.CANDIDATE:
-            self.lead(ctx)
+            self.become_leader(ctx)
 
 
 class LearnerLeads(LeadsAtOnce):
     """Becomes leader although it is a non-voting member."""
 
-    def expect_leader(self, ctx: Context) -> None:
-        super().expect_leader(ctx)
+    def reset_election_timer(self, ctx: Context) -> None:
+        super().reset_election_timer(ctx)
         if self.role is Role.FOLLOWER and not self.configuration.is_voter(self.me):
             self.start_election(ctx)
 
@@ -150,31 +150,31 @@ class LosesItsLog(RaftServer):
             self.log = self.log.truncate(self.log.first)
         super().start_election(ctx, transfer=transfer)
 
-    def good_enough(self, m: object) -> bool:
+    def is_up_to_date(self, m: object) -> bool:
         return True
 
 
 class StoresOther(RaftServer):
     """Stores different entries than it received."""
 
-    def store_entries(self, index: int, entries: tuple[Entry, ...]) -> None:
+    def truncate_and_append(self, index: int, entries: tuple[Entry, ...]) -> None:
         if self.me == "n1":
             entries = tuple(replace(entry, command=NOOP) for entry in entries)
-        super().store_entries(index, entries)
+        super().truncate_and_append(index, entries)
 
 
 class CommitsAll(RaftServer):
     """Treats its whole log as committed on becoming leader (Raft figure 8)."""
 
-    def lead(self, ctx: Context) -> None:
-        super().lead(ctx)
+    def become_leader(self, ctx: Context) -> None:
+        super().become_leader(ctx)
         self.commit_to(ctx, self.last_index)
 
 
 class CommitsAlone(RaftServer):
     """Commits entries without waiting for a majority."""
 
-    def advance_commit(self, ctx: Context) -> None:
+    def advance_commit_index(self, ctx: Context) -> None:
         self.commit_to(ctx, self.last_index)
 
 
@@ -190,15 +190,15 @@ class SpoilsSnapshots(RaftServer):
 class ChangesAtWill(RaftServer):
     """Starts a membership change before the previous one is committed."""
 
-    def why_no_change(self, operation: object) -> str | None:
+    def reason_to_reject_change(self, operation: object) -> str | None:
         return None if self.role is Role.LEADER else "not leader"
 
 
 class KeepsLease(RaftServer):
     """Keeps serving lease reads after transferring leadership."""
 
-    def target_matched(self, ctx: Context, peer: NodeId, index: int) -> None:
-        super().target_matched(ctx, peer, index)
+    def send_timeout_now_if_caught_up(self, ctx: Context, peer: NodeId, index: int) -> None:
+        super().send_timeout_now_if_caught_up(ctx, peer, index)
         self.handed_over = False
 
     @on(RequestVote)
@@ -296,12 +296,12 @@ WRONG: dict[str, tuple[Any, ...]] = {
 class AppliesLate(RaftServer):
     """Compacts its log up to the commit index before updating its applied index."""
 
-    def hear_follower(self, ctx, peer, number):
+    def on_follower_reply(self, ctx, peer, number):
         self.last_applied = self.commit_index
-        super().hear_follower(ctx, peer, number)
+        super().on_follower_reply(ctx, peer, number)
 
-    def after_applying(self, ctx):
-        super().after_applying(ctx)
+    def resume_waiting_work(self, ctx):
+        super().resume_waiting_work(ctx)
         if self.role is Role.LEADER and self.snapshot_index == self.commit_index == self.last_index:
             self.last_applied -= 1
 

@@ -161,7 +161,7 @@ class KeepsNoSessions(RaftServer):
 class VotesForAnyLog(RaftServer):
     """A buggy server without the election restriction (§5.4.1)."""
 
-    def good_enough(self, m: object) -> bool:
+    def is_up_to_date(self, m: object) -> bool:
         return True
 
 

@@ -227,7 +227,7 @@ def test_torn_snapshot_write_is_repaired_at_restart() -> None:
 
 def test_sessions_travel_in_the_snapshot() -> None:
     s = applied(3, snapshot_every=3, chunk=1)
-    chunks = s.chunks_of(s.snapshot)
+    chunks = s.split_into_chunks(s.snapshot)
     other = figure2(term=1)
     for number, piece in enumerate(chunks):
         message = InstallSnapshot(1, 3, 1, MEMBERS, 0, number, piece, number + 1 == len(chunks))
