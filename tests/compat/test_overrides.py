@@ -1,0 +1,392 @@
+"""Subclasses that were written for the former method names behave as they did."""
+
+import abc
+import cProfile
+import dataclasses
+import pstats
+import warnings
+
+import pytest
+
+import splitbrain as sb
+from splitbrain._compat.members import register
+from splitbrain.protocols.consensus.raft.election import Election
+from splitbrain.protocols.consensus.raft.messages import AppendEntries, RequestVote, VoteReply
+from splitbrain.protocols.consensus.raft.replication import Replication
+from splitbrain.protocols.consensus.raft.server import RaftServer, Role
+from splitbrain.protocols.consensus.raft.snapshots import Snapshots
+from splitbrain.protocols.consensus.raft.state import ElectionTimeout, HeartbeatDue
+from splitbrain.protocols.seeded_bugs.raft.elections import VoteErasedOnStepDown
+from tests.protocols.consensus.raft.single_server import (
+    accept,
+    append,
+    crashed,
+    elected,
+    fire,
+    hear,
+    put,
+    sent,
+    server,
+)
+
+
+@sb.observation
+class Note:
+    text: str
+
+
+@sb.timer
+class Ambition:
+    pass
+
+
+def lead_one_term(cls):
+    """Return the effects of a server that is elected, sends heartbeats and is deposed."""
+    one = server(1, kind=cls, pre_vote=False)
+    return [
+        *fire(one, ElectionTimeout()),
+        *hear(one, "n2", VoteReply(2, True)),
+        *hear(one, "c1", put(7)),
+        *fire(one, HeartbeatDue()),
+        *hear(one, "n3", append(3, (1, 1))),
+    ]
+
+
+def is_note(effect):
+    return isinstance(effect, sb.Observe) and isinstance(effect.observation, Note)
+
+
+def notes(cls):
+    """Return a subclass's notes, after checking that its other effects are RaftServer's."""
+    effects = lead_one_term(cls)
+    assert [one for one in effects if not is_note(one)] == lead_one_term(RaftServer)
+    return [one.observation.text for one in effects if is_note(one)]
+
+
+class Old(RaftServer):
+    def lay_down(self, ctx):
+        ctx.observe(Note(f"old: {self.role.name}"))
+        super().lay_down(ctx)
+        ctx.observe(Note(f"old: {self.role.name}"))
+
+
+class OldMixin:
+    def lay_down(self, ctx):
+        ctx.observe(Note("mixin"))
+        super().lay_down(ctx)
+
+    def follow(self, ctx, term, leader):
+        ctx.observe(Note("follow"))
+        super().follow(ctx, term, leader)
+
+
+def test_an_override_runs_once_around_the_bundled_method():
+    assert notes(Old) == ["old: LEADER", "old: FOLLOWER"]
+
+
+def test_an_override_without_super_replaces_the_bundled_method():
+    class Lenient(RaftServer):
+        def good_enough(self, m):
+            return True
+
+    behind = RequestVote(2, 0, 0)
+    assert sent(hear(server(1), "n2", behind)) == [VoteReply(2, False)]
+    assert sent(hear(server(1, kind=Lenient), "n2", behind)) == [VoteReply(2, True)]
+
+
+def test_an_override_can_name_its_base_class():
+    class Explicit(RaftServer):
+        def lead(self, ctx):
+            RaftServer.lead(self, ctx)
+            ctx.observe(Note("led"))
+
+    assert notes(Explicit) == ["led"]
+
+
+def test_former_and_current_names_form_one_chain():
+    class New(Old):
+        def step_down(self, ctx):
+            ctx.observe(Note("new"))
+            super().step_down(ctx)
+
+    class Both(OldMixin, New):
+        pass
+
+    assert notes(Both) == ["follow", "mixin", "new", "old: LEADER", "old: FOLLOWER"]
+
+
+@pytest.mark.parametrize("mark", [sb.on_timer(ElectionTimeout), lambda handler: handler])
+def test_an_overridden_handler_receives_its_events(mark):
+    class Handler(RaftServer):
+        @mark
+        def miss_leader(self, ctx, t):
+            ctx.observe(Note("timeout"))
+            super().miss_leader(ctx, t)
+
+    class Newer(Handler):
+        def on_election_timeout(self, ctx, t):
+            ctx.observe(Note("newer"))
+            super().on_election_timeout(ctx, t)
+
+    assert notes(Handler) == ["timeout"]
+    assert notes(Newer) == ["newer", "timeout"]
+
+
+@pytest.mark.parametrize("never", [property(lambda self: False), False])
+def test_an_overridden_property_is_used(never):
+    passive = type("Passive", (RaftServer,), {"may_stand": never})
+    assert sent(fire(server(kind=passive), ElectionTimeout())) == []
+    assert server().may_stand
+
+
+def test_a_mixin_is_reached_through_a_bundled_subclass():
+    class Between(OldMixin, RaftServer):
+        pass
+
+    class Mixed(VoteErasedOnStepDown, Between):
+        pass
+
+    assert notes(Mixed) == ["follow", "mixin"]
+
+
+def test_a_mixin_is_unchanged_for_its_other_users():
+    class Mixed(OldMixin, RaftServer):
+        pass
+
+    class Ladder:
+        def step_down(self):
+            return "one rung"
+
+    assert type("Other", (OldMixin, Ladder), {})().step_down() == "one rung"
+    assert not hasattr(OldMixin(), "step_down")
+
+
+def test_a_mixin_may_extend_one_part_of_the_server():
+    class Part(Election):
+        def lead(self, ctx):
+            ctx.observe(Note("part"))
+            super().lead(ctx)
+
+    class Whole(Part, RaftServer, abc.ABC):
+        pass
+
+    assert notes(Whole) == ["part"]
+
+
+@pytest.mark.parametrize("part", [Replication, Snapshots])
+def test_a_server_built_on_a_part_keeps_the_features_that_the_part_had(part):
+    class Mine(part):
+        def on_start(self, ctx):
+            self.load_configurations()
+            self.expect_leader(ctx)
+
+    assert notes(Mine) == []
+
+
+def test_a_former_keyword_is_accepted():
+    class Prober(RaftServer):
+        @sb.on_timer(Ambition)
+        def poke(self, ctx, t):
+            self.probe(ctx, "n2", most=0)
+            self.probe(ctx, "n2")
+
+    effects = fire(elected(server(1, kind=Prober)), Ambition())
+    assert [len(message.entries) for message in sent(effects)] == [0, 1]
+
+
+def test_an_override_receives_the_former_keyword():
+    class Prober(RaftServer):
+        def probe(self, ctx, peer, *, most=None):
+            ctx.observe(Note(f"{peer} {most}"))
+            super().probe(ctx, peer, most=most)
+
+    assert notes(Prober) == ["n2 None", "n3 None", "n2 0", "n3 0"]
+
+
+# -- members that already had a current name ----------------------------------------------
+
+
+def test_an_own_method_beside_the_former_name_stays_separate():
+    class Helper(RaftServer):
+        def lead(self, ctx):
+            self.become_leader(ctx)
+            super().lead(ctx)
+
+        def become_leader(self, ctx):
+            ctx.observe(Note("helper"))
+
+    class Child(Helper):
+        def become_leader(self, ctx):
+            ctx.observe(Note("child"))
+            super().become_leader(ctx)
+
+    assert notes(Helper) == ["helper"]
+    assert notes(Child) == ["child", "helper"]
+
+
+def test_an_own_method_may_call_the_former_name():
+    class Usurper(RaftServer):
+        @sb.on_timer(Ambition)
+        def seize(self, ctx, t):
+            self.become_leader(ctx)
+
+        def become_leader(self, ctx):
+            ctx.observe(Note("coup"))
+            self.lead(ctx)
+
+    assert notes(Usurper) == []
+    one = server(kind=Usurper)
+    assert sb.Observe(Note("coup")) in fire(one, Ambition())
+    assert one.role is Role.LEADER
+
+
+def test_an_own_handler_keeps_its_timer_and_leaves_the_bundled_one():
+    class Ambitious(RaftServer):
+        @sb.on_timer(Ambition)
+        def on_election_timeout(self, ctx, t):
+            ctx.observe(Note("own"))
+
+    assert notes(Ambitious) == []
+    assert fire(server(kind=Ambitious), Ambition()) == (sb.Observe(Note("own")),)
+
+
+def test_an_own_method_with_other_arguments_stays_separate():
+    class Counting(RaftServer):
+        def campaign(self):  # a method that RaftServer gained, not a renamed one
+            return f"campaign {self.current_term}"
+
+        def start_election(self, ctx, *, transfer=False):
+            super().start_election(ctx, transfer=transfer)
+            ctx.observe(Note(self.campaign()))
+
+    assert notes(Counting) == ["campaign 2"]
+
+
+def test_an_own_field_and_parameter_stay_separate():
+    class Counting(RaftServer):
+        promotable: bool = False
+        step_down: int = sb.durable(0)
+
+        def lay_down(self, ctx):
+            self.step_down += 1
+            ctx.observe(Note(f"{self.step_down} {self.promotable}"))
+            super().lay_down(ctx)
+
+    assert notes(Counting) == ["1 False"]
+    one = elected(server(kind=Counting))
+    hear(one, "n2", append(9, (0, 0)))
+    assert crashed(one).step_down == 1
+
+
+def test_an_ambiguous_method_keeps_its_old_meaning_with_a_warning():
+    with pytest.warns(UserWarning, match=r"Unclear\.become_leader .* super\(\)\.become_leader"):
+
+        class Unclear(RaftServer):
+            @sb.on_timer(Ambition)
+            def seize(self, ctx, t):
+                self.become_leader(ctx)
+
+            def become_leader(self, ctx):
+                ctx.observe(Note("own"))
+
+    assert notes(Unclear) == []
+
+
+# -- classes that use the current names ---------------------------------------------------
+
+
+def override(method):
+    method.__override__ = True  # as typing.override does, from Python 3.12
+    return method
+
+
+class Replaces(RaftServer):
+    def is_up_to_date(self, m):
+        return True
+
+
+class ReplacesAndCalls(RaftServer):
+    def is_up_to_date(self, m):
+        return True
+
+    def can_vote_for(self, term, candidate):
+        return self.is_up_to_date(None) and super().can_vote_for(term, candidate)
+
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        self.reset_election_timer(ctx)
+
+
+class SaysSo(RaftServer):
+    @override
+    def is_up_to_date(self, m):
+        return True
+
+    def would_accept(self, m):
+        return self.is_up_to_date(m)
+
+
+@pytest.mark.parametrize("cls", [Replaces, ReplacesAndCalls, SaysSo])
+def test_a_current_name_overrides(cls):
+    assert sent(hear(server(1, kind=cls), "n2", RequestVote(2, 0, 0))) == [VoteReply(2, True)]
+    assert server(kind=cls).good_enough(None)
+
+
+def test_a_replaced_handler_overrides_under_its_current_name():
+    class Passive(RaftServer):
+        @sb.on_timer(ElectionTimeout)
+        def on_election_timeout(self, ctx, t):
+            ctx.observe(Note("passive"))
+
+    effects = sb.step(server(kind=Passive), sb.Fire(ElectionTimeout()))
+    assert effects == (sb.Observe(Note("passive")),)
+    assert Passive.miss_leader is Passive.on_election_timeout
+
+
+def test_a_new_parameter_may_have_a_former_name():
+    class Rhythmic(RaftServer):
+        beat: int = 3
+
+    assert notes(Rhythmic) == []
+
+
+def test_current_names_run_no_compatibility_code():
+    def files_used(cls):
+        one = elected(server(1, kind=cls))
+        with cProfile.Profile() as profile:
+            accept(one, "n2", 2)
+            assert any(isinstance(m, AppendEntries) for m in sent(fire(one, HeartbeatDue())))
+            hear(one, "n3", append(9, (0, 0)))
+        return " ".join(file for file, _, _ in pstats.Stats(profile).stats)
+
+    assert "members.py" in files_used(Old)
+    assert "members.py" not in files_used(Replaces)
+
+
+# -- classes other than processes ---------------------------------------------------------
+
+
+def test_an_ordinary_class_forwards_overrides_fields_and_keywords():
+    @dataclasses.dataclass
+    class Queue:
+        __module__ = "splitbrain.example"
+        limit: int = 1
+
+        def is_full(self, size):
+            return size >= self.limit
+
+        def accept(self, size=0):
+            return not self.is_full(size=size)
+
+    keywords = {"__init__": {"most": "limit"}, "accept": {"n": "size"}, "is_full": {"n": "size"}}
+    register(Queue, {"most": "limit", "brims": "is_full"}, keywords)
+
+    with warnings.catch_warnings(action="error"):
+
+        class Roomy(Queue):
+            def brims(self, n):
+                return super().brims(n=n - 1)
+
+    assert not Queue(most=2).accept(n=2)
+    assert Roomy(most=2).accept(size=2)
+    assert dataclasses.replace(Queue(), most=5).most == 5
