@@ -19,7 +19,7 @@ from random import Random
 from typing import Any
 
 from benchmarks import Measurement
-from splitbrain.sim.check.consistency import judge
+from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.consistency_models import models_of
 from splitbrain.sim.history import History, Operation
 
@@ -112,7 +112,7 @@ def _rows(store: str, count: int) -> list[Measurement]:
     rows, given = [], history(store, count)
     for name in models_of("operations"):
         began = time.process_time()
-        verdict = judge(given, consistencies=[name])[name].verdict
+        verdict = check_consistency(given, consistencies=[name])[name].verdict
         seconds, limit = time.process_time() - began, LIMIT_S.get(name, 10.0)
         ok = seconds <= limit
         rows.append(

@@ -46,9 +46,9 @@ def measure(mistake: SeededBug, searches: int, cap: int = CAP) -> Measurement:
     found = [search(scenario, 1 + 1000 * k, cap) for k in range(searches)]
     missed = sum(count is None for count, _ in found)
     seeds = median(cap if count is None else count for count, _ in found)
-    most = max(cap if count is None else count for count, _ in found)
+    max_seeds = max(cap if count is None else count for count, _ in found)
     seconds = median(taken for _, taken in found)
-    note = f"{scenario.name}: {seconds:.2f} s, at most {most:g} seeds"
+    note = f"{scenario.name}: {seconds:.2f} s, at most {max_seeds:g} seeds"
     note += f", {missed} of {searches} searches found nothing" if missed else ""
     return Measurement(mistake.name, seeds, "seeds", target="caught", ok=not missed, note=note)
 

@@ -11,7 +11,7 @@ from resource import RUSAGE_SELF, getrusage
 from typing import Any
 
 from benchmarks import Measurement
-from splitbrain.sim.check.consistency import judge
+from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.history import History, Operation
 
 TARGET_S = 60.0  # for 100,000 list-append transactions
@@ -61,7 +61,7 @@ def run(smoke: bool) -> list[Measurement]:
         history = store(count, lists=lists)
         for isolation in ("serializable", "strict-serializable"):
             began = time.process_time()
-            result = judge(history, consistencies=[isolation])[isolation]
+            result = check_consistency(history, consistencies=[isolation])[isolation]
             seconds = time.process_time() - began
             assert result.verdict == "ok", result
             name = f"{count:,} transactions of {'lists' if lists else 'registers'}, {isolation}"

@@ -50,7 +50,7 @@ INTERNAL_BASES = ("Component", "SessionClient")
 INTERNAL_MEMBERS = {
     "FieldError": ("under",),
     "HistoryError": ("at", "within"),
-    "Model": ("memories", "timeouts_of"),
+    "Model": ("history_variables", "timeouts_of", "traitors"),
     "Program": ("has_files", "file_changes", "check_parameters", "on_start"),
     "ProtocolError": ("of_field",),
     "Rpc": ("incarnation", "pending"),

@@ -67,17 +67,17 @@ class RetryBudget:
     """A token bucket that limits retries.
 
     Each new call adds ``ratio`` tokens, each retry costs one token, and the bucket holds at most
-    ``most``.
+    ``max_tokens``.
     """
 
-    def __init__(self, ratio: float = 0.5, most: float = 100.0) -> None:
-        self.tokens = most
+    def __init__(self, ratio: float = 0.5, max_tokens: float = 100.0) -> None:
+        self.tokens = max_tokens
         self._ratio = ratio
-        self._most = most
+        self._max_tokens = max_tokens
 
     def earn(self) -> None:
         """Add tokens to the retry budget; called once for each new call."""
-        self.tokens = min(self._most, self.tokens + self._ratio)
+        self.tokens = min(self._max_tokens, self.tokens + self._ratio)
 
     def take(self) -> bool:
         """Consume one retry token; return False if none is available."""

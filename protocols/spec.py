@@ -99,7 +99,7 @@ class Spec:
         self.timers: dict[type, Callable[..., None]] = tables["on_timer"]
         self.operations: dict[type, Callable[..., None]] = tables["on_operation"]
         self.observations: dict[type, Callable[..., None]] = tables["on_observation"]
-        self.wary = bool(self.inner)  # whether every step must be validated: see `_scan`
+        self.validate_every_step = bool(self.inner)  # `_scan` may set it, too
         self._few = 1 < self.size <= 30 and not any(
             getattr(b, "__slots__", ()) for b in cls.__mro__
         )
@@ -136,7 +136,7 @@ class Spec:
             if isinstance(member, FunctionType) and member is not _init  # ours, not the user's
             for name in _attributes_set(member.__code__)
         }
-        self.wary |= not set_somewhere <= self.declared.keys()
+        self.validate_every_step |= not set_somewhere <= self.declared.keys()
         if names := tuple(name for name in self.params if name in set_somewhere):
             for table in (self.handlers, self.timers, self.operations, self.observations):
                 table.update({what: _guarded(one, names) for what, one in table.items()})

@@ -70,10 +70,10 @@ def build(scenario: Scenario, seed: int) -> Cluster:
         if scenario.service is not None:
             hosted.service = scenario.service.sampler(cluster.streams["service"])
         if scenario.disk_sync is not None:
-            hosted.own_disk().sync_us = scenario.disk_sync.sampler(cluster.streams["disk"])
+            hosted.ensure_disk().sync_us = scenario.disk_sync.sampler(cluster.streams["disk"])
         if node in scenario.clocks:
             hosted.clock = NodeClock(*scenario.clocks[node])
-        hosted.refresh()
+        hosted.refresh_flags()
     return cluster
 
 
@@ -101,9 +101,11 @@ class ActiveRun:
         if nemesis is None or not faults:
             return
         written, ends = self.scenario.faults.faults, tuple(ENDINGS.values())
-        kept = [one for one in injector.coming() if one in written or isinstance(one, ends)]
+        kept = [
+            one for one in injector.upcoming_faults() if one in written or isinstance(one, ends)
+        ]
         injector.triggers.disarm(keep=written)
-        begun = [one for one in injector.begun() if one.timed or one.fault in written]
+        begun = [one for one in injector.started_faults() if one.timed or one.fault in written]
         drawn = draw_future_faults(
             nemesis,
             self.scenario.nodes,
@@ -113,11 +115,11 @@ class ActiveRun:
             **_fault_targets(self.scenario),
         )
         coming = (*kept, *drawn.faults)
-        injector.replace_coming(coming, [describe(fault) for fault in coming])
+        injector.replace_upcoming(coming, [describe(fault) for fault in coming])
 
     def result(self, error: RunError | None = None) -> RunResult:
         """Return the run so far, without evaluating checks; ``error`` is a protocol's exception."""
-        usage = self.injector.settle()
+        usage = self.injector.collect_usage()
         plan = Plan(tuple(one.fault for one in usage))
         return RunResult(
             self.scenario,
@@ -159,12 +161,12 @@ def begin(
     def note(now: int, node: NodeId, observation: object) -> None:
         if recorder is None and type(observation) in TRACE_ONLY:
             return
-        by, number = nodes.get(node) or twins.named(node), len(observations)
+        by, number = nodes.get(node) or twins.find(node), len(observations)
         assert by is not None
         observations.append((now, node, observation, by.step_cause))
         if by.disk is not None:
             unstored.add(number)
-            by.when_stored(lambda: unstored.discard(number))
+            by.when_durable(lambda: unstored.discard(number))
 
     cluster.observers.append(note)
     injector = Injector(
@@ -262,7 +264,7 @@ def _complete(
         run.cluster.start()
         activate_coverage_conditions(run.attached.get(KEY, {}), run.cluster, scenario)
         _advance(run.cluster, scenario.duration_us, progress, work_us)
-        run.cluster.look_over()
+        run.cluster.validate_final_states()
     except RunError as error:
         if raises or isinstance(error, CannotRun):
             raise

@@ -58,7 +58,7 @@ class Engine(Environment):
 
     def __init__(self, initial_time: int = 0, *, tie_break: Random | None = None) -> None:
         if type(initial_time) is not int:
-            raise _not_an_int("initial_time", initial_time)
+            raise _not_an_int_error("initial_time", initial_time)
         super().__init__(initial_time)
         self._key = -1  # of the latest entry
         self._reserved_keys = 0  # keys handed out by next_key and not used yet
@@ -90,7 +90,7 @@ class Engine(Environment):
             self._key = key = self._key + 1
             heappush(self._queue, (self.now + delay_us, key, fn, arg))
         else:
-            raise _bad_time("delay", delay_us, 0)
+            raise _invalid_time_error("delay", delay_us, 0)
 
     def call_at(self, time_us: int, fn: Callable[[A], object], arg: A) -> None:
         """Schedule ``fn(arg)`` at ``time_us``, which must be an int and not in the past."""
@@ -103,7 +103,7 @@ class Engine(Environment):
         """
         self._key = key = self._key + 1
         self._reserved_keys += 1
-        return key if self._ties is None else key + self._tie()
+        return key if self._ties is None else key + self._draw_tie_breaker()
 
     def call_at_key(self, time_us: int, key: int, fn: Callable[[A], object], arg: A) -> None:
         """Schedule ``fn(arg)`` at ``time_us`` with an ordering key from :meth:`next_key`.
@@ -112,7 +112,7 @@ class Engine(Environment):
         comparing two entries with the same time and key raises TypeError.
         """
         if type(time_us) is not int or time_us < self.now:
-            raise _bad_time("time", time_us, self.now)
+            raise _invalid_time_error("time", time_us, self.now)
         self._reserved_keys -= 1
         self.push((time_us, key, fn, arg))
 
@@ -133,7 +133,7 @@ class Engine(Environment):
         """
         self._key = key = self._key + 1
         if self._ties is not None:
-            key += self._tie()
+            key += self._draw_tie_breaker()
         alarm.key = key
         alarm.due = alarm.entry_at = due = self.now + delay_us
         later = self.later
@@ -158,19 +158,19 @@ class Engine(Environment):
         self.call_at_key(time_us, rank - _FIRST, fn, arg)
 
     @property
-    def plain_queue(self) -> list[Entry] | None:
+    def raw_heap(self) -> list[Entry] | None:
         """The raw heap of the event queue, or None if simultaneous events are ordered randomly.
 
         Performance-critical code pushes to this heap directly instead of calling ``call_later``.
         """
         return self._queue if self._ties is None else None
 
-    def waiting(self) -> list[Entry]:
+    def pending_entries(self) -> list[Entry]:
         """List the pending entries of the event queue, in the order they were scheduled."""
         self._flush_buckets()
         return sorted(self._queue, key=lambda entry: entry[1] % _BAND)
 
-    def exchange(self, entry: Entry, fn: Callable[[A], object], arg: A) -> None:
+    def replace_callback(self, entry: Entry, fn: Callable[[A], object], arg: A) -> None:
         """Replace the callback of an event queue entry without changing when it runs."""
         self._flush_buckets()
         at = next(index for index, one in enumerate(self._queue) if one is entry)
@@ -178,11 +178,11 @@ class Engine(Environment):
 
     def _call_later_tied(self, delay_us: int, fn: Callable[[A], object], arg: A) -> None:
         if type(delay_us) is not int or delay_us < 0:
-            raise _bad_time("delay", delay_us, 0)
+            raise _invalid_time_error("delay", delay_us, 0)
         self._key = key = self._key + 1
-        heappush(self._queue, (self.now + delay_us, key + self._tie(), fn, arg))
+        heappush(self._queue, (self.now + delay_us, key + self._draw_tie_breaker(), fn, arg))
 
-    def _tie(self) -> int:
+    def _draw_tie_breaker(self) -> int:
         """Draw the random bits that decide the order of simultaneous events.
 
         They form the high bits of a queue entry's tie-breaking key, above the sequence number.
@@ -198,7 +198,7 @@ class Engine(Environment):
         if priority != NORMAL:
             key += (priority - NORMAL) * self._band
         elif self._ties is not None:
-            key += self._tie()
+            key += self._draw_tie_breaker()
         heappush(self._queue, (self.now + delay, key, self._fire_event, event))
 
     def _fire(self, event: Event) -> None:
@@ -221,7 +221,7 @@ class Engine(Environment):
     def peek(self) -> SimTime:
         """Return the time of the next scheduled event, or infinity if there is none."""
         first: SimTime = self._queue[0][0] if self._queue else Infinity
-        return first if first < self.later.edge else min(first, self.later.first())
+        return first if first < self.later.edge else min(first, self.later.earliest_time())
 
     def step(self) -> None:
         """Process the next scheduled event, or raise EmptySchedule if there is none."""
@@ -306,7 +306,7 @@ class Engine(Environment):
             ValueError: If ``end_us`` is in the past or ``max_events`` is negative.
         """
         if type(end_us) is not int or end_us < self.now:
-            raise _bad_time("end", end_us, self.now)
+            raise _invalid_time_error("end", end_us, self.now)
         if max_events is not None and (type(max_events) is not int or max_events < 0):
             raise ValueError(f"max_events must be a non-negative int or None, got {max_events!r}")
         before = self.events_processed
@@ -321,7 +321,7 @@ class Engine(Environment):
             self._running -= 1
         return self.events_processed - before
 
-    def _advance_in_batches(self, end_us: int, most: int | None) -> bool:
+    def _advance_in_batches(self, end_us: int, max_events: int | None) -> bool:
         """Process the events that are due by ``end_us`` in batches.
 
         Return False if some of those events may remain unprocessed.
@@ -330,24 +330,24 @@ class Engine(Environment):
         events, even if the simulation is advanced in several calls.
         """
         advance = self._advance_by_steps if self._step_is_patched() else self._advance
-        while most is None or most > 0:
+        while max_events is None or max_events > 0:
             begun = self.events_processed
             batch = POLL_INTERVAL - begun % POLL_INTERVAL
-            batch = batch if most is None else min(batch, most)
+            batch = batch if max_events is None else min(batch, max_events)
             end_of_queue = min(end_us, self.later.edge - 1)
             advance(end_of_queue, repeat(None, batch))
             done = self.events_processed - begun
-            if most is not None:
-                most -= done
+            if max_events is not None:
+                max_events -= done
             if done >= batch:
                 if self.events_processed // POLL_INTERVAL == begun // POLL_INTERVAL:
                     continue
                 self.look()
                 if self.later.edge == NEVER and len(self._queue) > _MANY and self._running == 1:
                     self._queue.sort()  # not in a nested run: the outer one needs the full heap
-                    self.later.begin(self.now, self._queue)
+                    self.later.enable(self.now, self._queue)
             elif end_of_queue < end_us:
-                self._push_all(self.later.next_slice(end_us))
+                self._push_all(self.later.pop_earliest(end_us))
             else:
                 return True
         return False
@@ -391,14 +391,14 @@ class Engine(Environment):
     def _flush_buckets(self) -> None:
         """Move all future events from the time buckets back into the event queue's heap."""
         if self.later.edge != NEVER:
-            self._push_all(self.later.end())
+            self._push_all(self.later.disable())
 
 
-def _bad_time(what: str, given: object, least: int) -> Exception:
+def _invalid_time_error(what: str, given: object, least: int) -> Exception:
     if type(given) is not int:
-        return _not_an_int(what, given)
+        return _not_an_int_error(what, given)
     return ValueError(f"{what} must be at least {least} µs, got {given}")
 
 
-def _not_an_int(what: str, given: object) -> TypeError:
+def _not_an_int_error(what: str, given: object) -> TypeError:
     return TypeError(f"{what} must be an int in microseconds, such as 150 * MS; got {given!r}")

@@ -68,7 +68,7 @@ class TimeBuckets:
         self.slices = _Buckets()
         self.count = self.withdrawn = 0
 
-    def begin(self, now: int, entries: list[Entry]) -> None:
+    def enable(self, now: int, entries: list[Entry]) -> None:
         """Start storing future events in time buckets instead of the event heap.
 
         ``entries`` is the heap, which must be sorted. Events due after the current bucket are moved
@@ -95,7 +95,7 @@ class TimeBuckets:
         self.slices[entry[0] // self.width][0].append(entry)
         self.count += 1
 
-    def next_slice(self, end_us: int) -> list[Entry]:
+    def pop_earliest(self, end_us: int) -> list[Entry]:
         """Remove the earliest non-empty time bucket and return its events.
 
         Return [] if no such bucket starts by ``end_us``. This also advances ``self.edge``, the time
@@ -107,16 +107,16 @@ class TimeBuckets:
         if found:
             number = heappop(numbers)
         self.edge = max(self.edge, (number + 1) * self.width)
-        return self._open(number) if found else []
+        return self._pop_bucket(number) if found else []
 
-    def end(self) -> list[Entry]:
+    def disable(self) -> list[Entry]:
         """Disable bucketing and return all bucketed entries."""
         self.edge = NEVER
-        entries = [entry for number in list(self.slices) for entry in self._open(number)]
+        entries = [entry for number in list(self.slices) for entry in self._pop_bucket(number)]
         self.slices = _Buckets()
         return entries
 
-    def first(self) -> float:
+    def earliest_time(self) -> float:
         """Return the earliest due time in any bucket, or infinity if all are empty."""
         found = inf
         for number in sorted(self.slices.numbers):
@@ -127,7 +127,7 @@ class TimeBuckets:
             found = min(chain([found], (entry[0] for entry in entries), due))
         return found
 
-    def _open(self, number: int) -> list[Entry]:
+    def _pop_bucket(self, number: int) -> list[Entry]:
         """Remove a bucket and return its entries, moving postponed alarms to later buckets."""
         entries, alarms = self.slices.pop(number)
         self.count -= len(entries) + len(alarms)

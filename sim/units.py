@@ -158,7 +158,7 @@ def _format_in_largest_unit(amount: int, kind: _Quantity, names: tuple[str, ...]
 
 
 def _parse_base_units(value: object, kind: _Quantity) -> int:
-    amount = _amount(value, kind)
+    amount = _parse_amount(value, kind)
     if amount.denominator != 1:
         rounded = max(1, round(amount))
         unit = min(kind.units, key=lambda name: kind.units[name])
@@ -167,7 +167,7 @@ def _parse_base_units(value: object, kind: _Quantity) -> int:
     return int(amount)
 
 
-def _amount(value: object, kind: _Quantity) -> Fraction:
+def _parse_amount(value: object, kind: _Quantity) -> Fraction:
     if isinstance(value, (int, float)) and not isinstance(value, bool):
         return _parse_unitless(value, str(value), kind)
     match = _TEXT.fullmatch(value) if isinstance(value, str) else None

@@ -146,14 +146,14 @@ def unknown_name(name: object, known: Iterable[str], what: str, path: Path = ())
     )
 
 
-def parse_whole(value: object, *, least: int = 0, most: int | None = None) -> int:
-    """Parse an integer between `least` and `most` inclusive, or raise FieldError."""
+def parse_whole(value: object, *, minimum: int = 0, maximum: int | None = None) -> int:
+    """Parse an integer between `minimum` and `maximum` inclusive, or raise FieldError."""
     whole = isinstance(value, int) and not isinstance(value, bool)
-    if whole and cast(int, value) >= least and (most is None or cast(int, value) <= most):
+    if whole and cast(int, value) >= minimum and (maximum is None or cast(int, value) <= maximum):
         return cast(int, value)
-    upper = "" if most is None else f" and at most {most}"
+    upper = "" if maximum is None else f" and at most {maximum}"
     raise FieldError(
-        value, f"a whole number, at least {least}{upper}", hint=quoted_number_hint(value)
+        value, f"a whole number, at least {minimum}{upper}", hint=quoted_number_hint(value)
     )
 
 
@@ -232,8 +232,8 @@ def check_probability(name: str, value: object) -> None:
 class Fields:
     """Reads a mapping from a scenario file key by key and collects validation errors.
 
-    Read each key with `read` or `need`, then call `done` or `build` to raise the collected errors
-    as `FieldErrors`. Until then, an invalid value is returned as None.
+    Read each key with `read` or `require`, then call `raise_errors` or `build` to raise the
+    collected errors as `FieldErrors`. Until then, an invalid value is returned as None.
     """
 
     def __init__(self, value: object, known: Iterable[str], what: str) -> None:
@@ -248,7 +248,7 @@ class Fields:
         before: object = None
         for key, one in value.items():
             if key not in names:
-                error = unknown_name(key, names, f"the keys of {what}", (_step(key),))
+                error = unknown_name(key, names, f"the keys of {what}", (_path_segment(key),))
                 hint = _stray_key_hint(str(key), before) if one is None else ""
                 self.errors.append(
                     FieldError(key, error.allowed, path=error.path, hint=hint or error.hint)
@@ -257,9 +257,9 @@ class Fields:
 
     def read(self, key: str, parse: Callable[[object], T], default: D) -> T | D:
         """Parse an optional key, returning `default` if it is absent."""
-        return self.attempt(key, parse) if key in self.value else default
+        return self.try_read(key, parse) if key in self.value else default
 
-    def need(self, key: str, parse: Callable[[object], T], allowed: str) -> T:
+    def require(self, key: str, parse: Callable[[object], T], allowed: str) -> T:
         """Parse the value of a required key, or record a validation error if the key is missing.
 
         `allowed` describes the valid values, for use in the error message.
@@ -267,9 +267,9 @@ class Fields:
         if key not in self.value:
             self.errors.append(FieldError(None, allowed, path=(key,), hint="add this key"))
             return cast(T, None)
-        return self.attempt(key, parse)
+        return self.try_read(key, parse)
 
-    def attempt(self, key: str, parse: Callable[[object], T]) -> T:
+    def try_read(self, key: str, parse: Callable[[object], T]) -> T:
         """Parse the value of `key`. If it is invalid, record the error and return None."""
         try:
             return parse(self.value[key])
@@ -277,13 +277,13 @@ class Fields:
             self.errors.append(error.under(key))
             return cast(T, None)
 
-    def attempt_done(self, key: str, parse: Callable[[object], T]) -> T:
+    def read_or_raise(self, key: str, parse: Callable[[object], T]) -> T:
         """Parse the value of `key`, then raise FieldErrors if any validation has failed so far."""
-        parsed = self.attempt(key, parse)
-        self.done()
+        parsed = self.try_read(key, parse)
+        self.raise_errors()
         return parsed
 
-    def done(self) -> None:
+    def raise_errors(self) -> None:
         """Raise the collected errors as `FieldErrors`, if there are any."""
         if self.errors:
             raise FieldErrors(self.errors)
@@ -293,7 +293,7 @@ class Fields:
 
         A validation error from ``make`` itself is also raised as ``FieldErrors``.
         """
-        self.done()
+        self.raise_errors()
         try:
             return make()
         except FieldError as error:
@@ -315,5 +315,5 @@ def _stray_key_hint(key: str, before: object) -> str:
     return f"put the list in brackets: [{before}, {key}]"
 
 
-def _step(key: object) -> str | int:
+def _path_segment(key: object) -> str | int:
     return key if isinstance(key, (str, int)) else str(key)

@@ -66,9 +66,9 @@ class SimulatorRuntime(Runtime):
             self.cluster.record(Recorder({"seed": 1}))
         for node in processes:
             if way == "careful":
-                self.cluster.careful(node)
+                self.cluster.instrument(node)
             if sync_us:
-                self.cluster.nodes[node].own_disk().sync_us = lambda: sync_us
+                self.cluster.nodes[node].ensure_disk().sync_us = lambda: sync_us
         self.cluster.observers.append(lambda t, n, o: self.told.append((t, n, o)))
         self.cluster.start()
 
@@ -140,7 +140,7 @@ class ModelCheckerRuntime(Runtime):
             return
         armed = next(one for one in self.states[node].timers if one.timer == timer)
         assert not armed.after, f"the explorer would let {armed.after} fire before {timer}"
-        self.states[node] = self.locals.fired(self.states[node], armed)
+        self.states[node] = self.locals.after_timer_fires(self.states[node], armed)
         self._event(node, Fire(timer))
 
     def _event(self, node: NodeId, event: Any) -> None:
@@ -155,7 +155,7 @@ class ModelCheckerRuntime(Runtime):
         self.now_us = until_us
 
     def process(self, node: NodeId) -> Any:
-        return self.locals.ghost(self.states[node])
+        return self.locals.rebuild_process(self.states[node])
 
     def at(self, time_us: int, call: Callable[[], object]) -> None:
         self.count += 1
@@ -168,7 +168,7 @@ class ModelCheckerRuntime(Runtime):
         return lambda: self.answers.get(number)
 
     def crash(self, node: NodeId) -> None:
-        self.states[node] = self.locals.crashed(self.states[node])[0][1]
+        self.states[node] = self.locals.states_after_crash(self.states[node])[0][1]
         self.due = {key: at for key, at in self.due.items() if key[0] != node}
 
     def recover(self, node: NodeId) -> None:

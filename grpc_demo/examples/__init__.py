@@ -43,7 +43,9 @@ def program(
 
 async def leader_of(cluster: LocalCluster) -> str:
     """Find the leader by executing a write, and return its id."""
-    async with KvClient(cluster.addresses, policy=PATIENT, budget=RetryBudget(most=2000)) as client:
+    async with KvClient(
+        cluster.addresses, policy=PATIENT, budget=RetryBudget(max_tokens=2000)
+    ) as client:
         outcome = await client.call(Put("x", "first"))
         if outcome.kind != "ok":
             raise RuntimeError(f"no leader was found: a test write ended with {outcome}")

@@ -38,10 +38,10 @@ async def show(cluster: LocalCluster) -> None:
             cluster.crash(node)
     print("one of three nodes up: no quorum, so no call can succeed")
     print("- every call retries until its deadline")
-    await attempts(cluster, leader, RetryBudget(ratio=1000, most=1000))
+    await attempts(cluster, leader, RetryBudget(ratio=1000, max_tokens=1000))
     print("- retry budget: 0.1 tokens per call, at most 10 tokens")
     persistent = CallPolicy(attempt_s=0.3, deadline_s=60)  # only the budget stops the retries
-    await attempts(cluster, leader, RetryBudget(ratio=0.1, most=10), persistent)
+    await attempts(cluster, leader, RetryBudget(ratio=0.1, max_tokens=10), persistent)
 
 
 main = program(show)

@@ -158,8 +158,8 @@ class Wire:
             self._count("delayed", rule)
         return delay
 
-    def _up_to(self, most_us: int) -> int:
-        return self._rng.randrange(1, most_us + 1) if most_us else 0
+    def _up_to(self, max_us: int) -> int:
+        return self._rng.randrange(1, max_us + 1) if max_us else 0
 
     def _arrive(self, src: NodeId, dst: NodeId, put: Put) -> None:
         """Deliver a message whose injected delay has elapsed.

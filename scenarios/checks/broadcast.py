@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.checker_inputs import correct_nodes, down_times, stable_from
-from splitbrain.sim.check.broadcast import Message, Step, all_deliver, integrity, steps
+from splitbrain.sim.check.broadcast import Message, Step, all_deliver, extract_steps, integrity
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.check.stats import percentile
 
@@ -44,7 +44,7 @@ def order_checker(
 
 
 def _broadcast_events(run: RunResult) -> list[Step]:
-    return steps(run.honest(run.settled))
+    return extract_steps(run.honest(run.settled))
 
 
 def broadcasts(run: RunResult) -> dict[str, Any]:

@@ -96,7 +96,7 @@ def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord
             for target in dict.fromkeys(
                 (*_monitored(run, node.process, name), *named.get((name, monitor), ()))
             )
-            if target != monitor and target not in run.cluster.traitors
+            if target != monitor and target not in run.cluster.byzantine
         ]
         for name in dict.fromkeys(name for _, name in hosts)
     }
@@ -184,7 +184,7 @@ def rumor_arrivals(run: RunResult) -> dict[str, list[tuple[int, str]]]:
 
 def correct_nodes(run: RunResult) -> list[NodeId]:
     """Return the scenario's nodes that are not Byzantine."""
-    return [node for node in run.scenario.nodes if node not in run.cluster.traitors]
+    return [node for node in run.scenario.nodes if node not in run.cluster.byzantine]
 
 
 def stable_from(run: RunResult) -> int:

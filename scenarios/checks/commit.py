@@ -27,11 +27,11 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     Safety (AC1 to AC4) is always checked. Termination (AC5) is checked only if the scenario gives
     this check a time bound.
     """
-    byzantine = [name for name in run.scenario.nodes if name in run.cluster.traitors]
+    byzantine = [name for name in run.scenario.nodes if name in run.cluster.byzantine]
     bound_us = parameters["bound_us"] or None
     may_block = parameters.get("may_block", "any-crash")
     crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
-    found = transactions(run.settled, run.cluster.traitors)
+    found = transactions(run.settled, run.cluster.byzantine)
     failure_free = not run.plan.faults and not run.cluster.network.drops()
     result = atomic_commit(
         found,
@@ -100,7 +100,7 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
     ``still`` counts the participants in doubt at the end of the run; ``forced`` and ``lazy`` count
     log records by kind. Returns {} if no transaction began.
     """
-    started = transactions(run.settled, run.cluster.traitors)
+    started = transactions(run.settled, run.cluster.byzantine)
     if not started:
         return {}
     spans = in_doubt_periods(started, run.end_us)

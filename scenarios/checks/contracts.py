@@ -13,7 +13,7 @@ from math import isfinite
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.scenarios.checks.checker_inputs import DETECTOR_NEEDS, detector_names, is_bundled
-from splitbrain.sim.check.commit import answer_of
+from splitbrain.sim.check.commit import parse_vote
 from splitbrain.sim.check.result import Result, Skipped, Unknown
 from splitbrain.sim.check.snapshots import is_amount
 from splitbrain.sim.check.training import PHASES
@@ -55,7 +55,7 @@ _NODES = _Field(
     "a tuple or frozenset of node ids",
     lambda v, nodes: isinstance(v, (tuple, frozenset, Mapping)) and all(n in nodes for n in v),
 )
-_ANSWER = _Field("a bool, or yes, no, commit or abort", lambda v, _: answer_of(v) is not None)
+_ANSWER = _Field("a bool, or yes, no, commit or abort", lambda v, _: parse_vote(v) is not None)
 _TX = _ANY._replace(required=_has_other_fields)
 _STAMP = {
     "event": _ANY,
@@ -97,7 +97,7 @@ class Contract:
         observations = [one[2] for one in run.observations if type(one[2]).__name__ in self.shapes]
         if is_bundled(run.scenario):  # only a namesake from another family can mismatch
             observations = list({type(one): one for one in observations}.values())
-        nodes = {*run.cluster.nodes, *run.cluster.traitors}
+        nodes = {*run.cluster.nodes, *run.cluster.byzantine}
         for one in observations:
             name = type(one).__name__
             for key, kind in self.shapes[name].items():

@@ -119,9 +119,9 @@ def _text(text: Text, inserts: list[ClientCall], erases: list[ClientCall]) -> It
         yield f"the text has {total} characters including tombstones, where {expected}"
     if extra := Counter(visible) - Counter("".join(call.operation.text for call in inserts)):
         yield f"the text contains {min(extra)!r} more often than clients inserted it"
-    erased, most = total - len(visible), sum(max(call.operation.count, 0) for call in erases)
-    if erased > most:
-        yield f"{erased} characters are missing from the text, where clients erased at most {most}"
+    erased, limit = total - len(visible), sum(max(call.operation.count, 0) for call in erases)
+    if erased > limit:
+        yield f"{erased} characters are missing from the text, where clients erased at most {limit}"
     for erase in () if erased else erases:
         known = sum(len(call.operation.text) for call in inserts if call.is_superseded([erase]))
         if erase.operation.count > 0 and known > max(erase.operation.at, 0):

@@ -65,9 +65,11 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             try_linearizable = "linearizable" in CONSISTENCIES[name].first
             known = _analysis(run, history, model, budget).result if try_linearizable else None
             within = parameters.get("within_us")
-            from splitbrain.sim.check.consistency import judge
+            from splitbrain.sim.check.consistency import check_consistency
 
-            result = judge(history, model, [name], budget, within=within, linearizable=known)[name]
+            result = check_consistency(
+                history, model, [name], budget, within=within, linearizable=known
+            )[name]
         except ModelError as error:
             return Unknown(str(error))
         return _unless_unread(result, run, history, model)

@@ -32,9 +32,9 @@ def isolation_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], Res
         recorded = from_records(records, model=TRANSACTION, describe=_micro_operations)
         history = replace(recorded, operations=tuple(map(_with_read_values, recorded)))
         budget = Budget(steps=int(parameters["steps"]))
-        from splitbrain.sim.check.consistency import judge
+        from splitbrain.sim.check.consistency import check_consistency
 
-        return judge(history, consistencies=[name], budget=budget)[name]
+        return check_consistency(history, consistencies=[name], budget=budget)[name]
 
     return checker
 

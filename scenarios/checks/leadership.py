@@ -46,7 +46,7 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         why = "no live process has a field `role` that could identify a leader"
         return Unknown(why, skipped=(Skipped("eventual-leader", needs),))
     result = monitor.result(stable_from(run) + parameters["bound_us"])
-    byzantine = [node for node in run.scenario.nodes if node in run.cluster.traitors]
+    byzantine = [node for node in run.scenario.nodes if node in run.cluster.byzantine]
     if byzantine and result.verdict == "violated" and _NO_LEADER in result.why:
         return Unknown(f"no correct node is the leader; {', '.join(byzantine)} (Byzantine) may be")
     return result

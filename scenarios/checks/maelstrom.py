@@ -96,9 +96,9 @@ def _check_workload(
     workload, budget = workload_of(run), Budget(steps=parameters["steps"])
     if workload.startswith("txn-"):
         models = parameters["consistency_models"].split(",")
-        from splitbrain.sim.check.consistency import judge
+        from splitbrain.sim.check.consistency import check_consistency
 
-        return judge(History.of(history, model=TRANSACTION), None, models, budget)
+        return check_consistency(History.of(history, model=TRANSACTION), None, models, budget)
     if workload == "lin-kv":
         if any(spec.id == "linearizable" for spec in run.scenario.checks):
             return {}

@@ -72,7 +72,7 @@ def count_outcomes(history: Sequence[Operation]) -> dict[str, int]:
 def count_messages(run: RunResult, history: Sequence[Operation]) -> dict[str, Any]:
     """Return Maelstrom's ``net`` statistics, in which a poll and its commit are one operation."""
     operations = sum(o.op != "commit_offsets" for o in history)
-    counts = run.cluster.shared(MessageCounts)
+    counts = run.cluster.shared_state(MessageCounts)
     groups = {"all": (counts.sent.total(), counts.received.total())}
     groups |= {name: (counts.sent[name], counts.received[name]) for name in ("clients", "servers")}
     return {

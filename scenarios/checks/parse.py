@@ -53,13 +53,13 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
         read = _reader(check, name, default)
         if name == "that":
             what = f"a function, such as {check.id}: {{{key}: mychecks:one_leader}}"
-            chosen[name] = fields.need(key, _function, what)
+            chosen[name] = fields.require(key, _function, what)
         elif default is None:
             what = f'a duration, such as {check.id}: {{{key}: "10s"}}'
-            chosen[name] = fields.need(key, read, what)
+            chosen[name] = fields.require(key, read, what)
         elif key in fields.value:
-            chosen[name] = fields.attempt(key, read)
-    fields.done()
+            chosen[name] = fields.try_read(key, read)
+    fields.raise_errors()
     return CheckSpec(check.id, chosen)
 
 

@@ -72,14 +72,14 @@ class Check:
         text: The property that it verifies, as shown in reports and the manual.
         parameters: Default values by name; None marks a required parameter. A scenario file gives a
             parameter such as ``bound_us`` as a duration named ``bound``.
-        judge: Computes the result after the run.
+        evaluate: Computes the result after the run.
         attach: If set, called before the run starts to install a runtime monitor.
     """
 
     id: str
     text: str
     parameters: Mapping[str, int | float | str | None]
-    judge: Checker
+    evaluate: Checker
     attach: Callable[[Cluster, Parameters], Any] | None = None
 
 
@@ -121,9 +121,9 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     results: list[tuple[str, Result]] = []
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
-        with run.cluster.blaming():
+        with run.cluster.attributing_errors():
             outcome = check_under_contract(
-                run, spec.id, partial(check.judge, run, _parameters(spec))
+                run, spec.id, partial(check.evaluate, run, _parameters(spec))
             )
         if isinstance(outcome, dict):
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
@@ -136,7 +136,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
 
 
 def _read_no_app(run: RunResult) -> bool:
-    usage = run.cluster.shared(AppUsage)
+    usage = run.cluster.shared_state(AppUsage)
     return usage.read and not usage.assigned
 
 
@@ -368,7 +368,7 @@ _BUNDLED: dict[str, Check] = {
             "agreement",
             "all servers decide the same value, which was proposed and accepted by a majority",
             {},
-            lambda run, p: agreement(run.settled, run.attached["agreement"], run.cluster.traitors),
+            lambda run, p: agreement(run.settled, run.attached["agreement"], run.cluster.byzantine),
             lambda cluster, p: AcceptorMonitor(cluster),
         ),
         Check(

@@ -40,8 +40,8 @@ def parse_coverage_conditions(value: object) -> dict[str, CoverageCondition]:
         raise FieldError(value, f"a mapping from names to conditions, each {_FORMS}")
     names = tuple(map(str, value))
     fields = Fields(dict(zip(names, value.values(), strict=True)), names, KEY)
-    found = {name: fields.attempt(name, _parse) for name in names}
-    fields.done()
+    found = {name: fields.try_read(name, _parse) for name in names}
+    fields.raise_errors()
     return found
 
 
@@ -49,11 +49,13 @@ def _parse(condition: object) -> CoverageCondition:
     if isinstance(condition, Mapping):
         fields = Fields(condition, ("operation", "during", "outcome"), "a coverage condition")
         call = {
-            "operation": fields.need("operation", _text, "the class of an operation, such as Put"),
-            "during": fields.need("during", _fault, "a kind of fault, such as partition"),
+            "operation": fields.require(
+                "operation", _text, "the class of an operation, such as Put"
+            ),
+            "during": fields.require("during", _fault, "a kind of fault, such as partition"),
             "outcome": fields.read("outcome", _outcome, ""),
         }
-        fields.done()
+        fields.raise_errors()
         return call
     names = condition if isinstance(condition, (list, tuple)) else (condition,)
     if not names or not all(isinstance(name, str) and ":" in name for name in names):
@@ -114,7 +116,7 @@ def activate_coverage_conditions(
             )
     for name, situation in watched.items():
         try:
-            holds_initially = situation.holds() and situation.steps == 1
+            holds_initially = situation.next_predicate_holds() and situation.steps == 1
         except Exception as error:  # user code may raise anything
             allowed = "predicates that do not raise in the initial state"
             raised = f"{type(error).__name__}: {error}, at {error_location(error)}"

@@ -1,7 +1,7 @@
 name: hunt-detectors
 title: Fuzz the fixed-timeout, phi accrual and NFD-E heartbeat detectors
 text: |
-  Four detectors judge the same heartbeats under crashes, instant restarts, pauses, partitions and
+  Four detectors watch the same heartbeats under crashes, instant restarts, pauses, partitions and
   unreliable links. n3's clock is two minutes off, which must not matter. From 20 s on, delays are
   bounded, as timeouts assume, so live nodes must be trusted again. Then n2 stalls and crashes, and
   each detector must suspect exactly the crashed nodes within the longest timeout that it can have

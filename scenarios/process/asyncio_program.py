@@ -68,13 +68,13 @@ class Program(AsyncioProcess):
     def _receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         # The link from the client is ours, so its duplicates must not reach the program.
         host = self._host
-        latest = host.machine.part(_latest_requests)
+        latest = host.machine.component(_latest_requests)
         if (m.session, m.sequence) <= latest.get(m.client, (0, 0)):
             return
         latest[m.client] = m.session, m.sequence
 
         async def respond() -> None:
-            outcome = await outcome_of(self.call(host.part(NodeHandle), m.command))
+            outcome = await outcome_of(self.call(host.component(NodeHandle), m.command))
             host.send(src, Response(m.session, m.sequence, outcome))
 
         if host.app is None:

@@ -49,7 +49,7 @@ class _RecordingInliner:
         fields = Fields(value, ("file", "interval", "start", "loss_time"), "a recording")
         interval_us = fields.read("interval", parse_positive_duration, None)
         loss_us = fields.read("loss_time", parse_positive_duration, WINDOWS_LOSS_US)
-        fields.done()
+        fields.raise_errors()
         name = str(value["file"])
         try:
             if not (self._folder / name).is_file():

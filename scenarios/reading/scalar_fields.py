@@ -109,7 +109,7 @@ def parse_nodes(value: object, before: Sequence[NodeId] = ()) -> tuple[NodeId, .
     if not isinstance(value, int):
         allowed = "a number of nodes such as 5, or a list of ids such as [n1, n2]"
         raise FieldError(value, allowed, hint=quoted_number_hint(value) or _nodes_hint(value))
-    count = parse_whole(value, least=1, most=MAX_NODES)
+    count = parse_whole(value, minimum=1, maximum=MAX_NODES)
     nodes = tuple(f"n{len(before) + at}" for at in range(1, count + 1))
     if taken := [node for node in nodes if node in before]:
         raise FieldError(
@@ -178,8 +178,8 @@ def parse_inbox(value: object) -> InboxLimit | None:
             raise FieldError(value, "unbounded, a number of messages, or {limit: 10, shed: oldest}")
         return InboxLimit(value)
     fields = Fields(value, ("limit", "shed"), "inbox")
-    limit = fields.need("limit", parse_whole, "a number of messages")
-    fields.done()
+    limit = fields.require("limit", parse_whole, "a number of messages")
+    fields.raise_errors()
     shed = value.get("shed", "newest")
     if shed not in ("newest", "oldest"):
         raise FieldError(shed, "newest or oldest", path=("shed",))
@@ -190,6 +190,6 @@ def parse_inbox(value: object) -> InboxLimit | None:
 def parse_disk(value: object) -> Any:
     """Parse the ``disk`` section and return its fsync latency distribution."""
     fields = Fields(value, ("sync",), "disk")
-    sync = fields.need("sync", parse_latency, 'a latency such as "2ms"')
-    fields.done()
+    sync = fields.require("sync", parse_latency, 'a latency such as "2ms"')
+    fields.raise_errors()
     return sync

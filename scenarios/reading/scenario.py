@@ -93,8 +93,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
     fields = Fields(raw, KEYS, "a scenario")
     values: dict[str, Any] = {
-        "name": fields.need("name", parse_name, "a name such as my-scenario"),
-        "title": fields.need("title", parse_title, "a one-line title"),
+        "name": fields.require("name", parse_name, "a name such as my-scenario"),
+        "title": fields.require("title", parse_title, "a one-line title"),
         "text": fields.read("text", parse_text, ""),
         "random_ties": fields.read("random_ties", parse_flag, False),
         "seeds": fields.read("seeds", parse_seeds, (1,)),
@@ -125,7 +125,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     _check_names(fields, kinds, values["checks"])
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read(key, parse_draw, None)
-    fields.done()
+    fields.raise_errors()
     assert context.right is not None and context.topology is not None
     assert nodes is not None and duration_us is not None
     return Scenario(
@@ -141,20 +141,20 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
 
 
 def _read_context(fields: Fields) -> _ParseContext:
-    kinds: Kinds | None = fields.need("protocol", parse_kinds, f"one of {', '.join(PROTOCOLS)}")
+    kinds: Kinds | None = fields.require("protocol", parse_kinds, f"one of {', '.join(PROTOCOLS)}")
     kinds, nodes = _read_nodes(fields, kinds)
     parameters: Any = fields.value.get("parameters") or {}
     traffic = fields.read(
         "traffic", lambda raw: parse_traffic(raw, servers_machine(kinds, parameters)), None
     )
-    duration_us = fields.need("duration", parse_positive_duration, 'a duration such as "60s"')
+    duration_us = fields.require("duration", parse_positive_duration, 'a duration such as "60s"')
     fields.errors += _client_id_errors(fields.value.get("nodes"), nodes, traffic)
     fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *(traffic.names if traffic else ())))
     if traffic is not None and kinds is not None:
         fields.errors += _traffic_errors(kinds, traffic)
     context = _ParseContext(nodes, duration_us, kinds, _roles(kinds), None, traffic, kinds)
     if kinds is not None and fields.value.get("mistake") is not None:
-        buggy: Kinds | None = fields.attempt("mistake", partial(with_seeded_bug, kinds))
+        buggy: Kinds | None = fields.try_read("mistake", partial(with_seeded_bug, kinds))
         context.kinds = buggy or kinds
     link = fields.read("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
     if nodes is not None:
@@ -162,7 +162,7 @@ def _read_context(fields: Fields) -> _ParseContext:
         parse_links = partial(parse_topology, nodes=nodes, link=link, clients=clients)
         has_topology = "topology" in fields.value
         context.topology = (
-            fields.attempt("topology", parse_links) if has_topology else parse_links(None)
+            fields.try_read("topology", parse_links) if has_topology else parse_links(None)
         )
     return context
 
@@ -179,10 +179,10 @@ def _read_nodes(
     if kinds is None and isinstance(written, Mapping):  # invalid protocol: accept any kind names
         names = tuple(map(str, written))
     if not names:
-        nodes: tuple[NodeId, ...] | None = fields.need("nodes", parse_nodes, allowed)
+        nodes: tuple[NodeId, ...] | None = fields.require("nodes", parse_nodes, allowed)
         found = None if nodes is None else {"": nodes}
     else:
-        found = fields.need("nodes", partial(parse_nodes_of, kinds=names), allowed)
+        found = fields.require("nodes", partial(parse_nodes_of, kinds=names), allowed)
     if found is None:
         return kinds, None
     return None if kinds is None else kinds.with_nodes(found), tuple(chain(*found.values()))
@@ -331,7 +331,7 @@ def _check_names(fields: Fields, kinds: Kinds | None, checks: tuple[CheckSpec, .
         given = _parse_by_kind(kinds, fields.value.get("parameters") or {})
     except FieldError:  # already reported when the parameters were parsed
         return
-    fields.attempt("checks", lambda _: check_names(checks, given))
+    fields.try_read("checks", lambda _: check_names(checks, given))
 
 
 def _parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeId, tuple[int, int]]:
@@ -353,8 +353,8 @@ def _parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeI
 def _parse_clock(value: object) -> tuple[int, int]:
     fields = Fields(value, ("offset", "ppm"), "a clock")
     offset_us = fields.read("offset", partial(parse_duration, allow_negative=True), 0)
-    ppm = fields.read("ppm", partial(parse_whole, least=-999_999, most=999_999_999), 0)
-    fields.done()
+    ppm = fields.read("ppm", partial(parse_whole, minimum=-999_999, maximum=999_999_999), 0)
+    fields.raise_errors()
     return offset_us, ppm
 
 
@@ -386,7 +386,7 @@ def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | None:
         return None
     spec = fields.read("nemesis", _fault_context(context).parse_nemesis, None)
     if spec is not None and context.nodes is not None and context.topology is not None:
-        fields.attempt("nemesis", lambda _: _check_nemesis(spec, context))
+        fields.try_read("nemesis", lambda _: _check_nemesis(spec, context))
     return spec
 
 

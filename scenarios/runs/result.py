@@ -104,10 +104,14 @@ class RunResult:
             return self.observations
         return [seen for n, seen in enumerate(self.observations) if n not in self.unstored]
 
-    def honest(self, told: list[Observation]) -> list[Observation]:
+    def honest(self, observations: list[Observation]) -> list[Observation]:
         """Remove the observations of Byzantine nodes and their twins."""
-        traitors = self.cluster.traitors
-        return [seen for seen in told if seen[1] not in traitors] if traitors else told
+        byzantine = self.cluster.byzantine
+        return (
+            [seen for seen in observations if seen[1] not in byzantine]
+            if byzantine
+            else observations
+        )
 
     @property
     def unused(self) -> list[Usage]:

@@ -38,7 +38,7 @@ def command_sampler(cls: type, rng: Random, key: Callable[[], str]) -> Callable[
         else:
             raise FieldError(
                 f"{cls.__name__}.{field.name}",
-                "a field that traffic can draw: bool, str, Literal, Enum, or int but no duration",
+                "a bool, str, int, Literal or Enum field; traffic cannot generate durations",
                 hint="give it a default, or set traffic.workload to your own CommandGenerator",
             )
     return lambda: cls(**{name: draw() for name, draw in samplers.items()})

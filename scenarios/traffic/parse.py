@@ -79,8 +79,8 @@ def parse_distribution(value: object) -> KeyDistribution:
     """Parse a key distribution ("uniform", "zipf" or {zipf: exponent}), or raise FieldError."""
     if isinstance(value, Mapping):
         fields = Fields(value, ("zipf",), "a distribution")
-        distribution = fields.need("zipf", _parse_zipf, "an exponent such as 1.2")
-        fields.done()
+        distribution = fields.require("zipf", _parse_zipf, "an exponent such as 1.2")
+        fields.raise_errors()
         return distribution
     by_name: Mapping[object, KeyDistribution] = {"uniform": UniformKeys(), "zipf": Zipf()}
     if isinstance(value, str):
@@ -100,8 +100,8 @@ def _mix(value: object) -> tuple[tuple[str, float], ...]:
     if not isinstance(value, Mapping) or not value:
         raise FieldError(value, "a mapping of shares such as {get: 50%, put: 50%}")
     fields = Fields(value, tuple(value), "a mix")
-    shares = [(str(word), fields.attempt(word, parse_probability)) for word in value]
-    fields.done()
+    shares = [(str(word), fields.try_read(word, parse_probability)) for word in value]
+    fields.raise_errors()
     return tuple(shares)
 
 
@@ -136,10 +136,10 @@ def _parse_call(commands: _CommandParsers, line: object) -> ScriptedCall:
     if word not in commands:
         raise unknown_name(word, commands, "a command", (word,))
     fields = Fields(line, ("at", "client", word), "a call")
-    at_us = fields.need("at", parse_duration, 'a time such as "1s"')
-    client = fields.need("client", _client, "a client such as c1")
-    command = fields.attempt(word, commands[word])
-    fields.done()
+    at_us = fields.require("at", parse_duration, 'a time such as "1s"')
+    client = fields.require("client", _client, "a client such as c1")
+    command = fields.try_read(word, commands[word])
+    fields.raise_errors()
     return ScriptedCall(at_us, client, command)
 
 
@@ -186,7 +186,7 @@ def _options(value: object, keys: Keys, what: str, make: Callable[..., Any]) -> 
         )
     fields = Fields(value, keys, what)
     given = _parse_present(fields, keys)
-    fields.done()
+    fields.raise_errors()
     try:
         return make(**given)
     except ValueError as error:
@@ -195,7 +195,9 @@ def _options(value: object, keys: Keys, what: str, make: Callable[..., Any]) -> 
 
 def _parse_present(fields: Fields, keys: Keys) -> dict[str, Any]:
     return {
-        name: fields.attempt(key, read) for key, (name, read) in keys.items() if key in fields.value
+        name: fields.try_read(key, read)
+        for key, (name, read) in keys.items()
+        if key in fields.value
     }
 
 
@@ -214,7 +216,7 @@ def _client_options(retry_budget: RetryBudget | None = None, **options: Any) -> 
     return BudgetedOptions(retry_budget=retry_budget, **options)
 
 
-_COUNT = partial(parse_whole, least=1)
+_COUNT = partial(parse_whole, minimum=1)
 _BACKOFF: Keys = {
     "base": ("base_us", parse_duration),
     "factor": ("factor", _COUNT),
@@ -257,7 +259,7 @@ MAELSTROM_KEYS: Keys = {
     "maelstrom": ("maelstrom", _one_of(WORKLOADS, "a Maelstrom workload")),
     **{key: _KEYS[key] for key in ("clients", "rate", "keys", "from", "until", "calls", "also")},
     "timeout": ("timeout_us", parse_positive_duration),
-    "max_txn_length": ("max_txn_length", partial(_COUNT, most=10_000)),
+    "max_txn_length": ("max_txn_length", partial(_COUNT, maximum=10_000)),
     "max_writes_per_key": ("max_writes_per_key", _COUNT),
 }
 TRAFFIC_KEYS = tuple(_KEYS)
@@ -310,8 +312,8 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
 
 def _parse_maelstrom(value: Mapping[object, object]) -> Traffic:
     fields = Fields(value, MAELSTROM_KEYS, "Maelstrom traffic")
-    workload = fields.attempt(*MAELSTROM_KEYS["maelstrom"])
-    fields.done()
+    workload = fields.try_read(*MAELSTROM_KEYS["maelstrom"])
+    fields.raise_errors()
     scripted = partial(_parse_calls, request_parsers(workload))
     keys: Keys = {**MAELSTROM_KEYS, "calls": ("calls", scripted), "also": ("also", scripted)}
     given = _parse_present(fields, keys)
@@ -324,7 +326,7 @@ def _command_source(fields: Fields, own: Machine | None) -> dict[str, Any]:
     if "machine" in given:
         return given
     if given.get("workload") and (name := COMMAND_GENERATORS[given["workload"]].machine):
-        given["machine"] = fields.attempt("workload", lambda _: INITIAL_MACHINES.parse(name))
+        given["machine"] = fields.try_read("workload", lambda _: INITIAL_MACHINES.parse(name))
     elif own is not None and own.commands and not _extends_kv(own):
         given |= {"machine": machine_name(own), "initial": None if is_bundled(own) else own}
     return given

@@ -82,10 +82,10 @@ def _parse_item(
     if not isinstance(value, Mapping):
         raise FieldError(value, _ITEM)
     fields = Fields(value, _KEYS, "a workload entry")
-    at_us = fields.need("at", parse_duration, 'a time such as "1s"')
+    at_us = fields.require("at", parse_duration, 'a time such as "1s"')
     every_us = fields.read("every", parse_positive_duration, 0)
-    times = fields.read("times", partial(parse_whole, least=1, most=MAX_CALLS), 1)
-    target: WorkloadTarget | None = fields.need("node", parse_node, "a node or {random: 1}")
+    times = fields.read("times", partial(parse_whole, minimum=1, maximum=MAX_CALLS), 1)
+    target: WorkloadTarget | None = fields.require("node", parse_node, "a node or {random: 1}")
     node, role = target or (None, None)
 
     def parse_invoke(value: object) -> type | str:
@@ -95,10 +95,10 @@ def _parse_item(
             raise FieldError(value, "the name of an operation")
         return value
 
-    invoke = fields.need("invoke", parse_invoke, "the name of an operation")
+    invoke = fields.require("invoke", parse_invoke, "the name of an operation")
     arguments = _read_arguments(fields, invoke if isinstance(invoke, type) else None, nodes)
     _check_times(fields, at_us, every_us, times, duration_us)
-    fields.done()
+    fields.raise_errors()
     name = invoke.__name__ if isinstance(invoke, type) else invoke
     return WorkItem(at_us, name, arguments, node, every_us, times, role)
 

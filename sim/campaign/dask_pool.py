@@ -37,7 +37,7 @@ class DaskPool:
     Raises PoolError if Dask is not installed or the scheduler is unreachable.
     """
 
-    most = 1024
+    max_chunk_size = 1024
 
     def __init__(self, address: str | None = None, *, workers: int = 1) -> None:
         try:
@@ -47,9 +47,9 @@ class DaskPool:
                 "Dask is not installed; pip install 'splitbrain[dask]', or omit --on to "
                 "run on this machine without Dask"
             ) from None
-        _silence()
+        _silence_loggers()
         self._others = multiprocessing.active_children()
-        self._cluster = None if address is not None else _local(workers)
+        self._cluster = None if address is not None else _start_local_cluster(workers)
         try:
             self.client: Any = distributed.Client(
                 self._cluster or address, timeout=_CONNECT_S, set_as_default=False
@@ -71,7 +71,7 @@ class DaskPool:
             self._slots = max(2, 2 * sum(self._threads_by_worker().values()))
         return self._slots
 
-    def advice(self) -> str:
+    def configuration_warning(self) -> str:
         """Return a warning if the workers are missing or configured inefficiently, else ""."""
         threads = self._threads_by_worker()
         where = self.client.scheduler.address.removeprefix("tcp://")
@@ -93,7 +93,7 @@ class DaskPool:
         Raises PoolError if the connection to the Dask scheduler was lost.
         """
         if isinstance(error, CancelledError) or self.client.status != "running":
-            raise self._gone() from error
+            raise self._scheduler_gone_error() from error
         return isinstance(error, self._died)
 
     def close(self, *, kill: bool = False) -> None:
@@ -110,21 +110,21 @@ class DaskPool:
         try:
             threads: dict[str, int] = self.client.nthreads()
         except (OSError, ValueError) as error:
-            raise self._gone() from error
+            raise self._scheduler_gone_error() from error
         return threads
 
-    def _gone(self) -> PoolError:
+    def _scheduler_gone_error(self) -> PoolError:
         return PoolError("the Dask scheduler is gone; results are kept, use --resume to continue")
 
 
-def _silence() -> None:
+def _silence_loggers() -> None:
     """Silence all Dask loggers. Relevant failures are reported through PoolError."""
     names = [name for name in logging.Logger.manager.loggerDict if name.startswith("distributed.")]
     for name in ("distributed", *names):
         logging.getLogger(name).setLevel(logging.CRITICAL)
 
 
-def _local(workers: int) -> Any:
+def _start_local_cluster(workers: int) -> Any:
     distributed: Any = import_module("distributed")
     # Dask would give its workers a hash seed of its own. It always replaces 0.
     pinned = {} if hash_seed.CURRENT is None else {_HASH_SEED_KEY: hash_seed.CURRENT}

@@ -59,7 +59,7 @@ class Pool(Protocol):
     Up to ``slots`` chunks may be in flight, each with at most ``most`` keys.
     """
 
-    most: int
+    max_chunk_size: int
 
     @property
     def slots(self) -> int: ...
@@ -89,7 +89,7 @@ class InlinePool:
     """A pool that runs one key at a time, synchronously in the current process."""
 
     slots = 1
-    most = 1
+    max_chunk_size = 1
 
     def submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:
         """Run the chunk immediately, letting any exception propagate."""
@@ -108,7 +108,7 @@ class InlinePool:
 class ProcessPool:
     """A pool of local worker processes, spawned rather than forked so they inherit no state."""
 
-    most = 1024
+    max_chunk_size = 1024
 
     def __init__(self, workers: int) -> None:
         if workers < 1:
@@ -124,10 +124,10 @@ class ProcessPool:
         """Submit a batch of keys to the workers, restarting the process pool if it is broken."""
         for _ in range(_TRIES):
             try:
-                return self._pool().submit(run_chunk, job, keys)
+                return self._ensure_executor().submit(run_chunk, job, keys)
             except (BrokenExecutor, OSError, ValueError):  # the latter while a broken one closes
-                self._drop()
-        return self._pool().submit(run_chunk, job, keys)
+                self._discard_executor()
+        return self._ensure_executor().submit(run_chunk, job, keys)
 
     def lost(self, error: BaseException) -> bool:
         """Return whether ``error`` means that a worker process died.
@@ -136,7 +136,7 @@ class ProcessPool:
         """
         if not isinstance(error, BrokenExecutor):
             return False
-        self._drop()
+        self._discard_executor()
         return True
 
     def close(self, *, kill: bool = False) -> None:
@@ -147,13 +147,13 @@ class ProcessPool:
         if kill:
             terminate_children_except(self._others)
 
-    def _pool(self) -> ProcessPoolExecutor:
+    def _ensure_executor(self) -> ProcessPoolExecutor:
         if self._executor is None:
             spawn = multiprocessing.get_context("spawn")
             self._executor = ProcessPoolExecutor(self._workers, spawn, initializer=_init_worker)
         return self._executor
 
-    def _drop(self) -> None:
+    def _discard_executor(self) -> None:
         if self._executor is not None:
             self._executor.shutdown(wait=False, cancel_futures=True)
         self._executor = None

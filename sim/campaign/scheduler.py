@@ -76,7 +76,7 @@ class ChunkScheduler:
         self._ready: SimpleQueue[Any] = SimpleQueue()
 
     @property
-    def following(self) -> int:
+    def next_key(self) -> int:
         """The next key (such as a seed) that will be submitted to the worker pool.
 
         The ``stop`` callback can read it to decide whether to end the campaign.
@@ -85,7 +85,7 @@ class ChunkScheduler:
 
     def outcomes(self) -> Iterator[Outcome]:
         """Run the job for every key (such as a seed), and yield the outcomes as they complete."""
-        while self._feed():
+        while self._fill_pool():
             try:
                 future = self._ready.get(timeout=TICK_S)
             except Empty:
@@ -97,31 +97,31 @@ class ChunkScheduler:
             except BaseException as error:
                 if not self._pool.lost(error):
                     raise
-                yield from self._lost(keys)
+                yield from self._requeue_lost_chunk(keys)
             else:
                 self._update_time_estimate(len(keys), done[1])
                 yield from map(Outcome, keys, done[0])
 
-    def _feed(self) -> bool:
+    def _fill_pool(self) -> bool:
         """Submit batches of keys until the pool is full; return whether any batch is running."""
         if self._suspects:
             if not self._in_flight:
-                self._begin([self._suspects.popleft()])
+                self._submit_chunk([self._suspects.popleft()])
             return True
         while len(self._in_flight) < self._pool.slots and self._next < len(self._keys):
             if self._stop():
                 break
-            size = self._size()
-            self._begin(self._keys[self._next : self._next + size])
+            size = self._next_chunk_size()
+            self._submit_chunk(self._keys[self._next : self._next + size])
             self._next += size
         return bool(self._in_flight)
 
-    def _begin(self, keys: Sequence[int]) -> None:
+    def _submit_chunk(self, keys: Sequence[int]) -> None:
         future: ChunkFuture = self._pool.submit(self._job, keys)
         self._in_flight[future] = keys
         future.add_done_callback(self._ready.put)
 
-    def _size(self) -> int:
+    def _next_chunk_size(self) -> int:
         """Choose how many keys (such as seeds) to submit in the next batch.
 
         Batches get smaller near the end of the campaign, so that all workers stay busy.
@@ -131,14 +131,16 @@ class ChunkScheduler:
         if size is None:
             wanted = 1 if self._key_s is None else int(CHUNK_S / max(self._key_s, 1e-6))
             size = min(wanted, -(-left // (2 * self._pool.slots)))
-        return max(1, min(size, self._pool.most, left))
+        pool: Any = self._pool  # a pool written for release 0.3 calls its limit `most`
+        limit = pool.max_chunk_size if hasattr(pool, "max_chunk_size") else pool.most
+        return max(1, min(size, limit, left))
 
     def _update_time_estimate(self, keys: int, took_s: float) -> None:
         each = took_s / keys
         known = each if self._key_s is None else self._key_s
         self._key_s = known + _WEIGHT * (each - known)
 
-    def _lost(self, keys: Sequence[int]) -> Iterator[Outcome]:
+    def _requeue_lost_chunk(self, keys: Sequence[int]) -> Iterator[Outcome]:
         """Requeue the keys of a chunk whose worker died, so that each key is retried alone.
 
         A key is abandoned after three worker crashes.

@@ -53,7 +53,7 @@ class AcceptorMonitor:
         self._last: dict[tuple[str, str], tuple[Any, Any]] = {}
         self._promisers: dict[str, Any] = {}  # server → its process, while it holds a promise
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
-        for node in () if cluster.traitors else cluster.nodes.values():
+        for node in () if cluster.byzantine else cluster.nodes.values():
             process = node.process  # multi-slot acceptors start with a non-None `accepted`
             promises = hasattr(process, "promised") or hasattr(process, "ballot")
             if promises and getattr(process, "accepted", process) is None:
@@ -70,7 +70,9 @@ class AcceptorMonitor:
             self._promisers[node.id] = process
         elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
             self._check_restart(node, event, field, crashed)
-        node.when_stored(lambda: self._stored(node, event, field, ballot, accepted, decided))
+        node.when_durable(
+            lambda: self._check_stored_state(node, event, field, ballot, accepted, decided)
+        )
 
     def _check_restart(self, node: Node, event: int, field: str, crashed: Any) -> None:
         """Report a volatile promise that a crash erased, even if the node had learned the value."""
@@ -92,7 +94,7 @@ class AcceptorMonitor:
             self._collects.setdefault(cls, True)
         return "ballot" if self._collects.get(cls) else "promised"
 
-    def _stored(
+    def _check_stored_state(
         self, node: Node, event: int, field: str, ballot: Any, accepted: Any, decided: bool
     ) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""
@@ -110,11 +112,11 @@ class AcceptorMonitor:
         if before is not None and _decreased(before[0], ballot) and not decided:
             self._record_violation(node, event, f"went back from ballot {before[0]} to {ballot}")
         if accepted is not None and (before is None or accepted is not before[1]):
-            self._accepted(node, event, *accepted)
+            self._record_acceptance(node, event, *accepted)
 
-    def _accepted(self, node: Node, event: int, ballot: Any, proposal: Any) -> None:
+    def _record_acceptance(self, node: Node, event: int, ballot: Any, proposal: Any) -> None:
         votes = self.votes.setdefault(ballot, {})
-        votes[node.id] = accepted = _value(proposal)
+        votes[node.id] = accepted = _proposed_value(proposal)
         other = next((name for name, value in votes.items() if value != accepted), None)
         if other is not None:
             self._record_violation(
@@ -155,30 +157,30 @@ def _decreased(old: Any, new: Any) -> bool:
         return False
 
 
-def _value(proposal: Any) -> Any:
+def _proposed_value(proposal: Any) -> Any:
     return getattr(proposal, "value", proposal)
 
 
 def agreement(
-    told: Iterable[ObservationRecord],
+    observations: Iterable[ObservationRecord],
     acceptors: AcceptorMonitor | None = None,
-    traitors: Container[str] = (),
+    byzantine: Container[str] = (),
 ) -> Result:
     """Check agreement and validity of the learned values; Unknown if none was learned.
 
     Args:
-        told: The run's observations, in time order.
+        observations: The run's observations, in time order.
         acceptors: If given, also check that a majority accepted the learned value.
-        traitors: Byzantine nodes. Their proposals count; the values they learn are ignored.
+        byzantine: Byzantine nodes. Their proposals count; the values they learn are ignored.
     """
     proposed: dict[Any, None] = {}
     first: tuple[int, str, Any, int] | None = None
     learned: dict[str, int] = {}  # node → when it first learned a value
-    for at, node, observation, event in told:
+    for at, node, observation, event in observations:
         kind, value = type(observation).__name__, getattr(observation, "value", None)
         if kind == "Proposed":
             proposed[value] = None
-        if kind not in LEARNED or node in traitors:
+        if kind not in LEARNED or node in byzantine:
             continue
         learned.setdefault(node, at)
         if value not in proposed:
@@ -198,7 +200,7 @@ def agreement(
     if first is None:
         return Unknown("no server ever learned a chosen value, so agreement cannot be checked")
     chosen = acceptors.chosen if acceptors is not None and acceptors.servers else None
-    if chosen is not None and first[2] not in chosen and _value(first[2]) not in chosen:
+    if chosen is not None and first[2] not in chosen and _proposed_value(first[2]) not in chosen:
         why = f"{first[1]} learned {first[2]!r}, but no majority accepted it in one ballot"
         return violation(why, (first[1],), first[0], (first[3],))
     facts = {"learned_by": len(learned), "proposed": len(proposed), "first_us": first[0]}

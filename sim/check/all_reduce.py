@@ -28,7 +28,7 @@ def all_reduce(
             if error := _result_error(node, seen.values, inputs.get(seen.collective, {})):
                 why = f"{node} left collective {seen.collective} {error}"
                 return violation(why, (node,), at_us, (event,))
-    if bound_us and (hung := _hung(records, lifecycle, bound_us, end_us)):
+    if bound_us and (hung := _find_hung_rank(records, lifecycle, bound_us, end_us)):
         nodes = tuple(sorted({node for _, node, _, _ in hung}))
         why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
         return violation(why, nodes, hung[0][0] + bound_us, (hung[0][3],))
@@ -61,7 +61,7 @@ def _result_error(node: str, values: tuple[float, ...], inputs: dict[str, Any]) 
     return None
 
 
-def _waits(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
+def _contributions_with_result_times(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
     """Pair each contribution with the time of its result, or None."""
     waits: list[tuple[Record, int | None]] = []
     pending: dict[tuple[str, Any], list[int]] = {}
@@ -76,13 +76,13 @@ def _waits(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
     return waits
 
 
-def _hung(
+def _find_hung_rank(
     records: Iterable[Record], lifecycle: Iterable[tuple[int, str, str]], bound_us: int, end_us: int
 ) -> list[Record]:
     crashes = [(at_us, node) for at_us, node, kind in lifecycle if kind in ("crash", "leave")]
     return [
         record
-        for record, left_us in _waits(records)
+        for record, left_us in _contributions_with_result_times(records)
         if (end_us if left_us is None else left_us) - record[0] > bound_us
         and not any(node == record[1] and 0 <= at - record[0] <= bound_us for at, node in crashes)
     ]
@@ -91,7 +91,7 @@ def _hung(
 def collective_times(records: Iterable[Record]) -> dict[str, Any]:
     """Measure each rank's mean time in the collectives that it completed."""
     waits: dict[str, list[int]] = {}
-    for (entered_us, node, _, _), left_us in _waits(records):
+    for (entered_us, node, _, _), left_us in _contributions_with_result_times(records):
         if left_us is not None:
             waits.setdefault(node, []).append(left_us - entered_us)
     means = {node: sum(times) / len(times) for node, times in sorted(waits.items())}

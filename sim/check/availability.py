@@ -184,7 +184,7 @@ def unavailable(
     Without ``threshold_us``, the limit is derived from this run's latencies.
     """
     every = gaps(operations, end_us)
-    threshold = _threshold(operations) if threshold_us is None else threshold_us
+    threshold = _outage_threshold_us(operations) if threshold_us is None else threshold_us
     last_call = max((one.invoked_us for one in operations), default=0)
     windows = tuple(g for g in every if g.length_us > threshold and g.from_us <= last_call)
     first = min((one.invoked_us for one in operations), default=0)
@@ -193,7 +193,7 @@ def unavailable(
     return Unavailability(windows, threshold, longest, last - first)
 
 
-def _threshold(operations: Sequence[ClientOperation]) -> int:
+def _outage_threshold_us(operations: Sequence[ClientOperation]) -> int:
     """Return how long a period without a successful operation must be to count as an outage.
 
     Return 0 if no operation succeeded.

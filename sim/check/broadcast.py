@@ -43,15 +43,15 @@ class Step(NamedTuple):
     message: Message
     event: int
 
-    def wrong(self, why: str) -> Violated:
+    def to_violation(self, why: str) -> Violated:
         """Return a violation located at this send or delivery."""
         return violation(f"{self.node} {why}", (self.node,), self.at_us, (self.event,))
 
 
-def steps(told: Iterable[ObservationRecord]) -> list[Step]:
+def extract_steps(observations: Iterable[ObservationRecord]) -> list[Step]:
     """Extract the broadcast sends and deliveries from a run's observations, in order."""
     found = []
-    for at, node, observation, event in told:
+    for at, node, observation, event in observations:
         one: Any = observation
         if type(observation).__name__ == "Sent":
             found.append(Step(at, node, True, Message(node, one.number, one.content), event))
@@ -64,16 +64,18 @@ def steps(told: Iterable[ObservationRecord]) -> list[Step]:
 _NO_DELIVERIES = Unknown("no node delivered anything, so there is nothing to check")
 
 
-def integrity(told: Sequence[Step]) -> Result:
+def integrity(steps: Sequence[Step]) -> Result:
     """Check that every delivered message was sent, and that no node delivers it twice."""
     sent, delivered = set(), set()
-    for step in told:
+    for step in steps:
         if step.sent:
             sent.add(step.message)
         elif step.message not in sent:
-            return step.wrong(f"delivers {step.message}, which was never sent with that content")
+            return step.to_violation(
+                f"delivers {step.message}, which was never sent with that content"
+            )
         elif (step.node, step.message) in delivered:
-            return step.wrong(f"delivers {step.message} again")
+            return step.to_violation(f"delivers {step.message} again")
         else:
             delivered.add((step.node, step.message))
     if not delivered:
@@ -85,7 +87,7 @@ def integrity(told: Sequence[Step]) -> Result:
 
 
 def all_deliver(
-    told: Sequence[Step],
+    steps: Sequence[Step],
     nodes: Sequence[str],
     downs: Mapping[str, Sequence[Span]],
     *,
@@ -102,7 +104,7 @@ def all_deliver(
     sent_at: dict[Message, int] = {}
     deliveries: dict[Message, list[tuple[int, str]]] = {}
     required: set[Message] = set()
-    for step in told:
+    for step in steps:
         deliveries.setdefault(step.message, [])
         if step.sent:
             sent_at.setdefault(step.message, step.at_us)
@@ -130,20 +132,20 @@ def all_deliver(
     return Ok(f"all correct nodes delivered {len(required)} messages", {"messages": len(required)})
 
 
-def fifo_order(told: Sequence[Step]) -> Result:
+def fifo_order(steps: Sequence[Step]) -> Result:
     """Check that each message is delivered after all earlier messages from the same sender."""
-    return _check_delivery_order(told, causal=False)
+    return _check_delivery_order(steps, causal=False)
 
 
-def causal_order(told: Sequence[Step]) -> Result:
+def causal_order(steps: Sequence[Step]) -> Result:
     """Check that each message is delivered after all messages that causally precede it.
 
     These are, transitively, the messages that its sender had sent or delivered before it.
     """
-    return _check_delivery_order(told, causal=True)
+    return _check_delivery_order(steps, causal=True)
 
 
-def _check_delivery_order(told: Sequence[Step], *, causal: bool) -> Result:
+def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
     sent: dict[str, list[Message]] = {}
     # Vector clocks of each message (causes) and each node (known). A count per sender suffices: a
     # predecessor of a message also precedes its sender's later messages.
@@ -151,7 +153,7 @@ def _check_delivery_order(told: Sequence[Step], *, causal: bool) -> Result:
     known: dict[str, dict[str, int]] = {}
     delivered: dict[str, set[Message]] = {}
     checked: Counter[tuple[str, str]] = Counter()  # (node, sender) → length of delivered prefix
-    for step in told:
+    for step in steps:
         message, now = step.message, known.setdefault(step.node, {})
         if step.sent:
             sent.setdefault(step.node, []).append(message)
@@ -162,7 +164,7 @@ def _check_delivery_order(told: Sequence[Step], *, causal: bool) -> Result:
         for sender, count in causes.get(message, {}).items():
             for cause in sent[sender][checked[step.node, sender] : count]:
                 if cause not in here:
-                    return step.wrong(f"delivers {message} before {cause}")
+                    return step.to_violation(f"delivers {message} before {cause}")
                 checked[step.node, sender] += 1
             if causal:
                 now[sender] = max(count, now.get(sender, 0))
@@ -173,7 +175,7 @@ def _check_delivery_order(told: Sequence[Step], *, causal: bool) -> Result:
     count = sum(map(len, delivered.values()))
     if not count:
         return _NO_DELIVERIES
-    if not any(step.message in causes for step in told if not step.sent):
+    if not any(step.message in causes for step in steps if not step.sent):
         return Unknown(
             "no Delivered matches a Sent by sender, number and content, so the order is unknown"
         )
@@ -184,10 +186,10 @@ def _check_delivery_order(told: Sequence[Step], *, causal: bool) -> Result:
     )
 
 
-def total_order(told: Sequence[Step]) -> Result:
+def total_order(steps: Sequence[Step]) -> Result:
     """Check that any two nodes deliver any two messages in the same order."""
     orders: dict[str, dict[Message, Step]] = {}
-    for step in told:
+    for step in steps:
         if not step.sent:
             orders.setdefault(step.node, {}).setdefault(step.message, step)
     pairs = 0
@@ -198,7 +200,7 @@ def total_order(told: Sequence[Step]) -> Result:
         for earlier, later in pairwise(common):
             if places[earlier.message] > places[later.message]:
                 there = other[later.message].node
-                return later.wrong(
+                return later.to_violation(
                     f"delivers {earlier.message} before {later.message}, but {there} delivers "
                     "them in the opposite order"
                 )

@@ -40,7 +40,7 @@ class CausalEvent:
     past: Mapping[str, int]
     latest_us: int
 
-    def knows(self, other: CausalEvent) -> bool:
+    def causally_follows(self, other: CausalEvent) -> bool:
         """Return whether ``other`` is in this event's causal past."""
         return self.past.get(other.node, 0) >= other.past[other.node]
 
@@ -49,7 +49,7 @@ class CausalEvent:
 
 
 def causal_events(
-    told: Iterable[ObservationRecord],
+    observations: Iterable[ObservationRecord],
 ) -> Iterator[tuple[CausalEvent, tuple[CausalEvent, ...]]]:
     """Yield each event with its immediate causal predecessors, in emission order.
 
@@ -57,7 +57,7 @@ def causal_events(
     """
     known: dict[tuple[str, int], CausalEvent] = {}
     last: dict[str, CausalEvent] = {}
-    for at, node, seen, event in told:
+    for at, node, seen, event in observations:
         if type(seen).__name__ == "Stamped":
             sent = known.get(seen.heard) if seen.heard else None
             before = tuple(one for one in (last.get(node), sent) if one is not None)
@@ -71,10 +71,10 @@ def causal_events(
             known[node, seen.event] = last[node] = now
 
 
-def clock_condition(told: Iterable[ObservationRecord]) -> Result:
+def clock_condition(observations: Iterable[ObservationRecord]) -> Result:
     """Check the logical clocks of every event against the happened-before relation."""
     events = messages = clocked = 0
-    for now, before in causal_events(told):
+    for now, before in causal_events(observations):
         events += 1
         clocked += any(getattr(now.seen, name, None) is not None for name in _CLOCKS)
         messages += any(one.node != now.node for one in before)
@@ -89,17 +89,17 @@ def clock_condition(told: Iterable[ObservationRecord]) -> Result:
     return Ok(f"all clocks are correct at each of {events:,} events", facts)
 
 
-def clock_metrics(told: Iterable[ObservationRecord]) -> dict[str, Any]:
+def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
     """Compute logical clock metrics from a run's observations.
 
     ``events`` is the number of events. ``concurrent`` is the fraction of event pairs at different
     nodes that are concurrent. ``ahead_us`` is the furthest that a hybrid clock ran ahead of its
     node's physical clock.
     """
-    events = [now for now, _ in causal_events(told)]
+    events = [now for now, _ in causal_events(observations)]
     apart = [(a, b) for a, b in combinations(events, 2) if a.node != b.node]
     # a was emitted first, so b cannot precede it
-    concurrent = sum(not b.knows(a) for a, b in apart)
+    concurrent = sum(not b.causally_follows(a) for a, b in apart)
     hybrid = [
         one.seen.hybrid.l - one.seen.physical_us
         for one in events

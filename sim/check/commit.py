@@ -68,13 +68,13 @@ class Transaction:
         """Return when ``node`` first decided, or None if it never did."""
         return next((at for at, who, _, _ in self.decided if who == node), None)
 
-    def settled_us(self, node: str) -> int | None:
+    def durably_decided_us(self, node: str) -> int | None:
         """Return when ``node`` decided, ignoring decisions that it lost in a crash."""
         kept = self.decided[self.recovered.get(node, 0) :]
         return next((at for at, who, _, _ in kept if who == node), None)
 
 
-def name_of(tx: Any) -> str:
+def format_tx_id(tx: Any) -> str:
     """Format a transaction id, for example as ``n1.1.3``."""
     return ".".join(map(str, tx)) if isinstance(tx, tuple) else str(tx)
 
@@ -85,7 +85,7 @@ _ANSWERS = {
 }
 
 
-def answer_of(value: object) -> bool | None:
+def parse_vote(value: object) -> bool | None:
     """Read a vote or decision given as a bool, a word or an enum member; None if it is neither."""
     if type(value) is bool:
         return value
@@ -96,15 +96,15 @@ def answer_of(value: object) -> bool | None:
 
 
 def transactions(
-    told: Iterable[ObservationRecord], traitors: Container[str] = ()
+    observations: Iterable[ObservationRecord], byzantine: Container[str] = ()
 ) -> dict[Any, Transaction]:
     """Collect a run's transactions from its observations, in the order they began.
 
-    Decisions of Byzantine nodes (``traitors``) are ignored; their transactions and votes count.
+    Decisions of Byzantine nodes (``byzantine``) are ignored; their transactions and votes count.
     """
     found: dict[Any, Transaction] = {}
     # A coordinator may emit its own vote before Began, in the same step.
-    begun_first = sorted(told, key=lambda record: type(record[2]).__name__ != "Began")
+    begun_first = sorted(observations, key=lambda record: type(record[2]).__name__ != "Began")
     for at, node, observation, event in begun_first:
         kind, tx = type(observation).__name__, getattr(observation, "tx", None)
         one: Any = observation
@@ -115,14 +115,14 @@ def transactions(
         elif tx not in found:
             continue
         elif kind in ("Voted", "InDoubt"):
-            votes = found[tx].yes if kind == "InDoubt" or answer_of(one.yes) else found[tx].no
+            votes = found[tx].yes if kind == "InDoubt" or parse_vote(one.yes) else found[tx].no
             votes.setdefault(node, at)
             if kind == "InDoubt":
                 found[tx].recovered[node] = len(found[tx].decided)
         elif kind == "Counted":
             found[tx].counted.setdefault(one.participant, at)
-        elif kind == "Decided" and node not in traitors:
-            found[tx].decided.append((at, node, bool(answer_of(one.commit)), event))
+        elif kind == "Decided" and node not in byzantine:
+            found[tx].decided.append((at, node, bool(parse_vote(one.commit)), event))
     return found
 
 
@@ -151,19 +151,30 @@ def atomic_commit(
             may have forgotten the transaction in a crash.
     """
     for one in found.values():
-        rules = (_ac1, _ac2, _ac3, _ac4) if failure_free else (_ac1, _ac2, _ac3)
+        rules = (
+            (
+                _check_ac1_agreement,
+                _check_ac2_irrevocability,
+                _check_ac3_commit_validity,
+                _check_ac4_non_triviality,
+            )
+            if failure_free
+            else (_check_ac1_agreement, _check_ac2_irrevocability, _check_ac3_commit_validity)
+        )
         for rule in rules:
             if (broken := rule(one)) is not None:
                 return broken
     termination: Result | None = None
     if bound_us is not None:
         survivors = _Survivors(tuple(down), may_block, never_crashed)
-        termination = _ac5(found, max(stable_us or 0, 0), bound_us, end_us, survivors)
+        termination = _check_ac5_termination(
+            found, max(stable_us or 0, 0), bound_us, end_us, survivors
+        )
         if isinstance(termination, Violated):
             return termination
     decided = [one for one in found.values() if one.decided]
     if not decided:
-        began = f"{_count(found)} began, and none was ever decided"
+        began = f"{_format_count(found)} began, and none was ever decided"
         return Unknown(began if found else "no transaction began")
     committed = sum(one.outcome is True for one in decided)
     facts: dict[str, object] = {
@@ -177,23 +188,23 @@ def atomic_commit(
             return termination
         facts |= termination.facts()
     was_or_were = "was" if len(decided) == 1 else "were"
-    return Ok(f"{_count(decided)} {was_or_were} decided with no disagreement", facts)
+    return Ok(f"{_format_count(decided)} {was_or_were} decided with no disagreement", facts)
 
 
-def _count(some: Sized) -> str:
+def _format_count(some: Sized) -> str:
     """Format a count, such as ``3 transactions``."""
     return f"{len(some)} transaction{'s' * (len(some) != 1)}"
 
 
 def _violated(one: Transaction, at: int, nodes: tuple[str, ...], events: Any, why: str) -> Violated:
-    return violation(f"{why} (transaction {name_of(one.tx)})", nodes, at, events)
+    return violation(f"{why} (transaction {format_tx_id(one.tx)})", nodes, at, events)
 
 
 def _decision_name(commit: bool) -> str:
     return "commit" if commit else "abort"
 
 
-def _ac1(one: Transaction) -> Violated | None:
+def _check_ac1_agreement(one: Transaction) -> Violated | None:
     first = one.decided[0] if one.decided else None
     for at, node, commit, event in one.decided:
         assert first is not None
@@ -207,7 +218,7 @@ def _ac1(one: Transaction) -> Violated | None:
     return None
 
 
-def _ac2(one: Transaction) -> Violated | None:
+def _check_ac2_irrevocability(one: Transaction) -> Violated | None:
     last: dict[str, tuple[bool, int]] = {}
     for at, node, commit, event in one.decided:
         before = last.setdefault(node, (commit, event))
@@ -219,7 +230,7 @@ def _ac2(one: Transaction) -> Violated | None:
     return None
 
 
-def _ac3(one: Transaction) -> Violated | None:
+def _check_ac3_commit_validity(one: Transaction) -> Violated | None:
     for at, node, commit, event in one.decided:
         without = [p for p in one.participants if one.yes.get(p, at + 1) > at]
         if commit and without:
@@ -228,7 +239,7 @@ def _ac3(one: Transaction) -> Violated | None:
     return None
 
 
-def _ac4(one: Transaction) -> Violated | None:
+def _check_ac4_non_triviality(one: Transaction) -> Violated | None:
     """Check AC4: without failures, a transaction commits if all participants vote yes.
 
     A vote that arrives after the first decision counts as a failure, and so permits an abort.
@@ -252,16 +263,16 @@ class _Survivors:
     may_block: MayBlock
     never_crashed: Container[str]
 
-    def required(self, one: Transaction) -> list[str]:
+    def required_to_decide(self, one: Transaction) -> list[str]:
         nodes = dict.fromkeys((*one.yes, one.coordinator))
         return [node for node in nodes if node not in self.down]
 
     def may_have_forgotten(self, one: Transaction, node: str) -> bool:
         return node not in one.yes and node not in self.never_crashed
 
-    def may_wait(self, one: Transaction) -> bool:
+    def is_allowed_to_block(self, one: Transaction) -> bool:
         up = [node for node in one.participants if node not in self.down]
-        uncertain = all(node in one.yes and one.settled_us(node) is None for node in up)
+        uncertain = all(node in one.yes and one.durably_decided_us(node) is None for node in up)
         orphaned = one.coordinator in self.down
         if self.may_block == "coordinator-down":
             return orphaned
@@ -271,12 +282,12 @@ class _Survivors:
             return orphaned or (
                 len(up) < len(one.participants)
                 and one.coordinator not in self.never_crashed
-                and one.settled_us(one.coordinator) is None
+                and one.durably_decided_us(one.coordinator) is None
             )
         return False
 
 
-def _ac5(
+def _check_ac5_termination(
     found: Mapping[Any, Transaction],
     stable_us: int,
     bound_us: int,
@@ -292,10 +303,10 @@ def _ac5(
     checked, slowest = 0, 0
     for one in found.values():
         start = max(one.began_us, stable_us)
-        if start + bound_us > end_us or survivors.may_wait(one):
+        if start + bound_us > end_us or survivors.is_allowed_to_block(one):
             continue
-        for node in survivors.required(one):
-            at = one.settled_us(node)
+        for node in survivors.required_to_decide(one):
+            at = one.durably_decided_us(node)
             if at is not None and at <= start + bound_us:
                 checked, slowest = checked + 1, max(slowest, at - start)
             elif not survivors.may_have_forgotten(one, node):
@@ -323,4 +334,4 @@ def in_doubt_periods(
         for node, since in one.yes.items()
         if since <= end_us
     ]
-    return sorted(spans, key=lambda span: (span[2], name_of(span[0]), span[1]))
+    return sorted(spans, key=lambda span: (span[2], format_tx_id(span[0]), span[1]))

@@ -37,7 +37,7 @@ class Consistency:
 
     name: str
     title: str
-    judge: str
+    checker: str
     implies: tuple[str, ...] = ()
     of: tuple[Kind, ...] = ("operations",)
     first: tuple[str, ...] = ()
@@ -45,7 +45,7 @@ class Consistency:
     promise: str = ""
 
 
-def _level(name: str, title: str, *implies: str) -> Consistency:
+def _isolation_model(name: str, title: str, *implies: str) -> Consistency:
     checker = f"{_ISOLATION}:{name.replace('-', '_')}"
     return Consistency(name, title, checker, implies, of=("transactions",))
 
@@ -62,14 +62,14 @@ MODELS: Mapping[str, Consistency] = {
         Consistency(
             "sequential",
             "sequentially consistent",
-            f"{_HERE}.sequential:judge",
+            f"{_HERE}.sequential:check_sequential",
             implies=("causal",),
             first=("linearizable", "causal"),
         ),
         Consistency(
             "causal",
             "causal memory",
-            f"{_HERE}.causal:judge",
+            f"{_HERE}.causal:check_causal",
             implies=("pram", "writes-follow-reads"),
             first=("linearizable",),
             promise="each client's reads are consistent with causal order",
@@ -77,7 +77,7 @@ MODELS: Mapping[str, Consistency] = {
         Consistency(
             "pram",
             "PRAM",
-            f"{_HERE}.pram:judge",
+            f"{_HERE}.pram:check_pram",
             implies=("monotonic-reads", "monotonic-writes", "read-your-writes"),
             first=("linearizable",),
             promise="each client's reads are consistent with every client's program order",
@@ -110,34 +110,38 @@ MODELS: Mapping[str, Consistency] = {
             first=("linearizable",),
             promise="every client sees its own writes",
         ),
-        Consistency("eventual", "eventually consistent", f"{_HERE}.eventual:judge", shown=True),
-        _level("strict-serializable", "strictly serializable", "strong-session-serializable"),
-        _level(
+        Consistency(
+            "eventual", "eventually consistent", f"{_HERE}.eventual:check_eventual", shown=True
+        ),
+        _isolation_model(
+            "strict-serializable", "strictly serializable", "strong-session-serializable"
+        ),
+        _isolation_model(
             "strong-session-serializable",
             "strong session serializable",
             "serializable",
             "strong-session-snapshot-isolation",
         ),
-        _level("serializable", "serializable", "snapshot-isolation", "repeatable-read"),
-        _level("repeatable-read", "repeatable read", "read-committed"),
-        _level(
+        _isolation_model("serializable", "serializable", "snapshot-isolation", "repeatable-read"),
+        _isolation_model("repeatable-read", "repeatable read", "read-committed"),
+        _isolation_model(
             "strong-session-snapshot-isolation",
             "strong session snapshot isolated",
             "snapshot-isolation",
             "strong-session-read-committed",
         ),
-        _level("snapshot-isolation", "snapshot isolated", "read-committed"),
-        _level(
+        _isolation_model("snapshot-isolation", "snapshot isolated", "read-committed"),
+        _isolation_model(
             "strong-session-read-committed",
             "strong session read committed",
             "read-committed",
             "strong-session-read-uncommitted",
         ),
-        _level("read-committed", "read committed", "read-uncommitted"),
-        _level(
+        _isolation_model("read-committed", "read committed", "read-uncommitted"),
+        _isolation_model(
             "strong-session-read-uncommitted", "strong session read uncommitted", "read-uncommitted"
         ),
-        _level("read-uncommitted", "read uncommitted"),
+        _isolation_model("read-uncommitted", "read uncommitted"),
     )
 }
 """The consistency models by name, each before the weaker models that it implies."""

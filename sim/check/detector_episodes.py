@@ -9,7 +9,7 @@ from bisect import bisect_right
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Stretch, before
+from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Stretch, count_before
 
 Piece: TypeAlias = tuple[int, int, int]  # (suspected_us, length_us, mistakes)
 
@@ -44,8 +44,8 @@ def measure(record: PairRecord) -> Observations:
     """Extract the raw QoS samples from one monitor-target timeline."""
     changes = record.changes()
     tally = _Tally()
-    for stretch in record.stretches():
-        _walk(tally, record, stretch, changes)
+    for stretch in record.both_up_intervals():
+        _tally_interval(tally, record, stretch, changes)
     detected, undetected, missed = _detections(record, changes)
     return Observations(
         observed_us=sum(length for _, length, _ in tally.pieces),
@@ -63,8 +63,10 @@ def measure(record: PairRecord) -> Observations:
     )
 
 
-def _walk(tally: _Tally, record: PairRecord, stretch: Stretch, changes: list[Change]) -> None:
-    low, high = before(changes, stretch.start_us), before(changes, stretch.end_us)
+def _tally_interval(
+    tally: _Tally, record: PairRecord, stretch: Stretch, changes: list[Change]
+) -> None:
+    low, high = count_before(changes, stretch.start_us), count_before(changes, stretch.end_us)
     suspected = changes[low - 1].suspected if low else record.initially_suspected
     tally.begin(stretch, suspected)
     for change in changes[low:high]:
@@ -101,7 +103,7 @@ class _Tally:
             self.t_mr.append(time_us - self.last_s)
         if self.last_t is not None:
             self.t_g.append(time_us - self.last_t)
-        self._close_piece(time_us)
+        self._close_sample(time_us)
         self.piece_mistakes = 1
         self.last_s = self.suspected_since = time_us
 
@@ -119,9 +121,9 @@ class _Tally:
         if self.suspected_since is not None:
             self.piece_suspected += time_us - self.suspected_since
             self.open_mistakes += self.last_s is not None
-        self._close_piece(time_us)
+        self._close_sample(time_us)
 
-    def _close_piece(self, time_us: int) -> None:
+    def _close_sample(self, time_us: int) -> None:
         length = time_us - self.piece_start
         if length or self.piece_mistakes:
             self.pieces.append((self.piece_suspected, length, self.piece_mistakes))
@@ -135,11 +137,11 @@ def _detections(record: PairRecord, changes: list[Change]) -> tuple[list[int], l
     number of crashes from which the node recovered without being suspected.
     """
     detected, undetected, missed = [], [], 0
-    for crash, recovery in record.target_downs():
+    for crash, recovery in record.target_downtimes():
         until = min(recovery, record.end_us, _monitor_up_until(record, crash))
         if not record.start_us <= crash < until:
             continue
-        at = before(changes, until)
+        at = count_before(changes, until)
         if not (changes[at - 1].suspected if at else record.initially_suspected):
             undetected.append(until - crash)
             missed += until == recovery

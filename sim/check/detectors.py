@@ -64,7 +64,9 @@ def strong_completeness(
     The deadline is ``bound_us`` after the latest of the crash, the monitor's last recovery and
     ``stable_from_us``. Returns Unknown if no process crashed.
     """
-    return _every("strong completeness", records, _completeness(bound_us, stable_from_us), _CRASH)
+    return _check_every_pair(
+        "strong completeness", records, _completeness_check(bound_us, stable_from_us), _CRASH
+    )
 
 
 def weak_completeness(
@@ -74,8 +76,8 @@ def weak_completeness(
 
     The deadline is as in :func:`strong_completeness`.
     """
-    judge = _completeness(bound_us, stable_from_us)
-    targets = [_some(answers) for answers in _by_target(records, judge)]
+    check_pair = _completeness_check(bound_us, stable_from_us)
+    targets = [_combine_any(answers) for answers in _results_by_target(records, check_pair)]
     return _verdict("weak completeness", targets, _CRASH, "target")
 
 
@@ -86,7 +88,7 @@ def strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
     Suspicions are tolerated for ``bound_us`` after either node recovers, but not after the start of
     the run.
     """
-    return _every("strong accuracy", records, _accuracy(bound_us), _BOTH_UP)
+    return _check_every_pair("strong accuracy", records, _accuracy_check(bound_us), _BOTH_UP)
 
 
 def weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
@@ -95,8 +97,10 @@ def weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
     As in ``strong_accuracy``, suspicions are tolerated for ``bound_us`` after a recovery.
     """
     correct = [r for r in records if r.crashed_for_good_us() is None]
-    targets = [_all(answers) for answers in _by_target(correct, _accuracy(bound_us))]
-    return _some_target("weak accuracy", targets)
+    targets = [
+        _combine_all(answers) for answers in _results_by_target(correct, _accuracy_check(bound_us))
+    ]
+    return _weak_accuracy_verdict("weak accuracy", targets)
 
 
 def eventual_strong_accuracy(
@@ -108,8 +112,8 @@ def eventual_strong_accuracy(
     global stabilisation time) and the last recovery of either node. From then on the monitor must
     trust the target. Returns Unknown if the run does not continue past the deadline.
     """
-    judge = _eventual_accuracy(stable_from_us, bound_us)
-    return _every("eventual strong accuracy", records, judge, _CORRECT_PAIR)
+    check_pair = _eventual_accuracy_check(stable_from_us, bound_us)
+    return _check_every_pair("eventual strong accuracy", records, check_pair, _CORRECT_PAIR)
 
 
 def eventual_weak_accuracy(
@@ -119,9 +123,9 @@ def eventual_weak_accuracy(
 
     The deadline for "eventually" is the same as in ``eventual_strong_accuracy``.
     """
-    judge = _eventual_accuracy(stable_from_us, bound_us)
-    targets = [_all(answers) for answers in _by_target(records, judge)]
-    return _some_target("eventual weak accuracy", targets)
+    check_pair = _eventual_accuracy_check(stable_from_us, bound_us)
+    targets = [_combine_all(answers) for answers in _results_by_target(records, check_pair)]
+    return _weak_accuracy_verdict("eventual weak accuracy", targets)
 
 
 def perfect(records: Sequence[PairRecord], bound_us: int) -> Result:
@@ -170,47 +174,49 @@ def eventually_weak(records: Sequence[PairRecord], stable_from_us: int, bound_us
 # --- checks of one monitor-target pair --------------------------------------------------------
 
 
-def _completeness(bound_us: int, stable_from_us: int | None) -> _PairChecker:
+def _completeness_check(bound_us: int, stable_from_us: int | None) -> _PairChecker:
     _check_bound(bound_us)
 
-    def judge(record: PairRecord) -> _PairResult | None:
+    def check_pair(record: PairRecord) -> _PairResult | None:
         crash = record.crashed_for_good_us()
         if crash is None or not record.monitor_is_correct():
             return None
         stable = crash if stable_from_us is None else stable_from_us
         due = _deadline(record, max(crash, stable), bound_us)
-        return _hold(
+        return _check_output_until_end(
             record,
             True,
             due,
             f"crashed at {shown(crash)}, {record.monitor} must suspect it",
         )
 
-    return judge
+    return check_pair
 
 
-def _eventual_accuracy(stable_from_us: int, bound_us: int) -> _PairChecker:
+def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker:
     _check_bound(bound_us)
 
-    def judge(record: PairRecord) -> _PairResult | None:
+    def check_pair(record: PairRecord) -> _PairResult | None:
         if record.crashed_for_good_us() is not None or not record.monitor_is_correct():
             return None
         due = _deadline(record, stable_from_us, bound_us)
         if due == record.end_us:  # one moment proves nothing
             return _Pending(record, due)
-        return _hold(record, False, due, f"is up, {record.monitor} must trust it")
+        return _check_output_until_end(record, False, due, f"is up, {record.monitor} must trust it")
 
-    return judge
+    return check_pair
 
 
-def _hold(record: PairRecord, suspected: bool, due_us: int, name: str) -> _PairResult:
+def _check_output_until_end(
+    record: PairRecord, suspected: bool, due_us: int, name: str
+) -> _PairResult:
     """Check that a monitor's view of its target is right from ``due_us`` to the end of the run.
 
     The monitor must suspect the target throughout if ``suspected`` is true, and trust it otherwise.
     """
     if due_us > record.end_us:
         return _Pending(record, due_us)
-    wrong = record.first_time(not suspected, due_us, record.end_us)
+    wrong = record.first_time_of_output(not suspected, due_us, record.end_us)
     if wrong is None:
         return _PairHeld(record, record.end_us - due_us)
     outcome = "still did not" if wrong.time_us == due_us else "no longer did"
@@ -220,19 +226,19 @@ def _hold(record: PairRecord, suspected: bool, due_us: int, name: str) -> _PairR
     return _PairViolation(record, wrong, what)
 
 
-def _accuracy(bound_us: int) -> _PairChecker:
+def _accuracy_check(bound_us: int) -> _PairChecker:
     _check_bound(bound_us)
 
-    def judge(record: PairRecord) -> _PairResult | None:
-        watched, downs = 0, record.all_downs()
-        for start, end, _ in record.stretches():
+    def check_pair(record: PairRecord) -> _PairResult | None:
+        watched, downs = 0, record.all_downtimes()
+        for start, end, _ in record.both_up_intervals():
             recovery = max((to for _, to in downs if to <= start), default=start - bound_us)
             from_us = max(start, recovery + bound_us)
             goes_down = any(at == end for at, _ in downs)  # then it is down at ``end`` already
             last = end - 1 if goes_down else end
             if from_us > last:
                 continue
-            wrong = record.first_time(True, from_us, last)
+            wrong = record.first_time_of_output(True, from_us, last)
             if wrong is not None:
                 what = (
                     f"{record.monitor} suspected {record.target} at {shown(wrong.time_us)} while "
@@ -242,7 +248,7 @@ def _accuracy(bound_us: int) -> _PairChecker:
             watched += end - from_us
         return _PairHeld(record, watched) if watched else None
 
-    return judge
+    return check_pair
 
 
 def _deadline(record: PairRecord, from_us: int, bound_us: int) -> int:
@@ -263,42 +269,46 @@ _BOTH_UP = "monitor and target were never up together: accuracy was not exercise
 _CORRECT_PAIR = "there is no pair of correct processes: accuracy was not exercised"
 
 
-def _every(name: str, records: Iterable[PairRecord], judge: _PairChecker, missing: str) -> Result:
-    answers = [answer for answer in map(judge, records) if answer is not None]
+def _check_every_pair(
+    name: str, records: Iterable[PairRecord], check_pair: _PairChecker, missing: str
+) -> Result:
+    answers = [answer for answer in map(check_pair, records) if answer is not None]
     return _verdict(name, answers, missing, "pair")
 
 
-def _by_target(records: Iterable[PairRecord], judge: _PairChecker) -> list[list[_PairResult]]:
+def _results_by_target(
+    records: Iterable[PairRecord], check_pair: _PairChecker
+) -> list[list[_PairResult]]:
     targets: dict[tuple[str, str], list[_PairResult]] = {}
     for record in records:
-        answer = judge(record)
+        answer = check_pair(record)
         if answer is not None:
             targets.setdefault((record.run, record.target), []).append(answer)
     return list(targets.values())
 
 
-def _some(answers: Sequence[_PairResult]) -> _PairResult:
+def _combine_any(answers: Sequence[_PairResult]) -> _PairResult:
     """Combine the results of monitor-target pairs when only one pair must satisfy the property.
 
     Prefer a pair that satisfied it, then an inconclusive pair, then the latest violation.
     """
-    return max(answers, key=lambda a: (_rank(a), _when(a)))
+    return max(answers, key=lambda a: (_severity_rank(a), _result_time(a)))
 
 
-def _all(answers: Sequence[_PairResult]) -> _PairResult:
+def _combine_all(answers: Sequence[_PairResult]) -> _PairResult:
     """Combine the results of monitor-target pairs when every pair must satisfy the property.
 
     Prefer the first violation, then an inconclusive pair, then the pair observed for the shortest
     time.
     """
-    return min(answers, key=lambda a: (_rank(a), _when(a)))
+    return min(answers, key=lambda a: (_severity_rank(a), _result_time(a)))
 
 
-def _rank(answer: _PairResult) -> int:
+def _severity_rank(answer: _PairResult) -> int:
     return 0 if isinstance(answer, _PairViolation) else 1 if isinstance(answer, _Pending) else 2
 
 
-def _when(answer: _PairResult) -> int:
+def _result_time(answer: _PairResult) -> int:
     if isinstance(answer, _PairHeld):
         return answer.watched_us
     return answer.change.time_us if isinstance(answer, _PairViolation) else -answer.due_us
@@ -311,30 +321,30 @@ def _verdict(name: str, answers: Sequence[_PairResult], missing: str, unit: str)
     """
     if not answers:
         return Unknown(f"{name}: {missing}")
-    worst = _all(answers)
+    worst = _combine_all(answers)
     if isinstance(worst, _PairViolation):
         return _violated(name, worst)
     pending = [answer for answer in answers if isinstance(answer, _Pending)]
     if pending:
-        return _too_short(name, pending, len(answers), unit)
-    watched = min(_when(answer) for answer in answers)
+        return _run_too_short_verdict(name, pending, len(answers), unit)
+    watched = min(_result_time(answer) for answer in answers)
     facts = {f"{unit}s": len(answers), "shortest_watch_us": watched}
     return Ok(f"{name} held for all {len(answers)} {unit}s", facts)
 
 
-def _some_target(name: str, targets: Sequence[_PairResult]) -> Result:
+def _weak_accuracy_verdict(name: str, targets: Sequence[_PairResult]) -> Result:
     """Return the verdict for weak accuracy, which needs only one correct node to go unsuspected.
 
     ``targets`` has one result for each correct node that was monitored.
     """
     if not targets:
         return Unknown(f"{name}: {_CORRECT_PAIR}")
-    best = _some(targets)
+    best = _combine_any(targets)
     if isinstance(best, _PairViolation):
         return _violated(name, best, f"all {len(targets)} correct targets; the last: ")
     pending = [answer for answer in targets if isinstance(answer, _Pending)]
     if isinstance(best, _Pending):
-        return _too_short(name, pending, len(targets), "target")
+        return _run_too_short_verdict(name, pending, len(targets), "target")
     kept = [answer.record.target for answer in targets if isinstance(answer, _PairHeld)]
     return Ok(f"{name} held: {best.record.target} was not suspected", {"unsuspected": kept})
 
@@ -347,7 +357,9 @@ def _violated(name: str, broken: _PairViolation, prefix: str = "") -> Violated:
     return Violated(f"{name}: {prefix}{broken.what}", shown)
 
 
-def _too_short(name: str, pending: Sequence[_Pending], total: int, unit: str) -> Unknown:
+def _run_too_short_verdict(
+    name: str, pending: Sequence[_Pending], total: int, unit: str
+) -> Unknown:
     last = max(pending, key=lambda answer: answer.due_us)
     return Unknown(
         f"{name}: the run ended at {shown(last.record.end_us)}, before the deadline for "

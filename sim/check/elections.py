@@ -50,13 +50,13 @@ class Elections:
     @property
     def leaderless(self) -> list[Span]:
         """The intervals in which no server considered itself leader."""
-        return [span for span, leading in self._stretches() if not leading]
+        return [span for span, leading in self._constant_leader_intervals() if not leading]
 
     @property
-    def several(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
+    def several_leaders(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
         """The intervals in which several servers considered themselves leader, with their terms."""
         spans: list[tuple[Span, tuple[Leadership, ...]]] = []
-        for (start, end), leading in self._stretches():
+        for (start, end), leading in self._constant_leader_intervals():
             if len(leading) < 2:
                 continue
             if spans and spans[-1] == ((spans[-1][0][0], start), leading):
@@ -66,7 +66,7 @@ class Elections:
         return spans
 
     @property
-    def unled_terms(self) -> int:
+    def leaderless_terms(self) -> int:
         """The number of terms in which no leader was elected.
 
         Terms after the last successful election are not counted.
@@ -84,12 +84,12 @@ class Elections:
 
     def to_json(self) -> dict[str, Any]:
         """Return the election metrics as a JSON-serializable dict, with times in µs."""
-        spans, several = self.leaderless, self.several
+        spans, several = self.leaderless, self.several_leaders
         leaderless = {end: end - start for start, end in spans}
         return {
             "elected": len(self.leaderships),
             "highest_term": max((one.term for one in self.leaderships), default=0),
-            "unled_terms": self.unled_terms,
+            "unled_terms": self.leaderless_terms,
             "leaderless": {
                 "total_us": sum(leaderless.values()),
                 "longest_us": max(leaderless.values(), default=0),
@@ -108,7 +108,7 @@ class Elections:
             ],
         }
 
-    def _stretches(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
+    def _constant_leader_intervals(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
         """Split the run into intervals during which the set of leaders is constant."""
         edges = {0, self.end_us}
         for one in self.leaderships:
@@ -140,22 +140,22 @@ def leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[Lea
 
 
 def elections(
-    telling: Iterable[LeaderEvent], lifecycle: Iterable[Lifecycle], end_us: int
+    role_changes: Iterable[LeaderEvent], lifecycle: Iterable[Lifecycle], end_us: int
 ) -> Elections | None:
     """Summarize a run's leader elections; return None if no server ever became leader.
 
-    ``telling`` (leader events) and ``lifecycle`` must be in time order. Crashing or leaving ends a
-    leader's tenure; pausing does not.
+    ``role_changes`` (leader events) and ``lifecycle`` must be in time order. Crashing or leaving
+    ends a leader's tenure; pausing does not.
     """
-    led = leaderships(list(telling), list(lifecycle), end_us)
+    led = leaderships(list(role_changes), list(lifecycle), end_us)
     return Elections(tuple(led), end_us) if led else None
 
 
 def leaderships(
-    telling: Sequence[LeaderEvent], lifecycle: Sequence[Lifecycle], end_us: int
+    role_changes: Sequence[LeaderEvent], lifecycle: Sequence[Lifecycle], end_us: int
 ) -> list[Leadership]:
     """Return every leader's tenure, sorted by start time."""
-    events = [(at, node, kind, term) for at, node, kind, term in telling]
+    events = [(at, node, kind, term) for at, node, kind, term in role_changes]
     events += [(at, node, what, 0) for at, node, what in lifecycle if what in _GONE]
     done: list[Leadership] = []
     leading: dict[str, tuple[int, int]] = {}  # node → term, since when

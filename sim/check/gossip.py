@@ -104,7 +104,7 @@ def spread(
     ValueError if ``informed`` is empty, names more than ``n`` nodes, or has a time before
     ``start``.
     """
-    times = tuple(sorted(_first_times(informed).values()))
+    times = tuple(sorted(_first_arrival_times(informed).values()))
     if not 1 <= len(times) <= n:
         raise ValueError(
             f"{len(times)} nodes were informed; expected 1 to n={n}, including the source"
@@ -143,7 +143,7 @@ def eventual_delivery(
     have = _arrival_times(informed, nodes, end_us)
     due = _deadlines(nodes, start_us, bound_us, end_us, downs or {})
     waiting = {node: at for node, at in due.items() if have.get(node, end_us + 1) > start_us}
-    return _delivery("eventual delivery", have, waiting, end_us, len(due))
+    return _check_delivery("eventual delivery", have, waiting, end_us, len(due))
 
 
 def agreement(
@@ -170,20 +170,22 @@ def agreement(
     _check_times(min(times), bound_us, end_us)
     due = _deadlines(nodes, min(times), bound_us, end_us, downs or {})
     waiting = {node: at for node, at in due.items() if have.get(node) != min(times)}
-    return _delivery("agreement", have, waiting, end_us, len(due))
+    return _check_delivery("agreement", have, waiting, end_us, len(due))
 
 
-def _delivery(
+def _check_delivery(
     name: str, have: Mapping[str, int], due: Mapping[str, int], end_us: int, correct: int
 ) -> Result:
     """Check that each correct node that lacked the update received it in time.
 
     ``due`` maps each of these nodes to its deadline.
     """
-    late = [(at, node) for node, at in due.items() if at <= end_us and _lacks(have, node, at)]
+    late = [
+        (at, node) for node, at in due.items() if at <= end_us and _lacks_update(have, node, at)
+    ]
     if late:
-        return _missed(name, have, late, len(due))
-    pending = [node for node in due if _lacks(have, node, end_us)]
+        return _missed_update_violation(name, have, late, len(due))
+    pending = [node for node in due if _lacks_update(have, node, end_us)]
     if pending:
         return Unknown(
             f"{name}: the run ended at {shown(end_us)}, while {len(pending)} of {len(due)} nodes "
@@ -201,7 +203,7 @@ def _delivery(
     return Ok(why, {"nodes": correct, "waited": len(due), "last_us": last})
 
 
-def _missed(
+def _missed_update_violation(
     name: str, have: Mapping[str, int], late: Sequence[tuple[int, str]], total: int
 ) -> Violated:
     at, node = min(late)
@@ -211,11 +213,11 @@ def _missed(
     return Violated(f"{name}: {what}{more}", Counterexample((node,), at, (), what))
 
 
-def _lacks(have: Mapping[str, int], node: str, time_us: int) -> bool:
+def _lacks_update(have: Mapping[str, int], node: str, time_us: int) -> bool:
     return node not in have or have[node] > time_us
 
 
-def _first_times(informed: Iterable[tuple[int, str]]) -> dict[str, int]:
+def _first_arrival_times(informed: Iterable[tuple[int, str]]) -> dict[str, int]:
     first: dict[str, int] = {}
     for time, node in informed:
         first[node] = min(time, first.get(node, time))
@@ -225,7 +227,7 @@ def _first_times(informed: Iterable[tuple[int, str]]) -> dict[str, int]:
 def _arrival_times(
     informed: Iterable[tuple[int, str]], nodes: Sequence[str], end_us: int
 ) -> dict[str, int]:
-    have = _first_times(informed)
+    have = _first_arrival_times(informed)
     strangers = sorted(have.keys() - set(nodes))
     if strangers:
         raise ValueError(

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 
-def problem_of(answer: Any) -> str | None:
+def failure_message(answer: Any) -> str | None:
     """Convert a predicate's return value to a failure message, or to None if it holds.
 
     Raises:
@@ -45,21 +45,21 @@ def problem_of(answer: Any) -> str | None:
         case (True, str() | None):
             pass
         case tuple((False, why)):
-            return str(why) if why else problem_of(False)
+            return str(why) if why else failure_message(False)
         case tuple((holds, str(why))) if not holds:  # such as `leaders and unique, "message"`
-            return why or problem_of(False)
+            return why or failure_message(False)
         case Coroutine():
             answer.close()
-            raise ProtocolError(f"{_unexpected(answer)}: define it without async")
+            raise ProtocolError(f"{_result_error(answer)}: define it without async")
         case Iterator() | AsyncIterator():
-            raise ProtocolError(f"{_unexpected(answer)}: combine the values with all() or any()")
+            raise ProtocolError(f"{_result_error(answer)}: combine the values with all() or any()")
         case Collection():
             # Only a warning: a list of leaders means "true", although a list of errors does not.
-            warnings.warn(f"{_unexpected(answer)}. It counts as true unless empty", stacklevel=1)
+            warnings.warn(f"{_result_error(answer)}. It counts as true unless empty", stacklevel=1)
     return None
 
 
-def _unexpected(answer: object) -> str:
+def _result_error(answer: object) -> str:
     given = f"{type(answer).__name__} {getattr(answer, '__qualname__', '')}".strip()
     return f"expected a predicate to return True, False, None or a message, got {given}"
 
@@ -109,9 +109,9 @@ class _PredicateCheck:
         self.present = ClusterState(tuple(cluster.correct.values()), cluster.history)
 
     @one_step
-    def problem(self) -> str | None:
+    def evaluate_predicate(self) -> str | None:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
-        return problem_of(self.predicate(self.present))
+        return failure_message(self.predicate(self.present))
 
 
 class Always(_PredicateCheck):
@@ -134,7 +134,7 @@ class Always(_PredicateCheck):
             self._evaluate((node.id,), (node.step_cause,))
 
     def _evaluate(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
-        why = self.problem()
+        why = self.evaluate_predicate()
         if why is not None:
             self.broken = violation(why, nodes, self.cluster.now, events)
 
@@ -183,7 +183,7 @@ class EventuallyAlways(_PredicateCheck):
             watch(node, lambda node: self._evaluate((node.id,), (node.step_cause,)))
 
     def _evaluate(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
-        why, now = self.problem(), self.cluster.now
+        why, now = self.evaluate_predicate(), self.cluster.now
         lasting = bool(self.breaches) and self.breaches[-1].until_us is None
         if why is None and lasting:
             self.breaches[-1].until_us = now
@@ -223,7 +223,7 @@ class Finally(_PredicateCheck):
 
     def result(self) -> Result:
         """Evaluate the predicate on the current state and return the verdict."""
-        why = self.problem()
+        why = self.evaluate_predicate()
         return (
             Ok("the property held at the end")
             if why is None

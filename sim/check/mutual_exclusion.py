@@ -19,13 +19,13 @@ ObservationRecord = tuple[int, str, object, int]
 
 
 def mutual_exclusion(
-    told: Iterable[ObservationRecord], lifecycle: Iterable[tuple[int, str, str]]
+    observations: Iterable[ObservationRecord], lifecycle: Iterable[tuple[int, str, str]]
 ) -> Result:
     """Check that no node entered the critical section while another was in it.
 
     ``lifecycle`` holds ``(time in µs, node, kind)`` events; ``crash`` and ``leave`` count as exits.
     """
-    events = [(at, node, type(seen).__name__, event) for at, node, seen, event in told]
+    events = [(at, node, type(seen).__name__, event) for at, node, seen, event in observations]
     events += [(at, node, "Left", -1) for at, node, kind in lifecycle if kind in ("crash", "leave")]
     inside: dict[str, int] = {}  # node → the event with which it entered
     entries = 0
@@ -44,12 +44,12 @@ def mutual_exclusion(
     return Ok(f"none of {entries:,} critical sections overlapped", {"entries": entries})
 
 
-def one_inside(state: Any) -> str | None:
+def at_most_one_in_critical_section(state: Any) -> str | None:
     """Check that at most one live node is in the critical section."""
     inside = [node for node, process in state.items() if process and process.inside]
     return f"{' and '.join(inside)} are in the critical section" if len(inside) > 1 else None
 
 
-def some_inside(state: Any) -> bool:
+def any_in_critical_section(state: Any) -> bool:
     """Return whether any node is in the critical section."""
     return any(process and process.inside for _, process in state.items())

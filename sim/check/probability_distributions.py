@@ -73,7 +73,7 @@ def beta_regularised(a: float, b: float, x: float) -> float:
             return -(a + m) * (a + b + m) * x / ((a + 2 * m) * (a + 2 * m + 1))
         return m * (b - m) * x / ((a + 2 * m - 1) * (a + 2 * m))
 
-    return front / _fraction(1.0, coefficient, lambda j: 1.0, start=1)
+    return front / _continued_fraction(1.0, coefficient, lambda j: 1.0, start=1)
 
 
 def gamma_regularised(a: float, x: float) -> float:
@@ -86,7 +86,9 @@ def gamma_regularised(a: float, x: float) -> float:
     front = math.exp(a * math.log(x) - x - math.lgamma(a))
     if x < a + 1:
         return front * _gamma_series(a, x)
-    fraction = _fraction(x + 1 - a, lambda j: -j * (j - a), lambda j: x + 1 - a + 2 * j, start=1)
+    fraction = _continued_fraction(
+        x + 1 - a, lambda j: -j * (j - a), lambda j: x + 1 - a + 2 * j, start=1
+    )
     return 1 - front / fraction
 
 
@@ -100,7 +102,7 @@ def _gamma_series(a: float, x: float) -> float:
     raise ArithmeticError(f"the gamma series did not converge for a={a}, x={x}")
 
 
-def _fraction(
+def _continued_fraction(
     b0: float, a: Callable[[int], float], b: Callable[[int], float], *, start: int
 ) -> float:
     """Evaluate b0 + a1/(b1 + a2/(b2 + ...)) by the modified Lentz method."""

@@ -146,7 +146,7 @@ def pool(
     records of one target in one run (``"target"``, since its monitors see the same crash), or all
     records of one run (``"run"``).
     """
-    units = _units(records, by)
+    units = _independent_units(records, by)
     every = [one for unit in units for one in unit]
     estimator = _Estimator(units, level, rng, in_time=by == "pair")
     undetected = sum(len(one.undetected_us) for one in every)
@@ -162,14 +162,14 @@ def pool(
         t_mr=estimator.mean("t_mr_us"),
         t_m=estimator.mean("t_m_us", open_mistakes),
         t_g=estimator.mean("t_g_us"),
-        t_fg=estimator.forward_good(),
+        t_fg=estimator.forward_good_period(),
         t_r=estimator.mean("t_r_us"),
         mistake_rate_per_s=estimator.mistake_rate(),
         p_a=estimator.accuracy(),
     )
 
 
-def _units(records: Iterable[PairRecord], by: By) -> list[list[Observations]]:
+def _independent_units(records: Iterable[PairRecord], by: By) -> list[list[Observations]]:
     if by not in ("pair", "target", "run"):
         raise ValueError(f"`by` must be 'pair', 'target' or 'run', got {by!r}")
     units: dict[object, list[Observations]] = {}
@@ -204,70 +204,76 @@ class _Estimator:
         if not samples:
             return None
         value = sum(samples) / len(samples)
-        interval = self._interval(self._groups(series))
+        interval = self._confidence_interval(self._sum_by_group(series))
         return Metric(len(samples), value, interval, censored, min(samples), max(samples))
 
-    def forward_good(self) -> Metric | None:
+    def forward_good_period(self) -> Metric | None:
         series = [[(g * g, 2 * g) for one in unit for g in one.t_g_us] for unit in self.units]
-        n, value = sum(map(len, series)), _ratio(series)
-        return None if value is None else Metric(n, value, self._interval(self._groups(series)))
+        n, value = sum(map(len, series)), _ratio_of_series(series)
+        return (
+            None
+            if value is None
+            else Metric(n, value, self._confidence_interval(self._sum_by_group(series)))
+        )
 
     def accuracy(self) -> Metric | None:
         series = [[p[:2] for one in unit for p in one.pieces] for unit in self.units]
-        suspected = _ratio(series)
+        suspected = _ratio_of_series(series)
         if suspected is None:
             return None
-        interval = self._interval(self._groups(series), self._mistakes_by_group())
-        return Metric(self._mistakes(), 1 - suspected, _one_minus(interval))
+        interval = self._confidence_interval(self._sum_by_group(series), self._mistakes_by_group())
+        return Metric(self._mistake_count(), 1 - suspected, _one_minus(interval))
 
     def mistake_rate(self) -> Metric | None:
         series = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
-        rate = _ratio(series)
+        rate = _ratio_of_series(series)
         if rate is None:
             return None
-        mistakes, observed_us = self._mistakes(), sum(x for terms in series for _, x in terms)
+        mistakes, observed_us = self._mistake_count(), sum(x for terms in series for _, x in terms)
         if mistakes < MIN_UNITS:
             interval = poisson_rate_interval(mistakes, observed_us, level=self.level)
         else:
-            interval = self._interval(self._groups(series), self._mistakes_by_group())
+            interval = self._confidence_interval(
+                self._sum_by_group(series), self._mistakes_by_group()
+            )
         return Metric(mistakes, rate * _SECOND, _scaled(interval, _SECOND))
 
-    def _mistakes(self) -> int:
+    def _mistake_count(self) -> int:
         return sum(one.mistakes for unit in self.units for one in unit)
 
     def _mistakes_by_group(self) -> int:
         """Count the independent sample groups (such as runs) that contain a false suspicion."""
         rate = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
-        return sum(mistakes > 0 for mistakes, _ in self._groups(rate))
+        return sum(mistakes > 0 for mistakes, _ in self._sum_by_group(rate))
 
-    def _interval(self, groups: Terms, informative: int = MIN_UNITS) -> Interval | None:
+    def _confidence_interval(self, groups: Terms, informative: int = MIN_UNITS) -> Interval | None:
         if len(groups) < MIN_UNITS or informative < MIN_UNITS:
             return None
         delta = ratio_interval(groups, level=self.level)
         if self.rng is None or delta is None or len(groups) > MAX_RESAMPLED:
             return delta
-        return bootstrap_interval(groups, _ratio_of, self.rng, level=self.level)
+        return bootstrap_interval(groups, _ratio_of_sums, self.rng, level=self.level)
 
-    def _groups(self, series: Sequence[Terms]) -> Terms:
+    def _sum_by_group(self, series: Sequence[Terms]) -> Terms:
         """Sum the QoS samples within each statistically independent group, such as a run.
 
         If there are too few groups, sum batches of samples instead.
         """
         units = [terms for terms in series if any(x for _, x in terms)]
         if len(units) >= MIN_UNITS or not self.in_time:
-            return [_sum(terms) for terms in units]
+            return [_sum_pairs(terms) for terms in units]
         size = max(MIN_BATCH, -(-sum(map(len, units)) // MAX_BATCHES))
         batches = [batch for terms in units for batch in _batches(terms, size)]
-        return [group for group in map(_sum, batches) if group[1]]
+        return [group for group in map(_sum_pairs, batches) if group[1]]
 
 
-def _ratio_of(terms: Sequence[tuple[int, int]]) -> float:
+def _ratio_of_sums(terms: Sequence[tuple[int, int]]) -> float:
     return sum(y for y, _ in terms) / sum(x for _, x in terms)
 
 
-def _ratio(series: Sequence[Terms]) -> float | None:
+def _ratio_of_series(series: Sequence[Terms]) -> float | None:
     terms = [term for unit in series for term in unit]
-    return _ratio_of(terms) if any(x for _, x in terms) else None
+    return _ratio_of_sums(terms) if any(x for _, x in terms) else None
 
 
 def _batches(terms: Terms, size: int) -> list[Terms]:
@@ -277,7 +283,7 @@ def _batches(terms: Terms, size: int) -> list[Terms]:
     return [terms[size * i : end] for i, end in enumerate(ends)]
 
 
-def _sum(terms: Terms) -> tuple[int, int]:
+def _sum_pairs(terms: Terms) -> tuple[int, int]:
     return sum(y for y, _ in terms), sum(x for _, x in terms)
 
 

@@ -122,7 +122,7 @@ class Ok(_ResultBase):
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
         facts = {name: _thaw(value) for name, value in dict(self.evidence).items()}
-        return {"verdict": self.verdict, "why": self.why, "evidence": facts, **_skipped(self)}
+        return {"verdict": self.verdict, "why": self.why, "evidence": facts, **_skipped_json(self)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +137,12 @@ class Violated(_ResultBase):
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
         shown = self.counterexample.to_json()
-        return {"verdict": self.verdict, "why": self.why, "counterexample": shown, **_skipped(self)}
+        return {
+            "verdict": self.verdict,
+            "why": self.why,
+            "counterexample": shown,
+            **_skipped_json(self),
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,7 +155,7 @@ class Unknown(_ResultBase):
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
-        return {"verdict": self.verdict, "why": self.why, **_skipped(self)}
+        return {"verdict": self.verdict, "why": self.why, **_skipped_json(self)}
 
 
 Result: TypeAlias = Ok | Violated | Unknown
@@ -187,7 +192,7 @@ def combine(results: Iterable[Result]) -> Result:
     unknown = [r.why for r in given if isinstance(r, Unknown)]
     if unknown:
         whys = list(dict.fromkeys(unknown))
-        return Unknown(f"{len(unknown)} of {len(given)} checks unknown: {_list(whys)}")
+        return Unknown(f"{len(unknown)} of {len(given)} checks unknown: {_join_reasons(whys)}")
     whys = list(dict.fromkeys(r.why for r in given))
     return Ok(
         f"all {len(given)} checks hold",
@@ -195,11 +200,11 @@ def combine(results: Iterable[Result]) -> Result:
     )
 
 
-def _skipped(result: Result) -> dict[str, object]:
+def _skipped_json(result: Result) -> dict[str, object]:
     return {"skipped": [one._asdict() for one in result.skipped]} if result.skipped else {}
 
 
-def _list(reasons: list[str]) -> str:
+def _join_reasons(reasons: list[str]) -> str:
     more = len(reasons) - _MAX_LISTED_REASONS
     return "; ".join(reasons[:_MAX_LISTED_REASONS]) + (f"; and {more} more" if more > 0 else "")
 

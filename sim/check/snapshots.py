@@ -19,14 +19,16 @@ ObservationRecord = tuple[int, str, Any, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 
 
-def snapshots(told: Iterable[ObservationRecord], nodes: Collection[str], total: int) -> Result:
+def snapshots(
+    observations: Iterable[ObservationRecord], nodes: Collection[str], total: int
+) -> Result:
     """Check that the balances and in-flight amounts in each snapshot add up to ``total``.
 
     Only snapshots that all ``nodes`` have completed are checked.
     """
     parts: dict[Any, list[ObservationRecord]] = {}
     complete = in_flight = 0
-    for one in told:
+    for one in observations:
         at, node, observation, _ = one
         if type(observation).__name__ != "Recorded" or node not in nodes:
             continue
@@ -41,7 +43,7 @@ def snapshots(told: Iterable[ObservationRecord], nodes: Collection[str], total: 
         if found != total:
             off = f"{total - found} are missing" if found < total else f"{found - total} too many"
             why = (
-                f"snapshot {name_of(observation.snapshot)} sums to {found} instead of "
+                f"snapshot {format_snapshot_id(observation.snapshot)} sums to {found} instead of "
                 f"{total}: {off}"
             )
             return violation(why, tuple(nodes), at, (event for *_, event in taken))
@@ -65,6 +67,6 @@ def is_amount(value: object) -> bool:
     return isinstance(value, Real)
 
 
-def name_of(snapshot: Any) -> str:
+def format_snapshot_id(snapshot: Any) -> str:
     """Format a snapshot id, for example as ``n1.3``."""
     return ".".join(map(str, snapshot)) if isinstance(snapshot, tuple) else str(snapshot)

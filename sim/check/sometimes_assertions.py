@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from splitbrain._runtime.watchdog import one_step
-from splitbrain.sim.check.invariants import ClusterState, Predicate, problem_of
+from splitbrain.sim.check.invariants import ClusterState, Predicate, failure_message
 from splitbrain.sim.check.step_watchers import watch
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
@@ -35,17 +35,17 @@ class CoverageMonitor:
             watch(node, self._after_step)
 
     @property
-    def left(self) -> int:
+    def remaining(self) -> int:
         """The number of predicates not yet satisfied."""
         return self.steps - self.reached
 
     @one_step
-    def holds(self) -> bool:
+    def next_predicate_holds(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
-        return problem_of(self._steps[self.reached](self._present)) is None
+        return failure_message(self._steps[self.reached](self._present)) is None
 
     def _after_step(self, node: Node) -> None:
-        if self.waits and self.left and self.holds():
+        if self.waits and self.remaining and self.next_predicate_holds():
             self.reached += 1
-            if not self.left:
+            if not self.remaining:
                 self.at_us = node.cluster.now

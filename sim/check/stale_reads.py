@@ -33,8 +33,8 @@ def freshness(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
         name, key, value = describe(record.call)
         if name in (*READS, *WRITES):
             keys.setdefault(key, []).append((name, value, record))
-    reads = sum(name in READS and _ok(r) for found in keys.values() for name, _, r in found)
-    stale = sum(_stale(found) for found in keys.values())
+    reads = sum(name in READS and _succeeded(r) for found in keys.values() for name, _, r in found)
+    stale = sum(_count_stale_reads(found) for found in keys.values())
     return {
         "operations": len(operations),
         "refused": refused / len(operations) if operations else None,
@@ -44,32 +44,32 @@ def freshness(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
     }
 
 
-def _ok(record: Record) -> bool:
+def _succeeded(record: Record) -> bool:
     return record.outcome is not None and record.outcome.kind == "ok"
 
 
-def _end(record: Record) -> int:
+def _latest_effect_time(record: Record) -> int:
     """Return the time by which the operation had certainly taken effect.
 
     An operation that did not succeed is treated as never ending.
     """
-    return (record.completed_us or 0) if _ok(record) else _NEVER
+    return (record.completed_us or 0) if _succeeded(record) else _NEVER
 
 
-def _stale(found: Sequence[tuple[str, Any, Record]]) -> int:
+def _count_stale_reads(found: Sequence[tuple[str, Any, Record]]) -> int:
     """Count the stale reads of one key."""
     ends: dict[Any, int] = {None: -1}  # value → when the last write of it had ended
     writes = []
     for name, value, record in found:
         if name in WRITES:
-            ends[value] = max(_end(record), ends.get(value, -1))
-            writes.append((_end(record), record.invoked_us))
+            ends[value] = max(_latest_effect_time(record), ends.get(value, -1))
+            writes.append((_latest_effect_time(record), record.invoked_us))
     writes.sort()
     done = [end for end, _ in writes]
     latest = list(accumulate((begun for _, begun in writes), max))
     count = 0
     for name, _, record in found:
-        if name in READS and record.outcome is not None and _ok(record):
+        if name in READS and record.outcome is not None and _succeeded(record):
             before = bisect_left(done, record.invoked_us)
             written = ends.get(record.outcome.value, _NEVER)
             count += before > 0 and latest[before - 1] > written

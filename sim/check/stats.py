@@ -72,7 +72,7 @@ def percentile(values: Iterable[float], percent: float) -> float | None:
     if not 0 <= percent <= 100:
         raise ValueError(f"the percentile is {percent}; it must lie between 0 and 100")
     ordered = sorted(values)
-    return _at_percent(ordered, percent) if ordered else None
+    return _interpolate_percentile(ordered, percent) if ordered else None
 
 
 def percentiles(values: Iterable[float], percents: Sequence[float]) -> tuple[float | None, ...]:
@@ -81,7 +81,7 @@ def percentiles(values: Iterable[float], percents: Sequence[float]) -> tuple[flo
     return tuple(percentile(ordered, percent) for percent in percents)
 
 
-def _at_percent(ordered: Sequence[float], percent: float) -> float:
+def _interpolate_percentile(ordered: Sequence[float], percent: float) -> float:
     rank = (len(ordered) - 1) * percent / 100
     below = math.floor(rank)
     above = min(below + 1, len(ordered) - 1)
@@ -210,7 +210,7 @@ def bootstrap_interval(
         tails = _bca_tails(samples, statistic, drawn, level)
     if tails is None:
         return None
-    low, high = (_at_percent(drawn, 100 * tail) for tail in tails)
+    low, high = (_interpolate_percentile(drawn, 100 * tail) for tail in tails)
     return Interval(low, high, level, f"bootstrap {method}, n={len(samples)}, {resamples} draws")
 
 
@@ -230,7 +230,7 @@ def _bca_tails(
     if not 0 < below < len(drawn):
         return None
     bias = normal_quantile(below / len(drawn))
-    skew = _acceleration(samples, statistic)
+    skew = _bca_acceleration(samples, statistic)
 
     z = normal_quantile((1 + level) / 2)
     if abs(skew) * (abs(bias) + z) >= 1:  # the correction has a pole there
@@ -239,7 +239,7 @@ def _bca_tails(
     return normal_cdf(low), normal_cdf(high)
 
 
-def _acceleration(samples: Sequence[T], statistic: Callable[[Sequence[T]], float]) -> float:
+def _bca_acceleration(samples: Sequence[T], statistic: Callable[[Sequence[T]], float]) -> float:
     items = list(samples)
     left_out = [statistic(items[:i] + items[i + 1 :]) for i in range(len(items))]
     centre = math.fsum(left_out) / len(left_out)

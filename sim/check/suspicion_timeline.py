@@ -87,13 +87,13 @@ class PairRecord:
                 f"expected one event id per transition, got {len(self.event_ids)} event_ids, "
                 f"{len(self.transitions)} transitions"
             )
-        self._check_downs("downs", self.downs)
-        self._check_downs("monitor_downs", self.monitor_downs)
+        self._check_downtimes("downs", self.downs)
+        self._check_downtimes("monitor_downs", self.monitor_downs)
         last = self.downs[-1] if self.downs else None
         if last and self.crash_us is not None and last[1] > self.crash_us != last[0]:
             self._raise_invalid(f"downtime {last} extends beyond the last crash at {self.crash_us}")
 
-    def _check_downs(self, name: str, downs: Sequence[Span]) -> None:
+    def _check_downtimes(self, name: str, downs: Sequence[Span]) -> None:
         until = -_FOREVER
         for start, end in downs:
             if start >= end or start < until:
@@ -122,7 +122,7 @@ class PairRecord:
                 changes.append(Change(time_us, suspected, event))
         return changes
 
-    def target_downs(self) -> list[Span]:
+    def target_downtimes(self) -> list[Span]:
         """Return the target's downtimes that start during the run, including a permanent crash."""
         downs = list(self.downs)
         if self.crash_us is not None:
@@ -131,13 +131,13 @@ class PairRecord:
             downs.append((self.crash_us, _FOREVER))
         return [down for down in downs if down[0] <= self.end_us]
 
-    def all_downs(self) -> list[Span]:
+    def all_downtimes(self) -> list[Span]:
         """Return the downtimes of the target, followed by those of the monitor."""
-        return [*self.target_downs(), *self.monitor_downs]
+        return [*self.target_downtimes(), *self.monitor_downs]
 
     def crashed_for_good_us(self) -> int | None:
         """Return when the target crashed permanently, or None if it is up at the end."""
-        return _last_crash(self.target_downs(), self.end_us)
+        return _last_crash(self.target_downtimes(), self.end_us)
 
     def monitor_is_correct(self) -> bool:
         """Return whether the monitor is up at the end of the run."""
@@ -145,11 +145,11 @@ class PairRecord:
 
     def last_recovery_us(self) -> int | None:
         """Return when the monitor or the target last recovered from a crash, or None if never."""
-        return max((to for _, to in self.all_downs() if to < self.end_us), default=None)
+        return max((to for _, to in self.all_downtimes() if to < self.end_us), default=None)
 
-    def stretches(self) -> list[Stretch]:
+    def both_up_intervals(self) -> list[Stretch]:
         """Return the intervals in which monitor and target are both up, in order."""
-        edges = [(*down, "target") for down in self.target_downs()]
+        edges = [(*down, "target") for down in self.target_downtimes()]
         edges += [(*down, "monitor") for down in self.monitor_downs]
         parts, at, after = [], self.start_us, "start"
         for start, end, who in sorted(edges):
@@ -161,14 +161,14 @@ class PairRecord:
             parts.append(Stretch(at, self.end_us, after))
         return parts
 
-    def first_time(self, suspected: bool, from_us: int, to_us: int) -> Change | None:
+    def first_time_of_output(self, suspected: bool, from_us: int, to_us: int) -> Change | None:
         """Find when the monitor's output first equals the boolean ``suspected``.
 
         Only the interval ``[from_us, to_us]`` is searched. The result carries the event id of the
         transition that set this output, even if that transition happened before ``from_us``.
         """
         changes = self.changes()
-        at = bisect_right(changes, from_us, key=_time)
+        at = bisect_right(changes, from_us, key=_change_time)
         if at and changes[at - 1].suspected == suspected:
             return Change(from_us, suspected, changes[at - 1].event_id)
         if not at and self.initially_suspected == suspected:
@@ -178,13 +178,13 @@ class PairRecord:
         return None
 
 
-def _time(change: Change) -> int:
+def _change_time(change: Change) -> int:
     return change.time_us
 
 
-def before(changes: Sequence[Change], time_us: int) -> int:
+def count_before(changes: Sequence[Change], time_us: int) -> int:
     """Return how many of the ``changes`` are earlier than ``time_us``."""
-    return bisect_left(changes, time_us, key=_time)
+    return bisect_left(changes, time_us, key=_change_time)
 
 
 def _last_crash(downs: Sequence[Span], end_us: int) -> int | None:

@@ -21,9 +21,9 @@ class _Ledger:
         self.down: set[str] = set()
         self.now_us = self.progress_us = self.longest_step_us = self.interruptions = 0
 
-    def move(self, category: str, most_us: int) -> None:
-        """Reclassify up to ``most_us`` of unsaved time."""
-        amount_us = min(most_us, self.spent_us["training"])
+    def reclassify(self, category: str, max_us: int) -> None:
+        """Reclassify up to ``max_us`` of unsaved time."""
+        amount_us = min(max_us, self.spent_us["training"])
         self.spent_us["training"] -= amount_us
         self.spent_us[category] += amount_us
 
@@ -33,10 +33,10 @@ class _Ledger:
         if self.phase == "training" and self.schedule_us:
             work_us, save_us = self.schedule_us
             checkpoints = self.spent_us["training"] // (work_us + save_us)
-            self.move("productive", checkpoints * work_us)
-            self.move("checkpoints", checkpoints * save_us)
+            self.reclassify("productive", checkpoints * work_us)
+            self.reclassify("checkpoints", checkpoints * save_us)
 
-    def stop(self) -> None:
+    def record_interruption(self) -> None:
         self.interruptions += self.phase == "training"
         self.phase = "detection"
 
@@ -44,15 +44,15 @@ class _Ledger:
         """Recognize a hang without a crash, as after a partition, by the absence of results."""
         idle_us = self.now_us - self.progress_us
         if self.phase == "training" and self.ranks and idle_us > 2 * self.longest_step_us:
-            self.move("detection", idle_us)
-            self.stop()
+            self.reclassify("detection", idle_us)
+            self.record_interruption()
 
-    def enter(self, seen: Any) -> None:
+    def enter_phase(self, seen: Any) -> None:
         if seen.phase == self.phase == "training":
             return
         self.stop_if_stalled()
-        self.stop()
-        self.move("recomputation", self.now_us)
+        self.record_interruption()
+        self.reclassify("recomputation", self.now_us)
         self.ranks, self.schedule_us = (
             getattr(seen, "ranks", ()),
             getattr(seen, "schedule_us", None),
@@ -62,10 +62,10 @@ class _Ledger:
 
     def apply(self, node: str, kind: str, seen: Any) -> None:
         if kind == "JobPhase":
-            self.enter(seen)
+            self.enter_phase(seen)
         elif kind == "Checkpointed":
-            self.move("checkpoints", seen.save_us)
-            self.move("productive", self.now_us)
+            self.reclassify("checkpoints", seen.save_us)
+            self.reclassify("productive", self.now_us)
         elif kind == "Reduced":
             self.longest_step_us = max(self.longest_step_us, self.now_us - self.progress_us)
             self.progress_us = self.now_us
@@ -76,7 +76,7 @@ class _Ledger:
             # A coarse model's own node stands for all ranks.
             if node in self.ranks or self.schedule_us:
                 self.stop_if_stalled()
-                self.stop()
+                self.record_interruption()
 
 
 def training_time(
@@ -98,7 +98,7 @@ def training_time(
         ledger.apply(node, kind, seen)
     ledger.advance(end_us)
     ledger.stop_if_stalled()
-    ledger.move("productive" if ledger.phase == "training" else "recomputation", end_us)
+    ledger.reclassify("productive" if ledger.phase == "training" else "recomputation", end_us)
     spent_us = ledger.spent_us
     running_us = spent_us["productive"] + spent_us["checkpoints"] + spent_us["recomputation"]
     return {

@@ -78,15 +78,15 @@ class Cluster:
         self.recorder = recorder
         self.network = Network(self, topology)
         self.twins = Twins(self)
-        self.traitors: dict[NodeId, None] = {}  # Byzantine nodes and their twins
+        self.byzantine: dict[NodeId, None] = {}  # Byzantine nodes and their twins
         self.observers: list[Observer] = []
         self.history: list[OperationRecord] = []
         self.on_complete: list[Completed] = []
         self.lifecycle: list[tuple[int, NodeId, str]] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self._shared: dict[object, object] = {}
-        if most := events_at_once():
-            self.engine.look = LivelockDetector(self, most).look
+        if limit := events_at_once():
+            self.engine.look = LivelockDetector(self, limit).check
         start_watchdog()  # interrupts handlers that hang
 
     # -- building -------------------------------------------------------------------------
@@ -99,10 +99,10 @@ class Cluster:
         added = self.nodes[node] = Node(self, node, process)
         added.ctx = DirectContext(added)
         if self.recorder is not None:
-            self.careful(node)
+            self.instrument(node)
         return added
 
-    def careful(self, node: NodeId) -> InstrumentedContext:
+    def instrument(self, node: NodeId) -> InstrumentedContext:
         """Switch a node from the fast path to instrumented execution.
 
         Trace recording, disk faults and crashes in the middle of a step require this.
@@ -110,18 +110,18 @@ class Cluster:
         target = self._node(node)
         if not isinstance(target.stepping, InstrumentedContext):
             target.stepping = InstrumentedContext(target, self.recorder)
-            target.refresh()
+            target.refresh_flags()
         return target.stepping
 
     def record(self, recorder: Recorder) -> None:
         """Attach a trace recorder. Call this before :meth:`start` to get a complete trace."""
         self.recorder = recorder
         for node in (*self.nodes.values(), *self.twins.copies.values()):
-            self.careful(node.id).record(recorder)
+            self.instrument(node.id).record(recorder)
 
     def start(self) -> None:
         """Boot all nodes, in the order in which they were added."""
-        with self.blaming():
+        with self.attributing_errors():
             for node in list(self.nodes.values()):
                 if not node.up:
                     node.start()
@@ -129,18 +129,18 @@ class Cluster:
     def join(self, node: NodeId, process: Any) -> None:
         """Add a node to a running cluster and boot it."""
         self.add(node, process)
-        cause = self.note_node(node, "join")
+        cause = self.trace_event(node, "join")
         self.nodes[node].start(cause)
 
     def leave(self, node: NodeId) -> None:
         """Remove a node from the cluster; messages to it are dropped."""
         gone = self._node(node)
         gone.crash()
-        self.note_node(node, "leave")
+        self.trace_event(node, "leave")
         del self.nodes[node]
         self.departed[node] = None
 
-    def shared(self, create: Callable[[Cluster], T]) -> T:
+    def shared_state(self, create: Callable[[Cluster], T]) -> T:
         """Return this run's one result of ``create``, for state that several guests share."""
         if create not in self._shared:
             self._shared[create] = create(self)
@@ -159,10 +159,10 @@ class Cluster:
 
     def run_until(self, until_us: int) -> None:
         """Process all events up to and including ``until_us``, and advance the clock to it."""
-        with self.blaming():
+        with self.attributing_errors():
             self.engine.run_until_us(until_us)
 
-    def look_over(self) -> None:
+    def validate_final_states(self) -> None:
         """Validate the state of every process at the end of a run.
 
         This final check is needed because, for speed, only some steps are validated during the run.
@@ -173,10 +173,10 @@ class Cluster:
             node.check_final_values()
         for node in (*self.nodes.values(), *self.twins.copies.values()):
             if node.guest is not None and (pending := node.guest.pending_error()) is not None:
-                node.blame(pending, None)
+                node.raise_run_error(pending, None)
 
     @contextmanager
-    def blaming(self) -> Iterator[None]:
+    def attributing_errors(self) -> Iterator[None]:
         """Within this context, convert a timeout or SystemExit to RunError.
 
         This covers user code that runs outside a protocol handler, such as a custom check.
@@ -199,12 +199,12 @@ class Cluster:
     @property
     def correct(self) -> dict[NodeId, Node]:
         """The non-Byzantine nodes, meaning those that no ``twin`` fault in the plan targets."""
-        return {name: node for name, node in self.nodes.items() if name not in self.traitors}
+        return {name: node for name, node in self.nodes.items() if name not in self.byzantine}
 
     # -- node faults ----------------------------------------------------------------------
 
     def _node(self, node: NodeId) -> Node:
-        target = self.nodes.get(node) or self.twins.named(node)
+        target = self.nodes.get(node) or self.twins.find(node)
         if target is None:
             known = ", ".join(list(self.nodes)[:8])
             raise ValueError(f"there is no node {node!r}; the nodes are {known}")
@@ -216,7 +216,7 @@ class Cluster:
         if not target.up:
             return False
         lost = target.crash()
-        self.note_node(node, "crash", cause, why=why, **({"lost_writes": lost} if lost else {}))
+        self.trace_event(node, "crash", cause, why=why, **({"lost_writes": lost} if lost else {}))
         return True
 
     def recover(self, node: NodeId, *, cause: int = -1) -> bool:
@@ -226,23 +226,23 @@ class Cluster:
             return False
         if target.disk is not None and target.disk.damaged:
             field = next(iter(target.disk.damaged.values()))
-            self.note_node(node, "disk", cause, why=f"stays down: {field} is corrupt on disk")
+            self.trace_event(node, "disk", cause, why=f"stays down: {field} is corrupt on disk")
             return False
-        number = self.note_node(node, "recover", cause, **target.read_disk())
+        number = self.trace_event(node, "recover", cause, **target.read_disk())
         target.start(number if number >= 0 else cause)
         return True
 
     def pause(self, node: NodeId, *, cause: int = -1) -> None:
         """Pause a node; its events queue up until it resumes."""
         self._node(node).pause()
-        self.note_node(node, "pause", cause)
+        self.trace_event(node, "pause", cause)
 
     def resume(self, node: NodeId, *, cause: int = -1) -> bool:
         """Resume a paused node. Return False if it was not paused."""
         target = self._node(node)
         if not target.paused or not target.up:
             return False
-        self.note_node(node, "resume", cause)
+        self.trace_event(node, "resume", cause)
         target.resume()
         return True
 
@@ -270,13 +270,13 @@ class Cluster:
 
     # -- observations and trace events ----------------------------------------------------
 
-    def observed(self, node: NodeId, observation: object) -> None:
+    def notify_observers(self, node: NodeId, observation: object) -> None:
         """Pass an observation emitted by ``node`` to all observers."""
         now = self.engine.now
         for observer in self.observers:
             observer(now, node, observation)
 
-    def note_node(self, node: NodeId, kind: str, cause: int = -1, **more: Any) -> int:
+    def trace_event(self, node: NodeId, kind: str, cause: int = -1, **more: Any) -> int:
         """Record a node event such as a crash. Return its trace id, or -1 without a recorder."""
         if node in self.nodes:  # a twin has no history of its own
             self.lifecycle.append((self.engine.now, node, kind))
@@ -284,7 +284,7 @@ class Cluster:
             return -1
         return self.recorder.event(self.engine.now, node, kind, cause, **more)
 
-    def note_message(self, kind: str, envelope: Envelope, **more: Any) -> None:
+    def trace_message(self, kind: str, envelope: Envelope, **more: Any) -> None:
         """Record a network event, such as a drop or delay, for a message in flight."""
         if self.recorder is not None:
             if envelope.whole is not None:  # one hop of a routed message

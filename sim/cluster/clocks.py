@@ -18,15 +18,15 @@ class NodeClock:
     def local(self, true_us: int) -> int:
         """Return the local time at global time ``true_us``."""
         elapsed = true_us - self._true
-        return self._local + elapsed + elapsed * self._rate() // _MILLION
+        return self._local + elapsed + elapsed * self._clamped_drift_ppm() // _MILLION
 
-    def true_delay(self, local_us: int) -> int:
+    def global_delay(self, local_us: int) -> int:
         """Convert a duration from local to global time, rounding up."""
         if not self.ppm:
             return local_us
-        return -(-local_us * _MILLION // (_MILLION + self._rate()))
+        return -(-local_us * _MILLION // (_MILLION + self._clamped_drift_ppm()))
 
-    def _rate(self) -> int:
+    def _clamped_drift_ppm(self) -> int:
         """Return the drift in ppm, clamped so that the clock always moves forward."""
         return max(self.ppm, 1 - _MILLION)
 

@@ -54,7 +54,7 @@ class SimContext(Context):
         clock, now = node.clock, self._network.engine.now
         return now if clock is None else clock.local(now)
 
-    def drawn(self, after: Delay) -> int:
+    def draw_delay(self, after: Delay) -> int:
         """Return a fixed delay unchanged, or draw uniformly from an inclusive range."""
         if after is not self._range:  # most timers reuse the range that was validated last
             check_delay(after)
@@ -122,14 +122,14 @@ class DirectContext(SimContext):
         self.node.cluster.complete(operation, outcome)
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
-        if after is self._range:  # as in `drawn`
+        if after is self._range:  # as in `draw_delay`
             after = self._low + int(self._random() * self._width)
         elif type(after) is not int or after < 0:
-            after = self.drawn(after)
+            after = self.draw_delay(after)
         self.node.set_timer(timer, after)
 
     def cancel_timer(self, timer: object, /) -> None:
         self.node.cancel_timer(timer)
 
     def observe(self, observation: object, /) -> None:
-        self.node.cluster.observed(self.node.id, observation)
+        self.node.cluster.notify_observers(self.node.id, observation)

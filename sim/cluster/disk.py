@@ -31,7 +31,7 @@ class Disk:
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""
 
-    def bite(self, kind: str, count: int = 1) -> None:
+    def count_fault_hits(self, kind: str, count: int = 1) -> None:
         """Add ``count`` to the hit counter of each active disk fault of this ``kind``.
 
         The counters are used to report planned faults that had no effect.
@@ -44,7 +44,7 @@ class Disk:
         """Draw the latency of the next fsync."""
         base = self.sync_us() if self.sync_us is not None else 0
         if self.extra_us:
-            self.bite("slow")
+            self.count_fault_hits("slow")
         return base + self.extra_us
 
     def write(self, changes: Changes) -> None:
@@ -63,7 +63,7 @@ class Disk:
         for changes in done:
             self.stored.update(changes)
 
-    def settle(self) -> None:
+    def persist_unsynced(self) -> None:
         """Persist the writes that a faulty disk reported as synced without storing them.
 
         Such writes accumulate during a ``lose-unsynced`` fault.
@@ -79,18 +79,18 @@ class Disk:
         """
         lost = len(self.unsynced) + len(self.acknowledged)
         if self.acknowledged:
-            self.bite("lose-unsynced", len(self.acknowledged))
+            self.count_fault_hits("lose-unsynced", len(self.acknowledged))
         if self.torn and self.unsynced:
-            self.tear()
+            self.tear_last_write()
         self.unsynced.clear()
         self.acknowledged.clear()
         return lost
 
-    def tear(self) -> None:
+    def tear_last_write(self) -> None:
         """Simulate a torn write: persist only the first half of the last write's fields."""
         for changes in self.unsynced[:-1]:
             self.stored.update(changes)
-        self.bite("torn")
+        self.count_fault_hits("torn")
         last = self.unsynced[-1]
         names = list(last)
         self.stored.update({name: last[name] for name in names[: len(names) // 2]})
@@ -102,7 +102,7 @@ class Disk:
         self.unsynced.clear()
         self.acknowledged.clear()
 
-    def damage(self, rng: Random, fault: int | None) -> bool:
+    def corrupt_field(self, rng: Random, fault: int | None) -> bool:
         """Corrupt one random stored field.
 
         Return False if nothing is stored. If ``fault`` is the index of a fault in the plan, the

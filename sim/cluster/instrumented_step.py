@@ -39,7 +39,7 @@ from splitbrain.sim.cluster.step_events import (
     check_immutable,
     deltas,
     effect_data,
-    line_of,
+    step_event,
 )
 from splitbrain.sim.cluster.trace_encoding import MESSAGE_CONVERTERS, VALUE_CONVERTERS
 
@@ -56,9 +56,9 @@ class InstrumentedContext(SimContext):
     def __init__(self, node: Node, recorder: Recorder | None = None) -> None:
         super().__init__(node)
         self.escapes: list[tuple[int, Any]] = []
-        self.listener: Callable[[Node, str, object], None] | None = None  # see `_notify`
+        self.listener: Callable[[Node, str, object], None] | None = None  # see `_notify_listener`
         self._outbox = Outbox(node)
-        self.deliver = self.due  # looked up once, not for every message
+        self.deliver = self.handle_message  # looked up once, not for every message
         self._durable = frozenset(durable_state(node.process))
         self._changed, self._compare = change_detectors(node.spec)
         self._number = -1  # trace event id of the current step
@@ -80,17 +80,17 @@ class InstrumentedContext(SimContext):
         self._shown: Any = None  # that message in trace format
         self._values: tuple[object, ...] | None = None  # the fields after the last step, if known
 
-    def forget(self) -> None:
+    def discard_pending(self) -> None:
         """Discard cached field values and unsent messages after a crash."""
         self._values = self._held = None
         self._callbacks = []
-        self._outbox.forget()
+        self._outbox.discard_pending()
 
-    def go_on(self) -> None:
+    def resume_sending(self) -> None:
         """Resume sending after a pause: send the messages whose fsync finished in the meantime."""
-        self._outbox.go_on()
+        self._outbox.send_durable()
 
-    def when_stored(self, hear: Callable[[], None]) -> None:
+    def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` once the current step's writes are durable.
 
         The callback runs just before the step's messages are sent.
@@ -102,12 +102,12 @@ class InstrumentedContext(SimContext):
 
     def speed_up_disk(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
-        self._outbox.speed_up()
+        self._outbox.shorten_sync()
 
     # -- a step ---------------------------------------------------------------------------
 
     @one_step
-    def due(self, sent: Sent) -> None:
+    def handle_message(self, sent: Sent) -> None:
         """Run the handler for an arriving message and record the step.
 
         This is a faster special case of ``run`` for links that keep no state between messages.
@@ -122,7 +122,7 @@ class InstrumentedContext(SimContext):
             or self._network.rules
             or self.listener
         ):
-            self._network.due(Envelope(src, node.id, message, cause, index, value))
+            self._network.try_deliver(Envelope(src, node.id, message, cause, index, value))
             return
         node.delivered += 1
         recorder: Any = self._recorder  # never None: unrecorded sends take the general path
@@ -144,18 +144,18 @@ class InstrumentedContext(SimContext):
             recorder.pending.append(line)
         try:
             handler(process, self, src, message)
-            if node.spec.wary:
+            if node.spec.validate_every_step:
                 check_declared(process)
             compare = self._compare
             self._values = None if line is None else compare(process, before, line)
         except BaseException as error:
             if line is not None:
-                recorder.take_back(line)
-            node.blame(error, Receive(src, message))
+                recorder.discard_failed_step(line)
+            node.raise_run_error(error, Receive(src, message))
         if node.watch is not None:
             node.watch(node)
 
-    def ring(self, timer: Timer) -> None:
+    def handle_timer(self, timer: Timer) -> None:
         """Run the handler for a timer and record the step.
 
         This is a faster special case of ``run`` for a node that can handle the timer immediately.
@@ -167,7 +167,7 @@ class InstrumentedContext(SimContext):
             return
         timer.due = -1
         del node.timers[value]
-        self._number = node.step_cause = number = recorder.take_id()
+        self._number = node.step_cause = number = recorder.allocate_id()
         effects: list[Any] = []
         self._effects = effects
         process = node.process
@@ -182,13 +182,13 @@ class InstrumentedContext(SimContext):
         recorder.pending.append(line)
         try:
             handler(process, self, value)
-            if node.spec.wary:
+            if node.spec.validate_every_step:
                 check_declared(process)
             compare = self._compare
             self._values = compare(process, before, line)
         except BaseException as error:
-            recorder.take_back(line)
-            node.blame(error, Fire(value))
+            recorder.discard_failed_step(line)
+            node.raise_run_error(error, Fire(value))
         if node.watch is not None:
             node.watch(node)
 
@@ -199,19 +199,19 @@ class InstrumentedContext(SimContext):
         holds = node.disk is not None or bool(self.escapes)
         self._held = [] if holds else None
         self._effects = []
-        number = -1 if recorder is None else recorder.take_id()
+        number = -1 if recorder is None else recorder.allocate_id()
         self._number = node.step_cause = number
         before = self._values or self._changed(process, None)[0]
         line = None
         if recorder is not None and self._writes:
             if len(recorder.pending) >= BLOCK:
                 recorder.flush()
-            line = line_of(event, number, self._network.engine.now, node.id, cause, index)
+            line = step_event(event, number, self._network.engine.now, node.id, cause, index)
             line.effects = self._effects
             recorder.pending.append(line)
         try:
             if self.listener is not None and type(event) is Receive:
-                self._notify("receives", event.message)
+                self._notify_listener("receives", event.message)
             dispatch(process, event, self)
             check_declared(process)
             if holds or recorder is None:
@@ -224,10 +224,10 @@ class InstrumentedContext(SimContext):
                 self._values = None if line is None else self._compare(process, before, line)
         except BaseException:
             if recorder is not None and line is not None:
-                recorder.take_back(line)
+                recorder.discard_failed_step(line)
             raise
 
-    def leave(self) -> None:
+    def finish_step(self) -> None:
         """Finish the step: persist its durable changes, then send its messages."""
         held, self._held = self._held, None
         callbacks, self._callbacks = self._callbacks, []
@@ -242,7 +242,7 @@ class InstrumentedContext(SimContext):
         else:
             self._outbox.add(written, held, self._number, callbacks)
 
-    def _notify(self, event: str, value: object) -> None:
+    def _notify_listener(self, event: str, value: object) -> None:
         """Report an event in the current step to the listener that triggers faults.
 
         The listener may schedule a crash that interrupts this step. The number of messages that the
@@ -260,7 +260,7 @@ class InstrumentedContext(SimContext):
 
     def send(self, dst: NodeId, message: object, /) -> None:
         if self.listener is not None:
-            self._notify("sends", message)
+            self._notify_listener("sends", message)
         network, me = self._network, self._me
         target = network.nodes.get(dst)
         if message is not self._last:
@@ -311,10 +311,10 @@ class InstrumentedContext(SimContext):
             self._held.append(Reply(operation, outcome))
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
-        if after is self._range:  # as in `drawn`
+        if after is self._range:  # as in `draw_delay`
             after = self._low + int(self._random() * self._width)
         elif type(after) is not int or after < 0:
-            after = self.drawn(after)
+            after = self.draw_delay(after)
         self._effects.append(
             SetTimerEffect(VALUE_CONVERTERS[type(timer)](timer), after) if self._writes else None
         )
@@ -330,9 +330,9 @@ class InstrumentedContext(SimContext):
         self._effects.append(
             {"observe": VALUE_CONVERTERS[type(observation)](observation)} if self._writes else None
         )
-        self.node.cluster.observed(self.node.id, observation)
+        self.node.cluster.notify_observers(self.node.id, observation)
         if self.listener is not None:
-            self._notify("observes", observation)
+            self._notify_listener("observes", observation)
 
 
 Traced = InstrumentedContext

@@ -21,15 +21,15 @@ if TYPE_CHECKING:
 
 
 class LivelockDetector:
-    """Raises RunHung if a node handles more than ``most`` events at one simulated instant."""
+    """Raises RunHung if a node handles more than ``limit`` events at one simulated instant."""
 
-    def __init__(self, cluster: Cluster, most: int) -> None:
-        self._cluster, self._most = cluster, most
+    def __init__(self, cluster: Cluster, limit: int) -> None:
+        self._cluster, self._limit = cluster, limit
         self._now = -1  # time of the last poll, or of the events being counted
         self._counts: Counter[NodeId] = Counter()
         self._counted: dict[NodeId, Node] = {}
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Check for a possible livelock, in which simulated time has stopped advancing.
 
         If the time is the same as at the previous call, start counting each node's events against
@@ -39,10 +39,10 @@ class LivelockDetector:
         if now == self._now:
             for node in self._cluster.nodes.values():
                 if self._counted.get(node.id) is not node:
-                    self._count(node)
+                    self._install_step_counter(node)
         self._now = now
 
-    def _count(self, node: Node) -> None:
+    def _install_step_counter(self, node: Node) -> None:
         """Install a hook that counts how many steps the node takes without time advancing."""
         self._counted[node.id] = node
         engine, counts, before = self._cluster.engine, self._counts, node.watch
@@ -52,7 +52,7 @@ class LivelockDetector:
                 self._now = engine.now
                 counts.clear()
             counts[node.id] += 1
-            if counts[node.id] > self._most:
+            if counts[node.id] > self._limit:
                 raise self._error(node)
             if before is not None:
                 before(node)
@@ -61,6 +61,6 @@ class LivelockDetector:
 
     def _error(self, node: Node) -> RunHung:
         event = event_of(sys._getframe(2), node, node.stepping)
-        what = f"simulated time stands still: {self._most:,} events of one node at one instant"
+        what = f"simulated time stands still: {self._limit:,} events of one node at one instant"
         place = definition(handler_of(node.process, event) or type(node.process))
-        return node.trouble(RunHung, what, event, place)  # type: ignore[return-value]
+        return node.run_error(RunHung, what, event, place)  # type: ignore[return-value]

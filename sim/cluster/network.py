@@ -67,7 +67,7 @@ class Network:
         # reduces CPU cache misses in large clusters.
         self.nodes = cluster.nodes
         self.engine = cluster.engine
-        self.queue = cluster.engine.plain_queue
+        self.queue = cluster.engine.raw_heap
         self.chance = self.rng.random
         self.sent = 0
         self.checked: object = None  # the last validated message, so a broadcast is checked once
@@ -77,15 +77,15 @@ class Network:
         self._samplers: dict[Latency, Callable[[], int]] = {}
         self._shared: dict[LinkSpec, Wire] = {}
         self._placed = frozenset(topology.nodes)
-        everywhere = topology.uniform
-        self.uniform = self._wire_of(everywhere) if everywhere and everywhere.plain else None
+        everywhere = topology.uniform_link
+        self.uniform = self._create_wire(everywhere) if everywhere and everywhere.is_plain else None
 
     def _sampler(self, latency: Latency) -> Callable[[], int]:
         if latency not in self._samplers:
             self._samplers[latency] = latency.sampler(self.rng)
         return self._samplers[latency]
 
-    def _wire_of(self, spec: LinkSpec) -> Wire:
+    def _create_wire(self, spec: LinkSpec) -> Wire:
         """Create the run-time link object for the link configuration ``spec``.
 
         Links that keep no state between messages share one object per configuration.
@@ -93,7 +93,7 @@ class Network:
         wire = self._shared.get(spec)
         if wire is None:
             wire = Wire(spec, self._sampler(spec.latency), self.rng)
-            if spec.plain:
+            if spec.is_plain:
                 self._shared[spec] = wire
         return wire
 
@@ -110,12 +110,14 @@ class Network:
             return self.uniform
         elif src.id not in self._placed or dst not in self._placed:
             # A node that joined later, or a client: linked to everybody.
-            shared = self.topology.uniform
+            shared = self.topology.uniform_link
             default = shared if shared and shared.recording else DEFAULT_LINK
-            wire = src.wires[dst] = self._wire_of(self.topology.client_link(src.id, dst) or default)
+            wire = src.wires[dst] = self._create_wire(
+                self.topology.client_link(src.id, dst) or default
+            )
         elif (route := self.topology.route(src.id, dst)) is not None:
             if len(route) == 1:
-                wire = self._wire_of(route[0])
+                wire = self._create_wire(route[0])
             else:
                 wire = Wire(route[0], self._sampler(route[0].latency), self.rng)
                 wire.plain, wire.path = False, self.topology.path(src.id, dst) or (src.id, dst)
@@ -128,7 +130,7 @@ class Network:
         for other in others:
             for src, dst in ((self.nodes[node], other), (self.nodes[other], node)):
                 src.wires = src.wires or {}
-                src.wires[dst] = self._wire_of(self.topology.client_link(src.id, dst) or spec)
+                src.wires[dst] = self._create_wire(self.topology.client_link(src.id, dst) or spec)
 
     def send_to_departed(
         self, src: Node, dst: NodeId, message: object, cause: int = -1, index: int = 0
@@ -169,11 +171,11 @@ class Network:
         if wire.plain and not self.rules:  # shortcut for the common case
             if wire.loss and self.rng.random() < wire.loss:
                 return self.drop(envelope, "loss")
-            return self.cluster.engine.call_later(wire.sample(), self.due, envelope)
+            return self.cluster.engine.call_later(wire.sample(), self.try_deliver, envelope)
         if wire.path:
-            self._hop((envelope, wire.path, 0))
+            self._forward_one_hop((envelope, wire.path, 0))
         else:
-            self._send_over(wire, envelope, self.due, envelope)
+            self._send_over(wire, envelope, self.try_deliver, envelope)
 
     def _send_over(
         self, wire: Wire, envelope: Envelope, arrive: Callable[[A], None], what: A
@@ -195,13 +197,13 @@ class Network:
         later(delay, arrive, what)
         for after in copies:
             self.duplicated += 1
-            self.cluster.note_message("duplicate", envelope, by=after)
+            self.cluster.trace_message("duplicate", envelope, by=after)
             behind = delay + after
             if wire.fifo is not None:
-                behind = wire.fifo.next(self.cluster.engine.now, behind)
+                behind = wire.fifo.ordered_delay(self.cluster.engine.now, behind)
             later(behind, arrive, what)
 
-    def _hop(self, progress: tuple[Envelope, tuple[NodeId, ...], int]) -> None:
+    def _forward_one_hop(self, progress: tuple[Envelope, tuple[NodeId, ...], int]) -> None:
         """Forward a routed message from ``path[at]`` to the next node on its path."""
         whole, path, at = progress
         here, there = path[at], path[at + 1]
@@ -210,19 +212,19 @@ class Network:
             return self.drop(whole, f"relay {here} down")
         hop = Envelope(here, there, whole.message, whole.cause, whole.index, whole.shown)
         hop.number, hop.whole = whole.number, whole
-        hop.then = (self._hop_due, (whole, hop, path, at + 1))
+        hop.then = (self._arrive_at_hop, (whole, hop, path, at + 1))
         assert relay is not None
         wire = self.wire(relay, there)
         assert wire is not None
-        self._send_over(wire, hop, self._hop_due, (whole, hop, path, at + 1))
+        self._send_over(wire, hop, self._arrive_at_hop, (whole, hop, path, at + 1))
 
-    def _hop_due(self, progress: tuple[Envelope, Envelope, tuple[NodeId, ...], int]) -> None:
+    def _arrive_at_hop(self, progress: tuple[Envelope, Envelope, tuple[NodeId, ...], int]) -> None:
         whole, hop, path, at = progress
         if self.rules and not self.may_arrive(hop):
             return
         whole.message, whole.shown = hop.message, hop.shown
         if at + 1 < len(path):
-            self._hop((whole, path, at))
+            self._forward_one_hop((whole, path, at))
         elif (node := self.cluster.nodes.get(whole.dst)) is None:
             self.drop(whole, "destination has left")
         else:
@@ -237,7 +239,7 @@ class Network:
         delay = 0
         copies: list[int] = []
         for rule in self.rules:
-            verdict = rule.judge(envelope, "sent")
+            verdict = rule.decide(envelope, "sent")
             if verdict is PASS:
                 continue
             if isinstance(verdict, Duplicate):
@@ -248,11 +250,11 @@ class Network:
                 if verdict.message is not None:
                     envelope.message, envelope.shown = verdict.message, None
                 kind = "delay" if verdict.message is None else "corrupt"
-                self.cluster.note_message(kind, envelope, by=verdict.after_us, why=verdict.why)
+                self.cluster.trace_message(kind, envelope, by=verdict.after_us, why=verdict.why)
             elif isinstance(verdict, Drop):
                 return self._lose(envelope, verdict.reason), copies
             elif isinstance(verdict, Held):
-                self.cluster.note_message("hold", envelope)
+                self.cluster.trace_message("hold", envelope)
                 return -1, copies
         return delay, copies
 
@@ -268,7 +270,7 @@ class Network:
         if latency is None:
             return self._lose(envelope, "recorded loss")
         delay += latency
-        if wire.burst is not None and wire.burst.lost():
+        if wire.burst is not None and wire.burst.draw_loss():
             return self._lose(envelope, "burst loss")
         if wire.queue is not None:
             queued = wire.queue.enqueue(now, message_size(envelope.message))
@@ -276,7 +278,9 @@ class Network:
                 return self._lose(envelope, "queue full")
             delay += queued
         delay = self._corrupt_or_reorder(wire.spec, envelope, delay)
-        return wire.fifo.next(now, delay) if wire.fifo is not None and delay >= 0 else delay
+        return (
+            wire.fifo.ordered_delay(now, delay) if wire.fifo is not None and delay >= 0 else delay
+        )
 
     def _corrupt_or_reorder(self, spec: LinkSpec, envelope: Envelope, delay: int) -> int:
         rng = self.rng
@@ -284,26 +288,26 @@ class Network:
             if spec.corrupt_mode == "drop":
                 return self._lose(envelope, "corrupt")
             envelope.message, envelope.shown = corrupted(envelope.message, rng), None
-            self.cluster.note_message("corrupt", envelope)
+            self.cluster.trace_message("corrupt", envelope)
         if spec.reorder and rng.random() < spec.reorder:
             delay += self._sampler(spec.reorder_extra or spec.latency)()
         return delay
 
-    def go_on(self, envelope: Envelope) -> None:
+    def release_held(self, envelope: Envelope) -> None:
         """Resume the delivery of a message that a ``hold`` fault had buffered.
 
         On a FIFO link, a message that was buffered when it was sent does not overtake the messages
         already in flight.
         """
-        arrive, what = envelope.then or (self.due, envelope)
+        arrive, what = envelope.then or (self.try_deliver, envelope)
         src, delay = self.cluster.nodes.get(envelope.src), 0
         if envelope.number and src is not None:  # else it was held when it was due
             wire = self.wire(src, envelope.dst)
             if wire is not None and wire.fifo is not None:
-                delay = wire.fifo.next(self.cluster.engine.now, 0)
+                delay = wire.fifo.ordered_delay(self.cluster.engine.now, 0)
         self.cluster.engine.call_later(delay, arrive, what)
 
-    def due(self, envelope: Envelope) -> None:
+    def try_deliver(self, envelope: Envelope) -> None:
         """Deliver a message whose latency has elapsed, unless a rule now drops or holds it."""
         node = self.cluster.nodes.get(envelope.dst)
         if node is None:
@@ -329,14 +333,14 @@ class Network:
     def may_arrive(self, envelope: Envelope) -> bool:
         """Apply the network fault rules to an arriving message; return whether to deliver it."""
         for rule in self.rules:
-            verdict = rule.judge(envelope, "due")
+            verdict = rule.decide(envelope, "due")
             if verdict is PASS:
                 continue
             if isinstance(verdict, Drop):
                 self.drop(envelope, verdict.reason)
                 return False
             if isinstance(verdict, Held):
-                self.cluster.note_message("hold", envelope)
+                self.cluster.trace_message("hold", envelope)
                 return False
         return True
 
@@ -348,4 +352,4 @@ class Network:
         """Count and record a message that will never arrive."""
         kind = reason.partition(" (")[0]
         self.dropped[kind] = self.dropped.get(kind, 0) + 1
-        self.cluster.note_message("drop", envelope, reason=reason)
+        self.cluster.trace_message("drop", envelope, reason=reason)

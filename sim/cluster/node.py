@@ -3,7 +3,7 @@
 A message or timer reaches its handler by one of three paths, which all give the same results:
 
 * Fast path (`Node.on_fast_path`): the node is ready and not instrumented. `Node.deliver` and
-  `Node.ring` call the handler directly, without allocating an event object.
+  `Node.on_timer_due` call the handler directly, without allocating an event object.
 * Instrumented path: the node is `Node.ready` and has a :class:`StepRunner`, which calls the handler
   and records the step (:mod:`splitbrain.sim.cluster.instrumented_step`).
 * General path (`Node.arrive`): everything else. The event waits in the inbox while the node is busy
@@ -73,28 +73,28 @@ class StepRunner(Protocol):
     escapes: list[tuple[int, Any]]
     """Pending mid-step crashes: (messages sent before the crash, the fault's usage counter)."""
 
-    def due(self, sent: Sent, /) -> None:
+    def handle_message(self, sent: Sent, /) -> None:
         """Handle an arriving message. Used only for links that keep no state between messages."""
 
-    def ring(self, timer: Timer, /) -> None:
+    def handle_timer(self, timer: Timer, /) -> None:
         """Handle a timer that fires while the node is up and neither paused nor busy."""
 
     def run(self, event: Event, cause: int, index: int) -> None:
         """Run the process's handler for an event of any kind."""
 
-    def leave(self) -> None:
+    def finish_step(self) -> None:
         """Finish the step: persist its durable changes, then send its messages."""
 
-    def go_on(self) -> None:
+    def resume_sending(self) -> None:
         """Resume sending after a pause: send the messages whose fsync finished in the meantime."""
 
-    def when_stored(self, hear: Callable[[], None], /) -> None:
+    def when_durable(self, hear: Callable[[], None], /) -> None:
         """Run the callback ``hear`` once the current step's writes are durable."""
 
     def speed_up_disk(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
 
-    def forget(self) -> None:
+    def discard_pending(self) -> None:
         """Discard the messages that were waiting for an fsync when the node crashed."""
 
 
@@ -137,9 +137,9 @@ class Node:
     delivered: int = 0  # messages handled
     fired: int = 0  # timers handled on the fast path
     ready: bool = False
-    """Whether a step can start and finish right now. Cached by :meth:`refresh`."""
+    """Whether a step can start and finish right now. Cached by :meth:`refresh_flags`."""
     on_fast_path: bool = False
-    """Whether the node is ready and not instrumented. Cached by :meth:`refresh`."""
+    """Whether the node is ready and not instrumented. Cached by :meth:`refresh_flags`."""
     validation_interval: int = 1
     """The fast path calls :meth:`check_values` once per this many messages or timers."""
     rules: Sequence[Rule] = field(init=False)  # the network's live list of rules
@@ -175,7 +175,7 @@ class Node:
         now = self.cluster.engine.now
         return now if self.clock is None else self.clock.local(now)
 
-    def own_clock(self) -> NodeClock:
+    def ensure_clock(self) -> NodeClock:
         """Return the node's adjustable clock, creating it on first use."""
         if self.clock is None:
             self.clock = NodeClock()
@@ -183,7 +183,7 @@ class Node:
 
     # -- state of the node ----------------------------------------------------------------
 
-    def refresh(self) -> None:
+    def refresh_flags(self) -> None:
         """Recompute the cached flags `ready` and `on_fast_path`, which decide how events are run.
 
         Call this after any change to the node's status, such as a crash or a pause.
@@ -196,7 +196,7 @@ class Node:
     def start(self, cause: int = -1) -> None:
         """Boot the node and run the process's ``on_start``."""
         self.up = True
-        self.refresh()
+        self.refresh_flags()
         self.arrive(Start(), cause)
 
     def crash(self) -> int:
@@ -223,12 +223,12 @@ class Node:
         else:
             stored = durable_state(self.process)
         if self.stepping is not None:
-            self.stepping.forget()
+            self.stepping.discard_pending()
         self.process = recovered(self.process, stored)
-        self.refresh()
+        self.refresh_flags()
         return lost
 
-    def exchange(self, process: Any) -> None:
+    def replace_process(self, process: Any) -> None:
         """Replace a crashed node's process with one of the same class, keeping durable state."""
         self.process = recovered(process, durable_state(self.process))
 
@@ -250,7 +250,7 @@ class Node:
     def pause(self) -> None:
         """Pause the node; incoming events queue up in its inbox."""
         self.paused += 1
-        self.refresh()
+        self.refresh_flags()
 
     def resume(self) -> None:
         """End one of the node's possibly overlapping pauses.
@@ -258,10 +258,10 @@ class Node:
         If no pause remains, handle the queued events in order.
         """
         self.paused = max(0, self.paused - 1)
-        self.refresh()
+        self.refresh_flags()
         if self.stepping is not None and not self.paused:
-            self.stepping.go_on()
-        self._drain()
+            self.stepping.resume_sending()
+        self._drain_inbox()
 
     def slow_down(self, factor: int) -> None:
         """Multiply the processing time of the node's steps by ``factor``.
@@ -279,24 +279,24 @@ class Node:
         if self._work is not None:
             left_us = self._done_us - self.cluster.engine.now
             instant = self.service is None and slowdown == 1
-            self._serve(0 if instant else left_us * slowdown // before, self._work)
-        self.refresh()
+            self._start_service_time(0 if instant else left_us * slowdown // before, self._work)
+        self.refresh_flags()
 
-    def own_disk(self) -> Disk:
+    def ensure_disk(self) -> Disk:
         """Return the node's simulated disk, creating it on first use."""
         if self.disk is None:
             self.disk = Disk()
             self.disk.stored.update(durable_state(self.process))
-            self.cluster.careful(self.id)
-            self.refresh()
+            self.cluster.instrument(self.id)
+            self.refresh_flags()
         return self.disk
 
     # -- events ---------------------------------------------------------------------------
 
-    # `deliver` and `ring` are the event queue's callbacks and the hottest code in a run. They are
-    # static so that scheduling them allocates no bound method, and each inlines its handler call.
-    # Error reports find the current step by the locals `self`, `src`, `message` and `value` on
-    # the stack (see `error_attribution` and `run_position`), so keep those names.
+    # `deliver` and `on_timer_due` are the event queue's callbacks and the hottest code in a run.
+    # They are static so that scheduling them allocates no bound method, and each inlines its
+    # handler call. Error reports find the current step by the locals `self`, `src`, `message` and
+    # `value` on the stack (see `error_attribution` and `interrupt_location`), so keep those names.
 
     @staticmethod
     @one_step
@@ -315,7 +315,7 @@ class Node:
             if self.up and not self.rules:
                 self.arrive(Receive(src, message))
             else:
-                self.cluster.network.due(Envelope(src, self.id, message))
+                self.cluster.network.try_deliver(Envelope(src, self.id, message))
             return
         self.delivered += 1
         try:
@@ -327,7 +327,7 @@ class Node:
             if self.delivered % self.validation_interval == 0:
                 self.check_values()
         except BaseException as error:
-            self.blame(error, Receive(src, message))
+            self.raise_run_error(error, Receive(src, message))
         if self.watch is not None:
             self.watch(self)
 
@@ -355,29 +355,29 @@ class Node:
                 shed, cause, index, _ = excess
                 envelope = Envelope(shed.src, self.id, shed.message, cause, index)
                 self.cluster.network.drop(envelope, INBOX_FULL)
-            self.refresh()
+            self.refresh_flags()
         elif self.service is None and self.slowdown == 1:
             self._handle(event, cause, index, timer)
         else:
-            self._begin(event, cause, index, timer)
+            self._begin_step(event, cause, index, timer)
 
-    def _begin(self, event: Event, cause: int, index: int, timer: Timer | None) -> None:
+    def _begin_step(self, event: Event, cause: int, index: int, timer: Timer | None) -> None:
         if self.service is not None:
             takes = self.service() * self.slowdown
         else:
             takes = 0 if self.slowdown == 1 else DEFAULT_SERVICE_US * self.slowdown
         if takes:
-            self._serve(takes, (event, cause, index, timer))
-            self.refresh()
+            self._start_service_time(takes, (event, cause, index, timer))
+            self.refresh_flags()
         else:
             self._handle(event, cause, index, timer)
 
-    def _serve(self, takes_us: int, work: PendingStep) -> None:
+    def _start_service_time(self, takes_us: int, work: PendingStep) -> None:
         """Simulate processing time: keep the node busy for ``takes_us``, then handle the event."""
         self._work, self._done_us = work, self.cluster.engine.now + takes_us
-        self.cluster.engine.call_later(takes_us, self._served, work)
+        self.cluster.engine.call_later(takes_us, self._end_service_time, work)
 
-    def _served(self, work: PendingStep) -> None:
+    def _end_service_time(self, work: PendingStep) -> None:
         if work is not self._work or self._done_us != self.cluster.engine.now:
             return  # stale callback: the node crashed or its slowdown changed
         self._work = None
@@ -387,14 +387,14 @@ class Node:
             self.inbox.appendleft(work)
             return
         self._handle(*work)
-        self._drain()
+        self._drain_inbox()
 
-    def _drain(self) -> None:
+    def _drain_inbox(self) -> None:
         while self.inbox and not self.paused and not self._work:
-            self._begin(*self.inbox.popleft())
+            self._begin_step(*self.inbox.popleft())
         if not self.inbox:
             self.inbox = None
-        self.refresh()
+        self.refresh_flags()
 
     @one_step
     def _handle(self, event: Event, cause: int, index: int, timer: Timer | None) -> None:
@@ -413,13 +413,13 @@ class Node:
                 dispatch(self.process, event, self.ctx)
                 self.check_values()
         except BaseException as error:
-            self.blame(error, event)
+            self.raise_run_error(error, event)
         if self.watch is not None:
             self.watch(self)
         if self.stepping is not None:
-            self.stepping.leave()
+            self.stepping.finish_step()
 
-    def when_stored(self, hear: Callable[[], None]) -> None:
+    def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` once the current step's writes are durable.
 
         The callback runs before the step's messages are sent, and immediately if fsync takes no
@@ -429,7 +429,7 @@ class Node:
         if self.stepping is None:
             hear()
         else:
-            self.stepping.when_stored(hear)
+            self.stepping.when_durable(hear)
 
     def check_values(self) -> None:
         """Raise ProtocolError if the process has an undeclared attribute or a mutable field value.
@@ -439,7 +439,7 @@ class Node:
         more before a crash and at the end of the run.
         """
         spec, check_types = self.spec, self._check_types
-        if self.validation_interval == 1 and not spec.wary:  # wary classes are never sampled
+        if self.validation_interval == 1 and not spec.validate_every_step:
             events_scheduled = self.cluster.engine._key
             if events_scheduled >= _WARM_UP_EVENTS:
                 self.validation_interval = _VALIDATION_INTERVAL
@@ -452,9 +452,9 @@ class Node:
         try:
             self.check_values()
         except ProtocolError as error:
-            self.blame(error, None)
+            self.raise_run_error(error, None)
 
-    def blame(self, error: BaseException, event: Event | None) -> NoReturn:
+    def raise_run_error(self, error: BaseException, event: Event | None) -> NoReturn:
         """Re-raise ``error`` as a RunError that names the node, time, event, seed and source line.
 
         ``event`` is None for an error detected after a step. Ctrl-C, timeouts and quitting a
@@ -464,9 +464,13 @@ class Node:
             raise error
         kind = RunHung if isinstance(error, Overrun) else RunError
         what = str(error) if kind is RunHung else describe_error(error)
-        raise self.trouble(kind, what, event, error_location(error, self.process, event)) from error
+        raise self.run_error(
+            kind, what, event, error_location(error, self.process, event)
+        ) from error
 
-    def trouble(self, kind: type[RunError], what: str, event: Event | None, place: str) -> RunError:
+    def run_error(
+        self, kind: type[RunError], what: str, event: Event | None, place: str
+    ) -> RunError:
         """Build a run error with the message ``what``, the node, time, seed and source location."""
         c = self.cluster
         where = f"node {self.id}, t = {c.engine.now} µs, seed {c.streams.seed}"
@@ -485,12 +489,13 @@ class Node:
         """
         engine = self.cluster.engine
         if self.clock is not None:
-            after_us = self.clock.true_delay(after_us)
+            after_us = self.clock.global_delay(after_us)
         due = engine.now + after_us
         timer = self.timers.get(value)
         if timer is not None and timer.due != _FIRING:
             if due > timer.entry_at and not timer.queued:
-                # Postponed: reuse the queue entry, which `ring` reschedules when it comes up.
+                # Postponed: reuse the queue entry, which `on_timer_due` reschedules when it comes
+                # up.
                 timer.due, timer.key, timer.cause = due, engine.next_key(), self.step_cause
                 timer.moved = True
                 return
@@ -512,7 +517,7 @@ class Node:
         waiting = (t for t in kinds if t.due >= 0 and not t.queued)
         return sorted(waiting, key=lambda timer: (timer.due, timer.key))
 
-    def fire(self, kind: str = "", skip: int = 0) -> bool:
+    def fire_timer_early(self, kind: str = "", skip: int = 0) -> bool:
         """Fire a pending timer early, and return False if no timer matches.
 
         The pending timers are sorted by deadline and, if ``kind`` is given, filtered by class name.
@@ -528,7 +533,7 @@ class Node:
 
     @staticmethod
     @one_step
-    def ring(timer: Timer) -> None:
+    def on_timer_due(timer: Timer) -> None:
         """Fire a timer at its scheduled time, unless it has since been cancelled or postponed."""
         if timer.due < 0 or timer.queued:
             return
@@ -539,7 +544,7 @@ class Node:
             return
         if not self.on_fast_path:
             if self.ready and self.stepping is not None:
-                self.stepping.ring(timer)
+                self.stepping.handle_timer(timer)
             else:
                 self.arrive(Fire(timer.value), timer.cause, timer=timer)
             return
@@ -558,7 +563,7 @@ class Node:
             if self.fired % self.validation_interval == 0:
                 self.check_values()
         except BaseException as error:
-            self.blame(error, Fire(value))
+            self.raise_run_error(error, Fire(value))
         if self.watch is not None:
             self.watch(self)
 
@@ -582,7 +587,7 @@ class Timer(Alarm):
 
     __slots__ = ("cause", "node", "queued", "value")
     cause: int
-    ring = staticmethod(Node.ring)
+    ring = staticmethod(Node.on_timer_due)
 
     def __init__(self, node: Node, value: object) -> None:
         self.node, self.value = node, value

@@ -37,7 +37,7 @@ class Outbox:
         self._ends_us = 0  # when it ends
         self._extra_us = 0  # and how much longer it takes than on a healthy disk
 
-    def forget(self) -> None:
+    def discard_pending(self) -> None:
         """Discard all pending output after a crash."""
         self._waiting.clear()
         self._written = self._synced = self._syncing = 0
@@ -51,7 +51,7 @@ class Outbox:
         hearers: DurabilityCallbacks = (),
     ) -> None:
         """Write a step's durable changes to disk, and send its messages after the fsync."""
-        disk = self._node.own_disk()
+        disk = self._node.ensure_disk()
         if not (written or self._waiting or self._syncing or disk.unsynced):
             return self._send(leaving, hearers)
         if written:
@@ -62,7 +62,7 @@ class Outbox:
         if not self._syncing:
             self._sync(disk)
 
-    def go_on(self) -> None:
+    def send_durable(self) -> None:
         """Send the messages and replies of steps whose writes are now durable.
 
         Start another fsync if other steps are still waiting.
@@ -70,7 +70,7 @@ class Outbox:
         disk = self._node.disk
         if disk is None:
             return
-        self._release(self._synced)
+        self._release_synced(self._synced)
         if self._waiting and not self._syncing:
             self._sync(disk)
 
@@ -104,7 +104,7 @@ class Outbox:
     def _write(self, disk: Disk, written: Mapping[str, Any], step: int) -> bool:
         """Start a write. If the disk is full, crash the node and return False."""
         if disk.full:
-            disk.bite("full")
+            disk.count_fault_hits("full")
             self._node.cluster.crash(self._node.id, why="disk full", cause=step)
             return False
         disk.write(written)
@@ -119,23 +119,23 @@ class Outbox:
         takes = disk.latency_us() if writes else 0
         if takes:
             self._syncing, self._extra_us = self._written, disk.extra_us
-            self._end_in(takes, (disk, writes, self._written))
+            self._schedule_sync_end(takes, (disk, writes, self._written))
             return
         if writes:
             disk.sync(writes)
-        self._release(self._written)
+        self._release_synced(self._written)
 
-    def _end_in(self, takes_us: int, job: SyncJob) -> None:
+    def _schedule_sync_end(self, takes_us: int, job: SyncJob) -> None:
         self._job, self._ends_us = job, self._node.cluster.engine.now + takes_us
         self._node.cluster.engine.call_later(takes_us, self._sync_ended, job)
 
-    def speed_up(self) -> None:
+    def shorten_sync(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
         if self._job is None or (less_us := self._extra_us - self._job[0].extra_us) <= 0:
             return
         self._extra_us -= less_us
         left_us = self._ends_us - self._node.cluster.engine.now
-        self._end_in(max(0, left_us - less_us), self._job)
+        self._schedule_sync_end(max(0, left_us - less_us), self._job)
 
     def _sync_ended(self, job: SyncJob) -> None:
         if job is not self._job or self._ends_us != self._node.cluster.engine.now:
@@ -145,9 +145,9 @@ class Outbox:
         self._job, self._syncing = None, 0
         self._synced = upto
         if not self._node.paused:  # a paused node sends the output when it resumes
-            self.go_on()
+            self.send_durable()
 
-    def _release(self, upto: int) -> None:
+    def _release_synced(self, upto: int) -> None:
         while self._waiting and self._waiting[0][0] <= upto:
             self._send(*self._waiting.popleft()[1:])
 

@@ -113,13 +113,13 @@ class Recorder:
         if self._keep:
             self._kept.add(data)
 
-    def take_id(self) -> int:
+    def allocate_id(self) -> int:
         """Allocate the next event id. The caller appends the event to ``pending``."""
         number = self.next_id
         self.next_id = number + 1
         return number
 
-    def take_back(self, step: Step) -> None:
+    def discard_failed_step(self, step: Step) -> None:
         """Remove the trace event of a step whose handler raised an exception.
 
         Event ids must have no gaps, so the step stays if it has caused an event, such as a drop.
@@ -130,7 +130,7 @@ class Recorder:
 
     def event(self, t: int, node: str | None, kind: str, cause: int, **more: Any) -> int:
         """Record an event and return its id. A negative ``cause`` means that it has none."""
-        number = self.take_id()
+        number = self.allocate_id()
         because = cause if cause >= 0 else None
         line = {"id": number, "t": t, "node": node, "kind": kind, "cause": because, **more}
         self.pending.append(msgspec.Raw(as_json(line)))
@@ -160,7 +160,7 @@ class Recorder:
         self.flush()
         return self._kept.lines()
 
-    def parts(self, t: int) -> Iterator[bytes]:
+    def chunks(self, t: int) -> Iterator[bytes]:
         """Yield the complete uncompressed trace in chunks."""
         end = self.end_line(t)
         yield from self._kept
@@ -173,7 +173,7 @@ class Recorder:
     def write(self, path: Path, t: int) -> None:
         """Write the trace atomically to ``path``, gzipped if the name ends in .gz."""
         end = self.end_line(t)
-        write_parts(path, self._kept.packed(end) if path.suffix == ".gz" else self.parts(t))
+        write_parts(path, self._kept.gzip_chunks(end) if path.suffix == ".gz" else self.chunks(t))
 
 
 def write_bytes(path: Path, data: bytes) -> None:

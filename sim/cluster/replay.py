@@ -76,35 +76,35 @@ class Replayer:
             name: _ReplayContext(node, cluster.recorder) for name, node in cluster.nodes.items()
         }
 
-    def at(self, at_us: int) -> None:
+    def advance_to(self, at_us: int) -> None:
         """Advance the clock to ``at_us``, unless it is already later."""
         engine = self.cluster.engine
         engine.now = max(engine.now, at_us)
 
-    def begin(self, node: NodeId, process: Any, at_us: int, cause: int = -1) -> None:
+    def boot(self, node: NodeId, process: Any, at_us: int, cause: int = -1) -> None:
         """Boot or restart ``node`` with ``process``.
 
         The next step replayed on this node must be its ``Start`` event.
         """
-        self.at(at_us)
+        self.advance_to(at_us)
         context = self._contexts[node]
         context.node.process, context.node.up = process, True
-        context.forget()
+        context.discard_pending()
         if context.incarnations:
-            cause = self.cluster.note_node(node, "recover", cause)
+            cause = self.cluster.trace_event(node, "recover", cause)
         context.incarnations += 1
         context.boot_cause = cause
 
     def crash(self, node: NodeId, at_us: int, cause: int = -1, why: str = "fault") -> None:
         """Mark ``node`` as crashed at ``at_us``."""
-        self.at(at_us)
+        self.advance_to(at_us)
         self.cluster.nodes[node].up = False
-        self.cluster.note_node(node, "crash", cause, why=why)
+        self.cluster.trace_event(node, "crash", cause, why=why)
 
-    def step(self, node: NodeId, told: RecordedStep) -> tuple[Effect, ...]:
+    def step(self, node: NodeId, recorded: RecordedStep) -> tuple[Effect, ...]:
         """Re-execute a recorded step on ``node`` and return its effects."""
-        self.at(told.at_us)
-        return self._contexts[node].take(told)
+        self.advance_to(recorded.at_us)
+        return self._contexts[node].replay_step(recorded)
 
 
 class _ReplayContext(InstrumentedContext):
@@ -121,7 +121,7 @@ class _ReplayContext(InstrumentedContext):
         self._timers: dict[Any, int] = {}  # timer → id of the step that set it
         self._taken: list[Effect] = []
 
-    def take(self, step: RecordedStep) -> tuple[Effect, ...]:
+    def replay_step(self, step: RecordedStep) -> tuple[Effect, ...]:
         """Re-execute a recorded step and return its effects."""
         node = self.node
         self._chosen, self._drawn = iter(step.chosen), iter(step.drawn)
@@ -131,10 +131,10 @@ class _ReplayContext(InstrumentedContext):
         if node.watch is not None:
             node.watch(node)
         for index, effect in enumerate(self._taken):
-            self._note(effect, index, step.lost.get(index))
+            self._account_for_effect(effect, index, step.lost.get(index))
         return tuple(self._taken)
 
-    def when_stored(self, hear: Callable[[], None]) -> None:
+    def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` now, since a replayed step need not wait for an fsync."""
         hear()
 
@@ -147,7 +147,7 @@ class _ReplayContext(InstrumentedContext):
         self.node.delivered += isinstance(step.event, Receive)
         return step.cause
 
-    def _note(self, effect: Effect, index: int, lost: str | None) -> None:
+    def _account_for_effect(self, effect: Effect, index: int, lost: str | None) -> None:
         """Do the bookkeeping for one effect of a replayed step.
 
         This counts sent messages, records which step set a timer, and passes observations to the
@@ -164,7 +164,7 @@ class _ReplayContext(InstrumentedContext):
         elif isinstance(effect, CancelTimer):
             self._timers.pop(effect.timer, None)
         elif isinstance(effect, Observe):
-            cluster.observed(self.node.id, effect.observation)
+            cluster.notify_observers(self.node.id, effect.observation)
 
     # -- handler context: returns the recorded choices, delays and time -------------------
 
@@ -174,24 +174,24 @@ class _ReplayContext(InstrumentedContext):
     def now(self) -> int:
         return self.node.local_time()
 
-    def drawn(self, after: Delay) -> int:
+    def draw_delay(self, after: Delay) -> int:
         return after if type(after) is int else next(self._drawn)
 
     def send(self, dst: NodeId, message: object, /) -> None:
-        self._take(Send(dst, validate_message(message)))
+        self._record_effect(Send(dst, validate_message(message)))
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
-        self._take(Reply(operation, outcome))
+        self._record_effect(Reply(operation, outcome))
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
-        self._take(SetTimer(timer, self.drawn(after)))
+        self._record_effect(SetTimer(timer, self.draw_delay(after)))
 
     def cancel_timer(self, timer: object, /) -> None:
-        self._take(CancelTimer(timer))
+        self._record_effect(CancelTimer(timer))
 
     def observe(self, observation: object, /) -> None:
-        self._take(Observe(observation))
+        self._record_effect(Observe(observation))
 
-    def _take(self, effect: Effect) -> None:
+    def _record_effect(self, effect: Effect) -> None:
         self._taken.append(effect)
         self._effects.append(effect_data(effect) if self._writes else None)

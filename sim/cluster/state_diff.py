@@ -104,7 +104,7 @@ _DIFF_FIELD = """
 """
 
 
-def _differ_for(cls: Any) -> Callable[[Any, Any], Any]:
+def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
     """Build the diff function of a type. That of a value class is compiled, for speed."""
     if not is_value_class(cls):
         return _diff_atomic
@@ -116,7 +116,7 @@ def _differ_for(cls: Any) -> Callable[[Any, Any], Any]:
 
 
 _NOTHING = object()
-DIFFERS = PerType(_differ_for, {Map: _diff_maps, Log: _diff_logs})
+DIFFERS = PerType(_diff_function_for, {Map: _diff_maps, Log: _diff_logs})
 """`difference` for two distinct objects of the same type, by type."""
 
 

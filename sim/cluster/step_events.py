@@ -39,7 +39,7 @@ Changes = Callable[[Any, Values | None], tuple[Values, Sequence[Change]]]
 DeltaWriter = Callable[[Any, Values, Step], Values]
 
 
-def line_of(event: Event, number: int, t: int, node: str, cause: int, index: int) -> Step:
+def step_event(event: Event, number: int, t: int, node: str, cause: int, index: int) -> Step:
     """Create the trace event for a step, without its effects and state changes."""
     because = cause if cause >= 0 else None
     if type(event) is Fire:
@@ -107,7 +107,7 @@ def change_detectors(spec: Spec) -> tuple[Changes, DeltaWriter]:
     event. They are compiled per process class for speed, since one of them runs on every step.
     """
     if spec.inner:
-        return _changes_inside, _compare_inside
+        return _nested_changes, _record_nested_changes
     return (
         _compile_detector(spec.fields, _AS_LIST, _TO_LIST),
         _compile_detector(spec.fields, _AS_DELTA, _TO_DELTA),
@@ -158,7 +158,7 @@ def _compile_detector(names: tuple[str, ...], code: str, test: str) -> Any:
     return scope["watch"]
 
 
-def _changes_inside(process: Any, before: Values | None) -> tuple[Values, Sequence[Change]]:
+def _nested_changes(process: Any, before: Values | None) -> tuple[Values, Sequence[Change]]:
     """Find the changed fields of a process that is composed of subprocesses.
 
     A subprocess's fields are reported under dotted names such as ``part.field``.
@@ -170,7 +170,7 @@ def _changes_inside(process: Any, before: Values | None) -> tuple[Values, Sequen
     return after, [(name, was, now) for name, was, now in rows if was is not now]
 
 
-def _compare_inside(process: Any, before: Values, line: Step) -> Values:
-    after, changes = _changes_inside(process, before)
+def _record_nested_changes(process: Any, before: Values, line: Step) -> Values:
+    after, changes = _nested_changes(process, before)
     line.delta = deltas(process, changes)
     return after

@@ -34,23 +34,23 @@ class TraceBuffer:
         self._blocks.append(block)
         idle = self._packer is not None and not (self._thread and self._thread.is_alive())
         if self._bytes > (TOGETHER_BYTES if idle else LONG_BYTES):
-            self._wait()
-            self._packer = self._packer or _packer()
+            self._wait_for_compression()
+            self._packer = self._packer or _new_compressor()
             blocks, self._blocks, self._bytes = self._blocks, [], 0
-            self._thread = Thread(target=self._pack, args=(self._packer, blocks))
+            self._thread = Thread(target=self._compress, args=(self._packer, blocks))
             try:
                 self._thread.start()
             except RuntimeError:  # there are no threads, as in a browser
                 self._thread = None
-                self._pack(self._packer, blocks)
+                self._compress(self._packer, blocks)
 
-    def _pack(self, packer: zlib._Compress, blocks: list[bytes]) -> None:
+    def _compress(self, packer: zlib._Compress, blocks: list[bytes]) -> None:
         try:
             self._packed += map(packer.compress, blocks)
         except BaseException as error:  # no memory
             self._error = error
 
-    def _wait(self) -> None:
+    def _wait_for_compression(self) -> None:
         """Wait for background compression to finish, and re-raise its error if it failed."""
         if self._thread is not None:
             self._thread.join()
@@ -60,7 +60,7 @@ class TraceBuffer:
 
     def __iter__(self) -> Iterator[bytes]:
         """Yield the uncompressed content in chunks, which may end in the middle of a line."""
-        self._wait()
+        self._wait_for_compression()
         if self._packer is not None:
             unpacker = zlib.decompressobj(_GZIP)
             for packed in (*self._packed, self._packer.copy().flush()):
@@ -79,14 +79,14 @@ class TraceBuffer:
                 partial_line = b""
             yield from lines
 
-    def packed(self, more: bytes) -> Iterator[bytes]:
+    def gzip_chunks(self, more: bytes) -> Iterator[bytes]:
         """Yield a gzip stream of the buffer's content followed by ``more``."""
-        self._wait()
-        packer = _packer() if self._packer is None else self._packer.copy()
+        self._wait_for_compression()
+        packer = _new_compressor() if self._packer is None else self._packer.copy()
         yield from self._packed
         yield from map(packer.compress, (*self._blocks, more))
         yield packer.flush()
 
 
-def _packer() -> zlib._Compress:
+def _new_compressor() -> zlib._Compress:
     return zlib.compressobj(6, wbits=_GZIP)

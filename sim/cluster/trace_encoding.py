@@ -28,14 +28,16 @@ class ConverterCache(dict[type, Callable[[Any], Any]]):
         self._check = check
 
     def __missing__(self, cls: type) -> Callable[[Any], Any]:
-        function = self[cls] = self._of_class(cls) if is_value_class(cls) else self._of_others
+        function = self[cls] = (
+            self._compile_converter(cls) if is_value_class(cls) else self._convert_generic
+        )
         return function
 
-    def _of_others(self, value: object) -> Any:
+    def _convert_generic(self, value: object) -> Any:
         self._check(value)
         return plain(value)
 
-    def _of_class(self, cls: Any) -> Callable[[Any], Any]:
+    def _compile_converter(self, cls: Any) -> Callable[[Any], Any]:
         names = [field.name for field in dataclasses.fields(cls)]
         number = "type(v.{0}) is float and finite(v.{0})"
         test = f"(type(v.{{0}}) is int or type(v.{{0}}) in leaves or {number})"

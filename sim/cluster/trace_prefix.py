@@ -31,9 +31,10 @@ class PrefixMismatchError(Exception):
 class PrefixRecorder(Recorder):
     """A trace recorder that saves time by reusing the start of an earlier run's trace.
 
-    Calling :meth:`speak` switches to normal recording. Until then, only events other than steps,
-    such as faults and drops, are recorded, so that they can be compared with the earlier run. Only
-    the descriptions of faults may differ, because a fault may have been given an end time.
+    Calling :meth:`start_recording` switches to normal recording. Until then, only events other than
+    steps, such as faults and drops, are recorded, so that they can be compared with the earlier
+    run. Only the descriptions of faults may differ, because a fault may have been given an end
+    time.
     """
 
     def __init__(self, header: Mapping[str, Any], earlier: Sequence[bytes]) -> None:
@@ -49,7 +50,7 @@ class PrefixRecorder(Recorder):
         if not self.silent:
             super().flush()
 
-    def speak(self, cluster: Cluster) -> None:
+    def start_recording(self, cluster: Cluster) -> None:
         """Stop reusing the earlier run's trace and start recording new events.
 
         Raises PrefixMismatchError if this run has diverged from the earlier run.

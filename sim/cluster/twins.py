@@ -55,7 +55,7 @@ class Twins:
         self.copies: dict[NodeId, Node] = {}
         self._sides: dict[NodeId, list[TwinRouting]] = {}  # the last one is in force
 
-    def named(self, name: NodeId) -> Node | None:
+    def find(self, name: NodeId) -> Node | None:
         """Look up a twin by its own name, such as ``n1.twin``."""
         return next((twin for twin in self.copies.values() if twin.id == name), None)
 
@@ -68,8 +68,8 @@ class Twins:
         self._sides.setdefault(name, []).append(sides)
         self.cluster.network.rules.append(sides)
         if name not in self.copies:
-            twin = self.copies[name] = _copy(self.cluster.nodes[name])
-            number = self.cluster.note_node(
+            twin = self.copies[name] = _create_twin(self.cluster.nodes[name])
+            number = self.cluster.trace_event(
                 twin.id, "join", cause, twin_of=name, **_initial_delta(twin)
             )
             # Together with the first copy, if the cluster has yet to start.
@@ -88,7 +88,7 @@ class Twins:
             del self._sides[sides.node]
             twin = self.copies.pop(sides.node)
             twin.crash()
-            self.cluster.note_node(twin.id, "leave", cause)
+            self.cluster.trace_event(twin.id, "leave", cause)
 
     def arrive(self, envelope: Envelope) -> None:
         """Deliver a message when a Byzantine node is running as two copies (twins).
@@ -103,7 +103,7 @@ class Twins:
             deliveries += 1
             if deliveries > 1:
                 self.cluster.network.duplicated += 1
-                self.cluster.note_message("duplicate", envelope, why="both copies hear it")
+                self.cluster.trace_message("duplicate", envelope, why="both copies hear it")
             for name, is_second in (src, (dst, second)):
                 if is_second and self._sides.get(name):
                     self._sides[name][-1].touched += 1
@@ -120,9 +120,9 @@ class Twins:
         """Return whether two node copies, each given as (id, is_twin), can communicate."""
         if one[0] == other[0]:
             return one[1] == other[1]
-        return self._accepts(one, other) and self._accepts(other, one)
+        return self._talks_to(one, other) and self._talks_to(other, one)
 
-    def _accepts(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
+    def _talks_to(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
         (name, second), (peer, peer_second) = one, other
         if not (in_force := self._sides.get(name)):
             return True
@@ -145,7 +145,7 @@ def _initial_delta(twin: Node) -> dict[str, object]:
     return {"delta": brought} if brought else {}
 
 
-def _copy(first: Node) -> Node:
+def _create_twin(first: Node) -> Node:
     """Create a second copy (twin) of a node, without starting it.
 
     The copy has the node's current durable state and none of its volatile state.

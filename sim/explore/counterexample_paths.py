@@ -25,7 +25,7 @@ class UnsoundView(Exception):
     """
 
 
-def chain(parents: Mapping[int, int], fingerprint: int) -> list[int]:
+def fingerprint_path(parents: Mapping[int, int], fingerprint: int) -> list[int]:
     """Return the state fingerprints on the path from an initial state to the given state.
 
     The path follows parent links; a negative parent marks an initial state.
@@ -36,7 +36,7 @@ def chain(parents: Mapping[int, int], fingerprint: int) -> list[int]:
     return trail[::-1]
 
 
-def retrace(
+def recompute_path(
     space: StateSpace, fingerprints: Sequence[int], canonical: Canonical | None = None
 ) -> list[tuple[int | None, EncodedState]]:
     """Recompute the step and state for each fingerprint along a path."""
@@ -68,14 +68,14 @@ def path_of_codes(
     for number, (step, after) in enumerate(states[1:], 1):
         assert step is not None
         taken = space.steps[step]
-        shown.append(PathStep(number, taken, tuple(_changes(taken))))
+        shown.append(PathStep(number, taken, tuple(_changed_fields(taken))))
         possible = enumerate(space.moves(here))
         move, here = next((n, c) for n, (s, c) in possible if s == step and c[0] == after[0])
         moves.append(move)
     return Path(tuple(shown), loop, start, tuple(moves))
 
 
-def follow(
+def follow_path(
     space: StateSpace, path: Path, *, strict: bool = True
 ) -> list[tuple[Step | None, EncodedState]]:
     """Replay a path in a fresh state space of the same model; return its steps and states.
@@ -102,7 +102,7 @@ def follow(
     return trail
 
 
-def _changes(step: Step) -> Iterator[Change]:
+def _changed_fields(step: Step) -> Iterator[Change]:
     before, after = step.before, step.after
     if before is None and after is None:
         return
@@ -111,14 +111,14 @@ def _changes(step: Step) -> Iterator[Change]:
         yield step.node, "up", not up, up
         return
     names = field_names(after)
-    old = _values(before)
-    new = _values(after)
+    old = _field_values(before)
+    new = _field_values(after)
     for name, was, now in zip(names, old, new, strict=True):
         if was is not now and was != now:
             yield step.node, name, was, now
 
 
-def _values(process: Any) -> tuple[object, ...]:
+def _field_values(process: Any) -> tuple[object, ...]:
     return flat(process, snapshot(process))
 
 

@@ -10,10 +10,10 @@ from typing import Literal, get_args
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.explore.counterexample_paths import (
-    chain,
     counterexample,
+    fingerprint_path,
     path_of_codes,
-    retrace,
+    recompute_path,
 )
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted, Progress
 from splitbrain.sim.explore.model import Model
@@ -70,7 +70,7 @@ def explore(
     Raises:
         FieldError: If the options are incompatible.
     """
-    _check(model, strategy, depth, reduction, symmetry, workers)
+    _validate_options(model, strategy, depth, reduction, symmetry, workers)
     if workers > 1 and not hasattr(os, "fork"):
         warnings.warn("exploring with one worker, because this system cannot fork", stacklevel=2)
     elif workers > 1:
@@ -85,11 +85,11 @@ def explore(
     if symmetry or (symmetry is None and model.symmetric):
         from splitbrain.sim.explore.symmetry import Symmetry
 
-        run.search.canonical = Symmetry(run.space).canonical
+        run.search.canonical = Symmetry(run.space).canonical_fingerprint
     return run.execute(reduction=reduction)
 
 
-def _check(
+def _validate_options(
     model: Model,
     strategy: str,
     depth: int | None,
@@ -127,15 +127,15 @@ class _Run:
     def __init__(self, model: Model, strategy: Strategy, budget: Budget) -> None:
         self.model, self.strategy, self.budget = model, strategy, budget
         self.space = StateSpace(model)
-        self.judge = PropertyChecker(self.space)
-        self.search = SearchState(self.space, self.judge, budget)
+        self.checker = PropertyChecker(self.space)
+        self.search = SearchState(self.space, self.checker, budget)
         self.walks = Walks()
         self.notes: list[str] = []
         self.reduction = False
 
     def execute(self, *, reduction: bool) -> Exploration:
         """Search the state space and compute a verdict for each property."""
-        self.budget.begin()
+        self.budget.start_timer()
         self.reduction = reduction
         try:
             with rare_gc():
@@ -145,12 +145,12 @@ class _Run:
         except KeyboardInterrupt:
             self.search.why_not = "interrupted"
         self.space.locals.budget = Budget()  # reconstructing a path must not time out
-        if self.judge.broken():
-            broken = ", ".join(n for n, f in self.judge.found.items() if f.why != "reached")
+        if self.checker.has_violation():
+            broken = ", ".join(n for n, f in self.checker.found.items() if f.why != "reached")
             self.search.why_not = f"the search stopped at a violation of: {broken}"
         search = self._statistics()
         paths: dict[str, Path] = {}
-        results = {p.name: self._result(p, search, paths) for p in self.model.properties}
+        results = {p.name: self._property_result(p, search, paths) for p in self.model.properties}
         return replace(search, results=results, paths=paths)
 
     def _search(self) -> None:
@@ -178,7 +178,7 @@ class _Run:
                 "bug_depth": self.walks.bug_depth,
                 "sources": self.walks.sources,
                 "steps": self.walks.longest,
-                "guarantee_per_walk": self.walks.guarantee,
+                "guarantee_per_walk": self.walks.detection_probability,
             }
         return Exploration(
             strategy=self.strategy,
@@ -203,12 +203,14 @@ class _Run:
 
     # -- verdicts -----------------------------------------------------------------------------
 
-    def _result(self, one: Property, search: Exploration, paths: dict[str, Path]) -> Result:
-        found = self.judge.found.get(one.name)
+    def _property_result(
+        self, one: Property, search: Exploration, paths: dict[str, Path]
+    ) -> Result:
+        found = self.checker.found.get(one.name)
         if one.kind == "eventually":
-            return self._liveness(one, paths)
+            return self._check_liveness(one, paths)
         if found is not None:
-            paths[one.name] = self._path(one.name, found)
+            paths[one.name] = self._path_to_discovery(one.name, found)
             steps = len(paths[one.name].steps)
             if one.kind in ("sometimes", "witness"):
                 return reached_verdict(steps)
@@ -220,18 +222,20 @@ class _Run:
                 "stable property stays violated once it is violated); turn the reduction "
                 "off to check this property"
             )
-        return verdict_without_discovery(one, self.judge.counts[one.name], search, self.judge.gaps)
+        return verdict_without_discovery(
+            one, self.checker.counts[one.name], search, self.checker.gaps
+        )
 
-    def _path(self, name: str, found: Discovery) -> Path:
+    def _path_to_discovery(self, name: str, found: Discovery) -> Path:
         if name in self.walks.trails:
             return path_of_codes(self.space, self.walks.trails[name])
-        fingerprints = chain(self.search.parents, self.search.fingerprint(found.code))
-        states = retrace(self.space, fingerprints, self.search.canonical)
+        fingerprints = fingerprint_path(self.search.parents, self.search.fingerprint(found.code))
+        states = recompute_path(self.space, fingerprints, self.search.canonical)
         if found.step is not None and found.after is not None:
             states.append((found.step, found.after))
         return path_of_codes(self.space, states)
 
-    def _liveness(self, one: Property, paths: dict[str, Path]) -> Result:
+    def _check_liveness(self, one: Property, paths: dict[str, Path]) -> Result:
         from splitbrain.sim.explore.liveness import check_liveness
 
         if self.search.why_not:

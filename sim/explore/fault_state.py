@@ -29,13 +29,13 @@ class Environment(NamedTuple):
         left: How many more crashes, drops, duplicates and partitions are allowed.
         side: The current network partition.
         history: The value of the model's own history variable.
-        told: The value of each property's history variable, as an id in its `HistoryTable`.
+        history_ids: The value of each property's history variable, as an id in its `HistoryTable`.
     """
 
     left: tuple[int, ...]
     side: int
     history: Any
-    told: tuple[int, ...] = ()
+    history_ids: tuple[int, ...] = ()
 
 
 class EnvironmentTable:
@@ -47,10 +47,10 @@ class EnvironmentTable:
     def __init__(self, model: Model, steps: list[Step], names: Sequence[NodeId]) -> None:
         self.model = model
         self.steps = steps
-        self.sides = _sides(len(names)) if model.partitions else [frozenset()]
+        self.sides = _bipartitions(len(names)) if model.partitions else [frozenset()]
         self.names = names
-        self._traitors = model.traitors
-        self.remembered = [HistoryTable(memory) for memory in model.memories]
+        self._byzantine = model.byzantine
+        self.remembered = [HistoryTable(memory) for memory in model.history_variables]
         self._entries: dict[int, StepEntries] = {}
         self.known: list[Environment] = []
         self.hashes: list[int] = []
@@ -61,16 +61,18 @@ class EnvironmentTable:
         self.moves_possible = model.partitions > 0
         left: tuple[int, ...] = (model.crashes, model.drops, model.duplicates, model.partitions)
         assert (CRASH, DROP, DUPLICATE, PARTITION) == (0, 1, 2, 3)
-        self.number(Environment(left, 0, model.history, (0,) * len(self.remembered)))
+        self.intern(Environment(left, 0, model.history, (0,) * len(self.remembered)))
 
-    def number(self, world: Environment) -> int:
+    def intern(self, world: Environment) -> int:
         """Return the id of an environment state, assigning one if it is new."""
         key = canonical.encode(tuple(world))
         found = self._numbers.get(key)
         if found is None:
             found = self._numbers[key] = len(self.known)
             self.known.append(world)
-            recorded = (r.hashes[n] for r, n in zip(self.remembered, world.told, strict=True))
+            recorded = (
+                r.hashes[n] for r, n in zip(self.remembered, world.history_ids, strict=True)
+            )
             self.hashes.append(hash128("world", *world[:3], *recorded))
             self.side.append(world.side)
         return found
@@ -82,101 +84,110 @@ class EnvironmentTable:
         """
         found = self._after.get((number, step))
         if found is None:
-            found = self._after[number, step] = self._compute(number, step)
+            found = self._after[number, step] = self._compute_successor(number, step)
         return found
 
-    def _compute(self, number: int, step: int) -> int:
+    def _compute_successor(self, number: int, step: int) -> int:
         world, cost = self.known[number], self.steps[step].cost
         if cost != FREE:
             left = world.left
             if not left[cost]:
                 return -1
             world = world._replace(left=(*left[:cost], left[cost] - 1, *left[cost + 1 :]))
-        return self.number(self._record_step(world, self.steps[step], self.entries(step)))
+        return self.intern(self._record_step(world, self.steps[step], self.history_entries(step)))
 
     # -- histories ----------------------------------------------------------------------------
 
-    def begun(self, world: Environment, step: Step) -> Environment:
+    def after_startup(self, world: Environment, step: Step) -> Environment:
         """Record a node's startup step in the history variables, and return the new environment."""
-        return self._record_step(world, step, self._read(step))
+        return self._record_step(world, step, self._read_history_entries(step))
 
     def _record_step(self, world: Environment, step: Step, recorded: StepEntries) -> Environment:
-        if self.model.record is not None and step.node not in self._traitors:
+        if self.model.record is not None and step.node not in self._byzantine:
             world = world._replace(history=self.model.record(world.history, step))
         if recorded:
-            new = zip(self.remembered, world.told, recorded, strict=True)
-            world = world._replace(told=tuple(one.after(n, entries) for one, n, entries in new))
+            new = zip(self.remembered, world.history_ids, recorded, strict=True)
+            world = world._replace(
+                history_ids=tuple(one.after(n, entries) for one, n, entries in new)
+            )
         return world
 
-    def _read(self, step: Step) -> StepEntries:
+    def _read_history_entries(self, step: Step) -> StepEntries:
         found = tuple(one.read(step) for one in self.remembered)
-        if step.node in self._traitors:
+        if step.node in self._byzantine:
             both = zip(self.remembered, found, strict=True)
             found = tuple(
-                tuple(n for n in recorded if not _decides(one.entries[n])) for one, recorded in both
+                tuple(n for n in recorded if not _is_learn_event(one.entries[n]))
+                for one, recorded in both
             )
         return found if any(found) else ()
 
-    def hears(self, step: int) -> bool:
+    def may_update_history(self, step: int) -> bool:
         """Return whether a step may update a history variable of the model or of a property."""
-        return self.model.record is not None or bool(self.entries(step))
+        return self.model.record is not None or bool(self.history_entries(step))
 
-    def entries(self, step: int) -> StepEntries:
+    def history_entries(self, step: int) -> StepEntries:
         """Return the entries that a step adds to each history variable."""
         if not self.remembered:
             return ()
         found = self._entries.get(step)
         if found is None:
-            found = self._entries[step] = self._read(self.steps[step])
+            found = self._entries[step] = self._read_history_entries(self.steps[step])
         return found
 
-    def ordered(self, a: int, b: int) -> bool:
+    def order_matters(self, a: int, b: int) -> bool:
         """Return whether any history variable depends on the order of two steps."""
         return bool(self.remembered) and any(
-            one.ordered(x, y)
-            for one, xs, ys in zip(self.remembered, self.entries(a), self.entries(b), strict=False)
+            one.order_matters(x, y)
+            for one, xs, ys in zip(
+                self.remembered, self.history_entries(a), self.history_entries(b), strict=False
+            )
             for x in xs
             for y in ys
         )
 
     # -- partitions ---------------------------------------------------------------------------
 
-    def moves(self, number: int) -> list[tuple[int, int]]:
+    def partition_moves(self, number: int) -> list[tuple[int, int]]:
         """List the enabled steps that create or heal a network partition.
 
         Each item pairs the step's id with the id of the resulting `Environment`.
         """
         found = self._moves.get(number)
         if found is None:
-            found = self._moves[number] = self._partitions(number)
+            found = self._moves[number] = self._new_partition_moves(number)
         return found
 
-    def _partitions(self, number: int) -> list[tuple[int, int]]:
+    def _new_partition_moves(self, number: int) -> list[tuple[int, int]]:
         world = self.known[number]
         if world.side:
-            return [self._move(world._replace(side=0), "heal", ())]
+            return [self._partition_move(world._replace(side=0), "heal", ())]
         left = world.left[PARTITION]
         if not left:
             return []
         spent = (*world.left[:PARTITION], left - 1)
         return [
-            self._move(world._replace(left=spent, side=side), "partition", self._group(side))
+            self._partition_move(
+                world._replace(left=spent, side=side), "partition", self._nodes_on_side(side)
+            )
             for side in range(1, len(self.sides))
         ]
 
-    def _group(self, side: int) -> tuple[NodeId, ...]:
+    def _nodes_on_side(self, side: int) -> tuple[NodeId, ...]:
         return tuple(self.names[slot] for slot in sorted(self.sides[side]))
 
-    def _move(self, world: Environment, kind: str, group: tuple[NodeId, ...]) -> tuple[int, int]:
+    def _partition_move(
+        self, world: Environment, kind: str, group: tuple[NodeId, ...]
+    ) -> tuple[int, int]:
         self.steps.append(Step(kind, "", None, side=group))
-        return len(self.steps) - 1, self.number(world)
+        return len(self.steps) - 1, self.intern(world)
 
 
-def _decides(entry: Entry) -> bool:
+def _is_learn_event(entry: Entry) -> bool:
     return type(entry.what).__name__ in LEARNED
 
 
-def _sides(nodes: int) -> list[frozenset[int]]:
+def _bipartitions(nodes: int) -> list[frozenset[int]]:
     """List every way to partition the nodes into two groups.
 
     Each partition is represented by the group that contains node 0. Index 0 of the list means no

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.agreement import agreement
-from splitbrain.sim.check.commit import answer_of, atomic_commit, transactions
+from splitbrain.sim.check.commit import atomic_commit, parse_vote, transactions
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, missing_evidence
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import snapshots
@@ -45,7 +45,10 @@ def linearizable(
     from splitbrain.sim.check.linearizable import analyse
 
     memory = HistoryVariable(
-        _of_clients(read), _overlap, _some_success, "no client operation completed successfully"
+        _without_observations(read),
+        _swap_affects_concurrency,
+        _any_succeeded,
+        "no client operation completed successfully",
     )
     return _history_property(
         name, memory, lambda entries: analyse(history_of(entries), model).result
@@ -60,15 +63,15 @@ def consistent(
     It is checked only once all ``calls`` operations have completed, because until then a later
     write could explain a read.
     """
-    from splitbrain.sim.check.consistency import judge
+    from splitbrain.sim.check.consistency import check_consistency
 
     def answered(entries: Entries) -> bool:
-        return sum(entry.kind == "reply" for entry in entries) == calls and _some_success(entries)
+        return sum(entry.kind == "reply" for entry in entries) == calls and _any_succeeded(entries)
 
     missing = f"no execution completed all {calls} operations, at least one successfully,"
-    memory = HistoryVariable(_of_clients(read), _same_node, answered, missing)
+    memory = HistoryVariable(_without_observations(read), _same_node, answered, missing)
     return _history_property(
-        name, memory, lambda entries: judge(history_of(entries), model, [name])[name]
+        name, memory, lambda entries: check_consistency(history_of(entries), model, [name])[name]
     )
 
 
@@ -88,7 +91,7 @@ def history_of(entries: Entries) -> History:
     return from_records(records.values())
 
 
-def _of_clients(read: Read) -> Read:
+def _without_observations(read: Read) -> Read:
     return lambda step: (entry for entry in read(step) if entry.kind != "observation")
 
 
@@ -96,19 +99,19 @@ def _same_node(a: Entry, b: Entry) -> bool:
     return a.node == b.node
 
 
-def _overlap(a: Entry, b: Entry) -> bool:
+def _swap_affects_concurrency(a: Entry, b: Entry) -> bool:
     """Return whether swapping two history events could change which operations are concurrent."""
     return a.node == b.node or a.kind != b.kind
 
 
-def _some_success(entries: Entries) -> bool:
+def _any_succeeded(entries: Entries) -> bool:
     return any(entry.kind == "reply" and entry.what.kind == "ok" for entry in entries)
 
 
 # -- nodes ----------------------------------------------------------------------------------------
 
 
-def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Property:
+def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False) -> Property:
     """Return a model-checking property for the safety of atomic commitment.
 
     All nodes must reach the same irrevocable decision, and may commit only if all voted yes (AC1 to
@@ -122,36 +125,36 @@ def commit_alike(*, failure_free: bool = False, bundled: bool = False) -> Proper
         matters = "Began" in names or ("Decided" in names and len(names) > 1)
         return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
 
-    def judge(entries: Entries) -> Result:
+    def check(entries: Entries) -> Result:
         found = transactions(_observation_records(entries))
         return atomic_commit(found, end_us=len(entries), failure_free=failure_free)
 
     def read(step: Step) -> Iterator[Entry]:
         # A step's observations are simultaneous, so its votes count towards its decisions.
-        for entry in sorted(_observations(*kinds)(step), key=_is_decision):
+        for entry in sorted(_observation_reader(*kinds)(step), key=_is_decision):
             _validate_answer(entry.what)
             yield entry
 
     def conclusive(entries: Entries) -> bool:
-        if not _any("Decided")(entries):
+        if not _any_observed("Decided")(entries):
             return False
         if bundled:
             return True
         records = _observation_records(entries)
         lacking = missing_evidence(records, transactions(records), failure_free)
-        return not any(lacking) or isinstance(judge(entries), Violated)
+        return not any(lacking) or isinstance(check(entries), Violated)
 
     missing = "no transaction was decided with the observations that docs/contracts.md requires"
-    gaps = None if bundled else partial(_commit_gaps, failure_free=failure_free)
+    gaps = None if bundled else partial(_commit_evidence, failure_free=failure_free)
     memory = HistoryVariable(read, ordered, conclusive, missing, gaps)
-    return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, judge)
+    return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, check)
 
 
 def _is_decision(entry: Entry) -> bool:
     return type(entry.what).__name__ == "Decided"
 
 
-def _commit_gaps(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str, bool]]:
+def _commit_evidence(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str, bool]]:
     """Yield a description of each observation that the check needs, and whether it was emitted.
 
     A correct protocol may stop before Began or time out before Counted in some executions. An
@@ -164,7 +167,7 @@ def _commit_gaps(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str,
     for tx in (*found, *(tx for tx, _ in decided)):
         yield f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx", tx in found
     for tx, decision in decided:
-        if tx not in found and answer_of(decision.commit):
+        if tx not in found and parse_vote(decision.commit):
             yield f"tx={tx!r} committed without Began(tx, participants)", False
     has_counted = any(one.counted for one in found.values())
     missing = (gap for _, gap in missing_evidence(records, found, failure_free))
@@ -177,46 +180,46 @@ def _validate_answer(observation: object) -> None:
     kind = type(observation).__name__
     field = {"Voted": "yes", "Decided": "commit"}.get(kind)
     answer = field and getattr(observation, field, None)
-    if answer and answer_of(answer) is None:
+    if answer and parse_vote(answer) is None:
         allowed = f"{kind}.{field} as a bool, or yes, no, commit or abort (docs/contracts.md)"
         raise FieldError(repr(observation), allowed, path=("protocol",))
 
 
-def agree() -> Property:
+def agreement_property() -> Property:
     """Return the consensus property: only one value is chosen, and it was proposed."""
 
     def ordered(a: Entry, b: Entry) -> bool:
         return type(a.what) is not type(b.what) and bool(a.what.value == b.what.value)
 
     def read(step: Step) -> Iterator[Entry]:
-        entries = _observations("Proposed", "Chosen", "Decided")(step)
+        entries = _observation_reader("Proposed", "Chosen", "Decided")(step)
         return (e for e in entries if hasattr(e.what, "value"))  # not atomic commit's Decided
 
     missing = "no value was chosen"
-    memory = HistoryVariable(read, ordered, _any("Chosen", "Decided"), missing)
+    memory = HistoryVariable(read, ordered, _any_observed("Chosen", "Decided"), missing)
     return _history_property(
         "agreement", memory, lambda entries: agreement(_observation_records(entries))
     )
 
 
-def counted(nodes: tuple[str, ...], total: int) -> Property:
+def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
     """Return a model-checking property for the consistency of distributed snapshots.
 
     In each snapshot that all ``nodes`` complete, the recorded amounts must add up to ``total``.
     """
 
-    def judge(entries: Entries) -> Result:
+    def check(entries: Entries) -> Result:
         return snapshots(_observation_records(entries), nodes, total)
 
     def complete(entries: Entries) -> bool:
-        return not isinstance(judge(entries), Unknown)
+        return not isinstance(check(entries), Unknown)
 
     missing = "no snapshot was completed by all nodes"
-    memory = HistoryVariable(_observations("Recorded"), lambda a, b: False, complete, missing)
-    return _history_property("snapshots", memory, judge)
+    memory = HistoryVariable(_observation_reader("Recorded"), lambda a, b: False, complete, missing)
+    return _history_property("snapshots", memory, check)
 
 
-def _observations(*kinds: str) -> Read:
+def _observation_reader(*kinds: str) -> Read:
     def read(step: Step) -> Iterator[Entry]:
         for entry in step_entries(step):
             if entry.kind == "observation" and type(entry.what).__name__ in kinds:
@@ -225,7 +228,7 @@ def _observations(*kinds: str) -> Read:
     return read
 
 
-def _any(*kinds: str) -> Callable[[Entries], bool]:
+def _any_observed(*kinds: str) -> Callable[[Entries], bool]:
     return lambda entries: any(type(entry.what).__name__ in kinds for entry in entries)
 
 
@@ -234,14 +237,14 @@ def _observation_records(entries: Entries) -> list[tuple[int, str, Any, int]]:
 
 
 def _history_property(
-    name: str, memory: HistoryVariable, judge: Callable[[Entries], Result]
+    name: str, memory: HistoryVariable, check: Callable[[Entries], Result]
 ) -> Property:
-    """Wrap the history checker ``judge`` as an invariant over all reachable histories."""
+    """Wrap the history checker ``check`` as an invariant over all reachable histories."""
     from splitbrain.sim.check.linearizable import ModelError
 
     def problem(entries: Entries) -> str | Unknown | None:
         try:
-            found = judge(entries)
+            found = check(entries)
         except ModelError as error:
             allowed = "a check whose model can evaluate every history"
             raise FieldError(name, allowed, path=("checks",), hint=str(error)) from error

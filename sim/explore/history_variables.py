@@ -101,13 +101,13 @@ class HistoryTable:
         self._numbers: dict[tuple[int, ...], int] = {}
         self._after: dict[tuple[int, tuple[int, ...]], int] = {}
         self._ordered: dict[tuple[int, int], bool] = {}
-        self.number(())
+        self.intern(())
 
     def read(self, step: Step) -> tuple[int, ...]:
         """Return the ids of the entries that this history variable records for a step."""
-        return tuple(map(self._entry, self.memory.read(step)))
+        return tuple(map(self._intern_entry, self.memory.read(step)))
 
-    def _entry(self, entry: Entry) -> int:
+    def _intern_entry(self, entry: Entry) -> int:
         digest = digest128(entry)
         found = self._entries.get(digest)
         if found is None:
@@ -122,9 +122,9 @@ class HistoryTable:
 
     def hash_of(self, entries: Iterable[Entry]) -> int:
         """Return the hash of the history formed by appending these entries in order."""
-        return self.hashes[self.after(0, tuple(map(self._entry, entries)))]
+        return self.hashes[self.after(0, tuple(map(self._intern_entry, entries)))]
 
-    def number(self, history: tuple[int, ...]) -> int:
+    def intern(self, history: tuple[int, ...]) -> int:
         """Return the id of a history, which is given as its entry ids in canonical order."""
         found = self._numbers.get(history)
         if found is None:
@@ -145,20 +145,20 @@ class HistoryTable:
         if found is None:
             history = self._histories[number]
             for entry in new:
-                if entry not in history and self._counts(entry, history):
-                    place = self._place(entry, history)
+                if entry not in history and self._should_record(entry, history):
+                    place = self._insertion_index(entry, history)
                     history = (*history[:place], entry, *history[place:])
-            found = self._after[number, new] = self.number(history)
+            found = self._after[number, new] = self.intern(history)
         return found
 
-    def _counts(self, new: int, history: tuple[int, ...]) -> bool:
+    def _should_record(self, new: int, history: tuple[int, ...]) -> bool:
         entry = self.entries[new]
         if entry.kind != "reply":
             return True
         known = (self.entries[n] for n in history)
         return [e.kind for e in known if e.id == entry.id and e.node == entry.node] == ["call"]
 
-    def _place(self, new: int, history: tuple[int, ...]) -> int:
+    def _insertion_index(self, new: int, history: tuple[int, ...]) -> int:
         """Return the index at which to insert an event to keep the history in canonical order.
 
         The canonical order makes histories equal if they differ only in the order of commuting
@@ -166,14 +166,14 @@ class HistoryTable:
         the first remaining event that has a greater hash.
         """
         start = len(history)
-        while start and not self.ordered(history[start - 1], new):
+        while start and not self.order_matters(history[start - 1], new):
             start -= 1
         greater = (
             n for n in range(start, len(history)) if self._digests[history[n]] > self._digests[new]
         )
         return next(greater, len(history))
 
-    def ordered(self, a: int, b: int) -> bool:
+    def order_matters(self, a: int, b: int) -> bool:
         """Return whether swapping two history entries could affect the property being checked."""
         found = self._ordered.get((a, b))
         if found is None:

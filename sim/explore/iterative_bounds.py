@@ -19,7 +19,7 @@ from splitbrain.sim.explore.result import CompletedBound, Exploration
 ROUNDS = (0, 1, 2, None)
 
 
-def explore_wider(
+def explore_with_growing_bounds(
     model: Model,
     *,
     time_s: float,

@@ -24,7 +24,7 @@ class Budget:
     progress: Progress | None = None
     began: float = 0.0
 
-    def begin(self) -> None:
+    def start_timer(self) -> None:
         """Start the timer for the time limit."""
         self.began = time.monotonic()
 

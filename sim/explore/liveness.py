@@ -16,9 +16,13 @@ from itertools import pairwise
 from typing import Any
 
 from splitbrain.protocols.step import Fire
-from splitbrain.sim.check.invariants import problem_of
+from splitbrain.sim.check.invariants import failure_message
 from splitbrain.sim.check.result import Ok, Result, Violated
-from splitbrain.sim.explore.counterexample_paths import chain, counterexample, path_of_codes
+from splitbrain.sim.explore.counterexample_paths import (
+    counterexample,
+    fingerprint_path,
+    path_of_codes,
+)
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.state import State
@@ -47,9 +51,9 @@ def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | Non
         path = path_of_codes(space, _path_to(graph, graph.ends))
         why = f"{one.name}: an execution ends after {len(path.steps)} steps without satisfying it"
         return Violated(why, counterexample(path, why)), path
-    for component in _components(graph):
+    for component in _strongly_connected_components(graph):
         if _has_cycle(graph, component, fair=one.fair):
-            start = min(component, key=lambda fp: (len(chain(graph.parents, fp)), fp))
+            start = min(component, key=lambda fp: (len(fingerprint_path(graph.parents, fp)), fp))
             states = _path_to(graph, start)
             loop = len(states) - 1
             states += _shortest_cycle(graph, component, start)
@@ -66,7 +70,7 @@ def _unsatisfied_graph(space: StateSpace, one: Property) -> _Graph:
     graph = _Graph()
     level = []
     for code in space.initial():
-        if _unsatisfied(space, one, code):
+        if _is_unsatisfied(space, one, code):
             graph.parents[code[0]] = -1
             level.append(code)
     while level:
@@ -77,8 +81,8 @@ def _unsatisfied_graph(space: StateSpace, one: Property) -> _Graph:
     return graph
 
 
-def _unsatisfied(space: StateSpace, one: Property, code: EncodedState) -> bool:
-    return problem_of(one.predicate(State(space, code))) is not None
+def _is_unsatisfied(space: StateSpace, one: Property, code: EncodedState) -> bool:
+    return failure_message(one.predicate(State(space, code))) is not None
 
 
 def _expand(
@@ -92,7 +96,7 @@ def _expand(
         if name is not None:
             enabled.append(name)
         if after[0] not in graph.parents:
-            if not _unsatisfied(space, one, after):
+            if not _is_unsatisfied(space, one, after):
                 continue
             graph.parents[after[0]] = here
             fresh.append(after)
@@ -120,7 +124,7 @@ def _action_of(step: Step) -> Any:
 
 
 def _path_to(graph: _Graph, fingerprint: int) -> list[tuple[int | None, EncodedState]]:
-    fingerprints = chain(graph.parents, fingerprint)
+    fingerprints = fingerprint_path(graph.parents, fingerprint)
     path: list[tuple[int | None, EncodedState]] = [(None, graph.codes[fingerprints[0]])]
     for before, after in pairwise(fingerprints):
         step = next(step for _, step, then in graph.edges[before] if then == after)
@@ -163,7 +167,7 @@ def _shortest_cycle(
     return back[::-1]
 
 
-def _components(graph: _Graph) -> list[list[int]]:
+def _strongly_connected_components(graph: _Graph) -> list[list[int]]:
     """Find the strongly connected components with an iterative Tarjan's algorithm."""
     index: dict[int, int] = {}
     low: dict[int, int] = {}

@@ -105,27 +105,27 @@ class LocalStateTable:
         self.hashes: list[int] = []
         self.ghosts: list[Any] = []  # a process in this state, or None if the node is down
         self._numbers: dict[bytes, int] = {}
-        self._work = [self.fresh(node) for node in self.names]
+        self._work = [self.new_process(node) for node in self.names]
         self.budget = Budget()  # a step has exponentially many outcomes in its number of choices
         self.runs = 0  # handler invocations
         self._all = frozenset(self.names)
         self._clock_runs = model.clock == "earliest"
 
-    def fresh(self, node: NodeId) -> Any:
+    def new_process(self, node: NodeId) -> Any:
         """Return a node's process as it is before its first step."""
         given = self.model.nodes[node]
         return recovered(given, {**durable_state(given), **self.model.start.get(node, {})})
 
     # -- numbers ------------------------------------------------------------------------------
 
-    def number(self, local: LocalState) -> int:
+    def intern(self, local: LocalState) -> int:
         """Return the id of a local state, assigning one if it is new."""
-        key = digest128(_plain(local))
+        key = digest128(_as_tuples(local))
         found = self._numbers.get(key)
         if found is None:
             found = self._numbers[key] = len(self.known)
             self.known.append(local)
-            self.ghosts.append(self.ghost(local))
+            self.ghosts.append(self.rebuild_process(local))
             self.hashes.append(self._hash(local, key))
         return found
 
@@ -133,10 +133,10 @@ class LocalStateTable:
         if self.model.view is None or local.state is None:
             return int.from_bytes(key, "little")
         return hash128(
-            "local", _plain(local._replace(state=None)), self.model.view(self.ghosts[-1])
+            "local", _as_tuples(local._replace(state=None)), self.model.view(self.ghosts[-1])
         )
 
-    def ghost(self, local: LocalState) -> Any:
+    def rebuild_process(self, local: LocalState) -> Any:
         """Rebuild a node's process object from a stored state; return None if the node is down."""
         if local.state is None:
             return None
@@ -146,7 +146,7 @@ class LocalStateTable:
 
     def initial(self, slot: int) -> Iterator[LocalTransition]:
         """Return the possible outcomes of a node's ``on_start`` handler."""
-        return self.run(LocalState(slot, snapshot(self.fresh(self.names[slot]))), Start())
+        return self.run(LocalState(slot, snapshot(self.new_process(self.names[slot]))), Start())
 
     # -- steps --------------------------------------------------------------------------------
 
@@ -173,17 +173,17 @@ class LocalStateTable:
             finally:
                 STRICT_PARAMETERS.reset(strict)
             if self._within_limits(process):
-                done = self._after(before, process, effects, tuple(taken.chosen))
+                done = self._build_transition(before, process, effects, tuple(taken.chosen))
                 yield done._replace(chosen=tuple(index for index, _ in taken.taken))
-            script = taken.next_script()
+            script = taken.next_choice_sequence()
             if not script:
                 return
             self.budget.check_time()
 
     def _within_limits(self, process: Any) -> bool:
-        return all(getattr(process, n, 0) <= most for n, most in self.model.limits.items())
+        return all(getattr(process, n, 0) <= limit for n, limit in self.model.limits.items())
 
-    def _after(
+    def _build_transition(
         self, before: LocalState, process: Any, effects: tuple[Effect, ...], chosen: tuple[Any, ...]
     ) -> LocalTransition:
         timers, waiting = before.timers, before.waiting
@@ -196,19 +196,19 @@ class LocalStateTable:
                 waiting = -1
         local = before._replace(state=snapshot(process), timers=timers, waiting=waiting)
         if self.model.lose_unsynced:
-            local = local._replace(images=self._images(before, process))
+            local = local._replace(images=self._recoverable_disk_images(before, process))
         return LocalTransition(local, effects, chosen)
 
-    def _images(self, before: LocalState, process: Any) -> tuple[Image, ...]:
+    def _recoverable_disk_images(self, before: LocalState, process: Any) -> tuple[Image, ...]:
         """Return the earlier disk contents to which a crash may revert, newest last."""
         assert before.state is not None
-        now = _image(process)
-        then = _image(self.ghost(before))
+        now = _disk_image(process)
+        then = _disk_image(self.rebuild_process(before))
         if now == then:
             return before.images
         return (*before.images, then)[-self.model.lose_unsynced :]
 
-    def fired(self, local: LocalState, armed: PendingTimer) -> LocalState:
+    def after_timer_fires(self, local: LocalState, armed: PendingTimer) -> LocalState:
         """Return the local state just after a timer fires and before its handler runs."""
         return local._replace(
             timers=_cancel_timer(local.timers, armed.timer),
@@ -218,9 +218,9 @@ class LocalStateTable:
 
     # -- crashes ------------------------------------------------------------------------------
 
-    def crashed(self, local: LocalState) -> list[tuple[int, LocalState]]:
+    def states_after_crash(self, local: LocalState) -> list[tuple[int, LocalState]]:
         """Return each possible state after a crash, with the number of writes it lost."""
-        images = (*local.images, _image(self.ghost(local)))
+        images = (*local.images, _disk_image(self.rebuild_process(local)))
         outcomes = []
         for lost, image in enumerate(reversed(images)):
             down = local._replace(state=None, images=(image,), timers=(), waiting=-1)
@@ -251,7 +251,7 @@ class _Choices:
         self.chosen.append(options[index])
         return options[index]
 
-    def next_script(self) -> list[int]:
+    def next_choice_sequence(self) -> list[int]:
         """Return the option indexes that ``ctx.choose`` should pick when the handler is next run.
 
         Return [] once every combination of choices has been tried.
@@ -264,12 +264,12 @@ class _Choices:
         return [*(index for index, _ in taken[:-1]), taken[-1][0] + 1]
 
 
-def _plain(local: LocalState) -> tuple[Any, ...]:
+def _as_tuples(local: LocalState) -> tuple[Any, ...]:
     """Convert a local state to plain tuples, which have a canonical encoding."""
     return tuple(local._replace(timers=tuple(map(tuple, local.timers))))  # type: ignore[arg-type]
 
 
-def _image(process: Any) -> Image:
+def _disk_image(process: Any) -> Image:
     stored: Mapping[str, Any] = durable_state(process)
     return tuple(sorted(stored.items()))
 
@@ -281,7 +281,9 @@ def _set_timer(
     others = _cancel_timer(timers, effect.timer)
     after = tuple(one.timer for one in others if one.high_us <= low)
     due = 0 if now_us is None else now_us + low
-    return tuple(sorted((*others, PendingTimer(effect.timer, high, after, due)), key=_order))
+    return tuple(
+        sorted((*others, PendingTimer(effect.timer, high, after, due)), key=_timer_sort_key)
+    )
 
 
 def _cancel_timer(timers: tuple[PendingTimer, ...], timer: Any) -> tuple[PendingTimer, ...]:
@@ -294,7 +296,7 @@ def _cancel_timer(timers: tuple[PendingTimer, ...], timer: Any) -> tuple[Pending
     )
 
 
-def _order(armed: PendingTimer) -> bytes:
+def _timer_sort_key(armed: PendingTimer) -> bytes:
     return canonical.encode(armed.timer)
 
 

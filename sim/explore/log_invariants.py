@@ -75,17 +75,17 @@ def _raft_state(process: Any) -> Any:
     try:
         state = adapter.read(process)
     except UnreadableStateError as error:
-        raise _unreadable(process, str(error)) from error
+        raise _unreadable_state_error(process, str(error)) from error
     applied = 0 if "applied ≤ committed" in adapter.skipped else state.applied
     return SimpleNamespace(**state._asdict(), current_term=state.term, last_applied=applied)
 
 
-def _unreadable(process: Any, why: str) -> FieldError:
+def _unreadable_state_error(process: Any, why: str) -> FieldError:
     allowed = "a process whose state replicated-log can read (docs/contracts.md)"
     return FieldError(type(process).__name__, allowed, path=("protocol",), hint=why)
 
 
-def _servers(state: State) -> list[tuple[NodeId, Any]]:
+def _raft_servers(state: State) -> list[tuple[NodeId, Any]]:
     return [(n, raft) for n, process in state.items() if (raft := _raft_state(process)) is not None]
 
 
@@ -97,37 +97,39 @@ def with_replicated_log(model: Model) -> Model:
         chosen = (
             always("one value a place", _chosen_values_agree),
             _choices_are_final(),
-            witness("something is chosen", lambda state: any(map(len, _chosen(state)))),
+            witness("something is chosen", lambda state: any(map(len, _chosen_logs(state)))),
         )
         model = model.but(properties=(*model.properties, *chosen))
         if not raft:
             return model
     properties: tuple[Property, ...] = (
-        always("one leader a term, one entry an index", _no_problem, stable=True),
+        always("one leader a term, one entry an index", _recorded_violation, stable=True),
         always("leader completeness", _leader_completeness),
-        always("log matching", _matching),
-        each("bounds of the log", _bounds),
+        always("log matching", _log_matching),
+        each("bounds of the log", _check_index_bounds),
         witness("somebody leads", lambda state: bool(state.history.leaders)),
     )
     return model.but(
         history=LogHistory(),
-        record=_record,
+        record=_record_step,
         history_commutes=True,
         properties=(*model.properties, *properties),
     )
 
 
-def _chosen(state: State) -> list[Any]:
+def _chosen_logs(state: State) -> list[Any]:
     learners: list[Any] = [process for process in state.processes if hasattr(process, "chosen")]
     for process in learners:
         if not isinstance(process.chosen, Log):
             given = type(process.chosen).__name__
-            raise _unreadable(process, f"model checking needs `chosen` as a Log; got a {given}")
+            raise _unreadable_state_error(
+                process, f"model checking needs `chosen` as a Log; got a {given}"
+            )
     return [process.chosen for process in learners]
 
 
 def _chosen_values_agree(state: State) -> str | None:
-    for one, other in combinations(_chosen(state), 2):
+    for one, other in combinations(_chosen_logs(state), 2):
         place = one.shared_prefix(other) + 1
         if place <= min(one.last_index, other.last_index):
             return f"{one[place]} and {other[place]} were chosen for slot {place}"
@@ -156,7 +158,7 @@ def _choices_are_final() -> Property:
     return always("chosen values are final", problem, stable=True, memory=memory)
 
 
-def _record(history: LogHistory, step: Step) -> LogHistory:
+def _record_step(history: LogHistory, step: Step) -> LogHistory:
     after = _raft_state(step.after)
     if after is None:
         return history
@@ -192,13 +194,13 @@ def _record_commits(history: LogHistory, process: Any, node: NodeId) -> LogHisto
     return replace(history, committed=committed) if committed is not history.committed else history
 
 
-def _no_problem(state: State) -> str | None:
+def _recorded_violation(state: State) -> str | None:
     return state.history.problem or None
 
 
 def _leader_completeness(state: State) -> str | None:
     """Check that each leader has every entry committed in an earlier term (Raft §5.4)."""
-    for node, process in _servers(state):
+    for node, process in _raft_servers(state):
         if process.role.name != "LEADER":
             continue
         for index, (term, _, first) in state.history.committed.items():
@@ -217,9 +219,9 @@ def _term_at(log: Any, index: int) -> int | None:
     return int(log[index].term) if index <= log.last_index else 0
 
 
-def _matching(state: State) -> str | None:
+def _log_matching(state: State) -> str | None:
     """Check that logs with the same term at an index are identical up to it (Raft §5.3)."""
-    logs = [(n, p.log) for n, p in _servers(state)]
+    logs = [(n, p.log) for n, p in _raft_servers(state)]
     for place, (a, one) in enumerate(logs):
         for b, other in logs[place + 1 :]:
             index = _first_difference(one, other)
@@ -241,7 +243,7 @@ def _first_difference(one: Any, other: Any) -> int | None:
     return None
 
 
-def _bounds(process: Any) -> str | None:
+def _check_index_bounds(process: Any) -> str | None:
     if (process := _raft_state(process)) is None:
         return None
     log, commit = process.log, process.commit_index

@@ -111,9 +111,9 @@ class Model:
         if self.messages is not None:
             _check_count("messages", self.messages)
         for node in self.nodes:
-            most = self.timeouts_of(node)
-            if most is not None:
-                _check_count("timeouts", most)
+            limit = self.timeouts_of(node)
+            if limit is not None:
+                _check_count("timeouts", limit)
         if isinstance(self.timeouts, Mapping):
             _check_nodes("timeouts", self.timeouts, self.nodes)
         if self.network not in ("multiset", "set", "fifo"):
@@ -136,12 +136,17 @@ class Model:
         return self.timeouts
 
     @property
-    def traitors(self) -> frozenset[NodeId]:
+    def byzantine(self) -> frozenset[NodeId]:
         """The ids of both copies of each Byzantine node."""
         return frozenset((*self.twins, *self.twins.values()))
 
     @property
-    def memories(self) -> tuple[HistoryVariable, ...]:
+    def traitors(self) -> frozenset[NodeId]:
+        """The former name of `byzantine`."""
+        return self.byzantine
+
+    @property
+    def history_variables(self) -> tuple[HistoryVariable, ...]:
         """The distinct history variables that the properties use."""
         return tuple(dict.fromkeys(p.memory for p in self.properties if p.memory is not None))
 
@@ -161,7 +166,7 @@ class Model:
         for name in ("timeouts", "messages"):
             if getattr(self, name) is not None:
                 bounds[name] = getattr(self, name)
-        return {**bounds, **{f"{name} ≤": most for name, most in self.limits.items()}}
+        return {**bounds, **{f"{name} ≤": limit for name, limit in self.limits.items()}}
 
     def but(self, **changes: Any) -> Model:
         """Return a copy of the model with the given fields replaced."""

@@ -40,7 +40,7 @@ def explore_in_parallel(model: Model, workers: int, budget: Budget) -> Explorati
         with rare_gc():
             return run.execute()
     finally:
-        run.end()
+        run.stop_workers()
 
 
 class _Coordinator:
@@ -64,12 +64,12 @@ class _Coordinator:
 
     def execute(self) -> Exploration | None:
         """Run the parallel breadth-first search; return None if a property is violated."""
-        self.budget.begin()
+        self.budget.start_timer()
         try:
-            self.frontier = self.tally.search.begin()
+            self.frontier = self.tally.search.visit_initial_states()
         except BudgetExhausted as spent:
-            return self._exploration([self._report()], str(spent))
-        reports, why = [self._report()], ""
+            return self._exploration([self._own_report()], str(spent))
+        reports, why = [self._own_report()], ""
         while any(r.fresh for r in reports) and not any(r.broken for r in reports):
             why = self._limit_reached(reports)
             if why:
@@ -78,7 +78,7 @@ class _Coordinator:
             try:
                 reports = self._next_level(reports[0])
             except BudgetExhausted as spent:
-                why, reports = str(spent), reports if self.pipes else [self._report()]
+                why, reports = str(spent), reports if self.pipes else [self._own_report()]
                 break
             except KeyboardInterrupt:
                 why = "interrupted"
@@ -96,14 +96,14 @@ class _Coordinator:
         if not self.pipes and len(self.frontier) < MIN_STATES_PER_WORKER * self.count:
             expand = self.tally.search.expand
             self.frontier = [new for code in self.frontier for new in expand(code)]
-            return [self._report()]
+            return [self._own_report()]
         if not self.pipes:
-            self._fork()
+            self._fork_workers()
         for pipe in self.pipes:
             pipe.send(True)
-        return [replace(before, fresh=0, bytes=0), *self._reports()]
+        return [replace(before, fresh=0, bytes=0), *self._collect_reports()]
 
-    def _fork(self) -> None:
+    def _fork_workers(self) -> None:
         context = multiprocessing.get_context("fork")
         inboxes = [context.Queue() for _ in range(self.count)]
         for number in range(self.count):
@@ -116,12 +116,12 @@ class _Coordinator:
             self.processes.append(process)
         self.frontier = []
 
-    def _report(self) -> Report:
+    def _own_report(self) -> Report:
         """Return the coordinator's own search statistics."""
         self.tally.unique = len(self.tally.search.parents)
-        return self._merge(self.tally.report(len(self.frontier)))
+        return self._merge_report(self.tally.report(len(self.frontier)))
 
-    def _reports(self) -> list[Report]:
+    def _collect_reports(self) -> list[Report]:
         """Collect a report from every worker, in order of arrival.
 
         Waiting in a fixed order could hang, because the other workers block when one of them fails.
@@ -137,10 +137,10 @@ class _Coordinator:
                     raise RuntimeError(why) from None
                 if isinstance(report, BaseException):
                     raise report
-                reports.append(self._merge(report))
+                reports.append(self._merge_report(report))
         return reports
 
-    def _merge(self, report: Report) -> Report:
+    def _merge_report(self, report: Report) -> Report:
         for name in report.reached:
             self.reached.setdefault(name, self.level)
         self.locals.update(report.locals)
@@ -159,7 +159,7 @@ class _Coordinator:
             return f"depth limit of {self.budget.depth} steps reached, {waiting} states unexpanded"
         return ""
 
-    def end(self) -> None:
+    def stop_workers(self) -> None:
         """Ask the workers to exit, and terminate any that do not."""
         for pipe in self.pipes:
             try:
@@ -192,10 +192,10 @@ class _Coordinator:
             refused=sum(r.refused for r in reports),
             why_not_exhausted=why,
         )
-        results = {p.name: self._result(p, reports, search) for p in self.model.properties}
+        results = {p.name: self._property_result(p, reports, search) for p in self.model.properties}
         return replace(search, results=results)
 
-    def _result(self, one: Property, reports: list[Report], search: Exploration) -> Result:
+    def _property_result(self, one: Property, reports: list[Report], search: Exploration) -> Result:
         if one.name in self.reached:
             return reached_verdict(self.reached[one.name])
         if one.kind == "eventually" and search.exhausted:

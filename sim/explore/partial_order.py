@@ -105,7 +105,7 @@ class _ReducedSearch:
 
     def __init__(self, search: SearchState) -> None:
         self.search, self.space = search, search.space
-        self.persistent = _PersistentSets(self.space, self._check)
+        self.persistent = _PersistentSets(self.space, self._check_budget)
         self.visits: dict[int, _Visit] = {}
         self.slot_of: dict[int, int] = {}
         self.expanded = self.narrowed = self.slept = 0
@@ -114,14 +114,14 @@ class _ReducedSearch:
     def execute(self) -> None:
         """Search until the queue is empty or a property is violated."""
         search = self.search
-        for code in search.begin():
+        for code in search.visit_initial_states():
             self._queue.append((code, frozenset(), 0))
-        while self._queue and not search.judge.broken():
-            self._check()
+        while self._queue and not search.checker.has_violation():
+            self._check_budget()
             code, asleep, depth = self._queue.popleft()
             self._visit(code, asleep, depth)
 
-    def _check(self) -> None:
+    def _check_budget(self) -> None:
         """Raise ``BudgetExhausted`` if the search has reached a limit.
 
         This is also called while a state is being expanded, because one expansion can take long.
@@ -131,18 +131,18 @@ class _ReducedSearch:
     def _visit(self, code: EncodedState, asleep: frozenset[int], depth: int) -> None:
         visit = self.visits.get(code[0])
         if visit is None:
-            self._expand(code, self._moves(code), asleep, depth)
+            self._expand(code, self._enabled_moves(code), asleep, depth)
             return
         awake = visit.asleep - asleep
         if not awake:
             return
-        again = [m for m in self._moves(code) if m[2][4] in awake and m[0] in visit.nodes]
+        again = [m for m in self._enabled_moves(code) if m[2][4] in awake and m[0] in visit.nodes]
         visit.asleep &= asleep
-        self._take(code, again, asleep, depth)
+        self._take_transitions(code, again, asleep, depth)
 
-    def _moves(self, code: EncodedState) -> list[Move]:
+    def _enabled_moves(self, code: EncodedState) -> list[Move]:
         moves = []
-        for slot, place, outcomes in self.space.candidates(code):
+        for slot, place, outcomes in self.space.enabled_transitions(code):
             for outcome in outcomes:
                 self.slot_of[outcome[4]] = slot
                 if not outcome[5] or self.space.worlds.after(code[3], outcome[4]) >= 0:
@@ -154,20 +154,22 @@ class _ReducedSearch:
     ) -> None:
         self.expanded += 1
         every = frozenset(range(len(self.space.names)))
-        nodes = self.persistent.nodes(code, moves)
+        nodes = self.persistent.smallest(code, moves)
         chosen = [m for m in moves if m[0] in nodes]
         self.visits[code[0]] = _Visit(asleep, nodes)
         self.narrowed += len(chosen) < len(moves)
-        fresh = self._take(code, [m for m in chosen if m[2][4] not in asleep], asleep, depth)
+        fresh = self._take_transitions(
+            code, [m for m in chosen if m[2][4] not in asleep], asleep, depth
+        )
         if len(chosen) < len(moves) and not fresh:
             self.narrowed -= 1
             self.visits[code[0]].nodes = every
             done = frozenset(m[2][4] for m in chosen)
             rest = [m for m in moves if m[0] not in nodes and m[2][4] not in asleep]
-            self._take(code, rest, asleep | done, depth)
+            self._take_transitions(code, rest, asleep | done, depth)
         self.slept += sum(m[2][4] in asleep for m in chosen)
 
-    def _take(
+    def _take_transitions(
         self, code: EncodedState, moves: list[Move], asleep: frozenset[int], depth: int
     ) -> bool:
         """Take the given transitions; return whether any of them reaches a new state."""
@@ -183,7 +185,7 @@ class _ReducedSearch:
                 fresh = True
                 search.parents[after[0]] = code[0]
                 search.depth = max(search.depth, depth + 1)
-                if search.judge.look(after):
+                if search.checker.check_state(after):
                     return True
             known = self.visits.get(after[0])
             if known is None or not known.asleep <= sleeping:
@@ -197,7 +199,7 @@ class _ReducedSearch:
         cost = self.space.steps[a].cost
         if cost != FREE and cost == self.space.steps[b].cost:
             return False
-        return not self.space.worlds.ordered(a, b)
+        return not self.space.worlds.order_matters(a, b)
 
 
 class _PersistentSets:
@@ -211,7 +213,7 @@ class _PersistentSets:
         self.space, self._check = space, check
         self._memo: dict[tuple[frozenset[int] | tuple[int, ...], ...], int] = {}
 
-    def nodes(self, code: EncodedState, moves: list[Move]) -> frozenset[int]:
+    def smallest(self, code: EncodedState, moves: list[Move]) -> frozenset[int]:
         """Return the indexes of the nodes whose steps form the smallest persistent set found."""
         every = frozenset(range(len(self.space.names)))
         if any(self.space.worlds.known[code[3]].left):
@@ -219,7 +221,7 @@ class _PersistentSets:
         enabled: dict[int, int] = {}
         for slot, _, _ in moves:
             enabled[slot] = enabled.get(slot, 0) + 1
-        visible = [(slot, o[4]) for slot, _, o in moves if self.space.worlds.entries(o[4])]
+        visible = [(slot, o[4]) for slot, _, o in moves if self.space.worlds.history_entries(o[4])]
         best, least = every, len(moves)
         for slot in enabled:
             nodes = self._closure(code, frozenset((slot,)), frozenset(enabled), visible)
@@ -241,13 +243,15 @@ class _PersistentSets:
         """
         while not enabled <= nodes:
             recorded = tuple(sorted({step for slot, step in visible if slot in nodes}))
-            sender = self._sender(code, nodes, recorded)
+            sender = self._interfering_node(code, nodes, recorded)
             if sender < 0:
                 return nodes
             nodes |= {sender}
         return nodes
 
-    def _sender(self, code: EncodedState, nodes: frozenset[int], recorded: tuple[int, ...]) -> int:
+    def _interfering_node(
+        self, code: EncodedState, nodes: frozenset[int], recorded: tuple[int, ...]
+    ) -> int:
         """Return the index of a node outside ``nodes`` that could interfere with them, or -1.
 
         A node interferes if it can send a message to one of ``nodes``, or can take a step that does
@@ -261,13 +265,13 @@ class _PersistentSets:
         found = self._memo.get(key)
         if found is None:
             try:
-                found = self._run_ahead(nodes, outside, pool, world, recorded)
+                found = self._look_ahead(nodes, outside, pool, world, recorded)
             except ProtocolError:  # the event may be unreachable: assume interference
                 found = min(slot for slot, n in enumerate(outside) if n >= 0)
             self._memo[key] = found
         return found
 
-    def _run_ahead(
+    def _look_ahead(
         self,
         nodes: frozenset[int],
         outside: tuple[int, ...],
@@ -289,11 +293,11 @@ class _PersistentSets:
             size = len(reached) + len(messages)
             for slot, number in list(reached):
                 self._check()
-                for after, sent, step in self._possible(side, slot, number, list(messages)):
+                for after, sent, step in self._fault_free_steps(side, slot, number, list(messages)):
                     if any(self.space.outcomes.dst[e] in nodes for e in sent):
                         return slot
                     if recorded and any(
-                        self.space.worlds.ordered(step, other) for other in recorded
+                        self.space.worlds.order_matters(step, other) for other in recorded
                     ):
                         return slot
                     messages.update(dict.fromkeys(sent))
@@ -302,7 +306,7 @@ class _PersistentSets:
                     return slot
         return -1
 
-    def _possible(
+    def _fault_free_steps(
         self, side: int, slot: int, number: int, messages: list[int]
     ) -> Iterator[tuple[int, tuple[int, ...], int]]:
         """Yield ``(next local state, messages sent, step)`` for each fault-free step of a node."""
@@ -310,5 +314,5 @@ class _PersistentSets:
         arriving = (e for e in messages if space.outcomes.dst[e] == slot)
         for e in (-1, *arriving):
             for after, sent, _, _, step, _ in space.outcomes_of(side, number, e):
-                if space.steps[step].cost == FREE:  # no budget is left, see `nodes`
+                if space.steps[step].cost == FREE:  # no budget is left, see `smallest`
                     yield after, sent, step

@@ -6,7 +6,7 @@ import warnings
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.invariants import problem_of
+from splitbrain.sim.check.invariants import failure_message
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.explore.history_variables import Entries, HistoryVariable
 from splitbrain.sim.explore.properties import Property
@@ -54,7 +54,7 @@ class PropertyChecker:
         self.found: dict[str, Discovery] = {}
         properties = space.model.properties
         self._always = [p for p in properties if p.kind == "always" and p.memory is None]
-        memories = space.model.memories
+        memories = space.model.history_variables
         self._history_properties = [
             (p, memories.index(p.memory)) for p in properties if p.memory is not None
         ]
@@ -72,11 +72,11 @@ class PropertyChecker:
         self.whole_steps = bool(self._steps)
 
     @property
-    def held_nodes(self) -> set[int]:
+    def verified_local_states(self) -> set[int]:
         """The ids of the single-node states already known to satisfy the per-node invariants."""
         return {n for n in self._held if self.space.locals.ghosts[n] is not None}
 
-    def broken(self) -> bool:
+    def has_violation(self) -> bool:
         """Return whether an invariant violation has been found."""
         return self._broken
 
@@ -86,11 +86,11 @@ class PropertyChecker:
         self.found.setdefault(one.name, found)
 
     @property
-    def idle(self) -> bool:
+    def nothing_to_check(self) -> bool:
         """Whether no state properties remain to be checked."""
         return not (self._always or self._each or self._sometimes or self._history_properties)
 
-    def look(self, code: EncodedState) -> bool:
+    def check_state(self, code: EncodedState) -> bool:
         """Evaluate the properties in a state; return whether any invariant has been violated."""
         if self._each:
             self._check_nodes(code)
@@ -108,7 +108,7 @@ class PropertyChecker:
             process = self.space.locals.ghosts[number]
             for one in self._each if process is not None else ():
                 self.counts[one.name] += 1
-                why = problem_of(one.predicate(process))
+                why = failure_message(one.predicate(process))
                 if why is not None:
                     node = self.space.names[self.space.locals.known[number].slot]
                     self._record_violation(one, Discovery(code, f"at {node}: {why}"))
@@ -117,7 +117,7 @@ class PropertyChecker:
 
     def _check_histories(self, code: EncodedState) -> None:
         worlds = self.space.worlds
-        histories = worlds.known[code[3]].told
+        histories = worlds.known[code[3]].history_ids
         fresh = [p for p in enumerate(histories) if p not in self._histories]
         self._histories.update(fresh)
         for one, place in self._history_properties:
@@ -140,7 +140,7 @@ class PropertyChecker:
         if isinstance(answer, Unknown):
             self.gaps.add(Gap(one.name, answer.why, refuted=False))
             return None
-        return problem_of(answer)
+        return failure_message(answer)
 
     def _check_global(self, code: EncodedState) -> None:
         """Check the cluster-wide invariants in a state.
@@ -158,7 +158,7 @@ class PropertyChecker:
             self.counts[one.name] += 1
             answer = one.predicate(state)
             if answer is not True:
-                why = problem_of(answer)
+                why = failure_message(answer)
                 if why is not None:
                     self._record_violation(one, Discovery(code, why))
         for one in tuple(self._sometimes):
@@ -174,7 +174,7 @@ class PropertyChecker:
                 self._passed.clear()
             self._passed.add(key)
 
-    def look_at_steps(
+    def check_steps(
         self, code: EncodedState, moves: Iterable[tuple[int, EncodedState]] | None = None
     ) -> bool:
         """Check the transition invariants, and return whether any is violated.
@@ -186,7 +186,7 @@ class PropertyChecker:
             then = State(self.space, after)
             for one in self._steps:
                 self.counts[one.name] += 1
-                why = problem_of(one.predicate(before, then, self.space.steps[step]))
+                why = failure_message(one.predicate(before, then, self.space.steps[step]))
                 if why is not None:
                     self._record_violation(one, Discovery(code, why, step, after))
         return self._broken
@@ -205,4 +205,4 @@ def _is_reached(one: Property, state: State) -> bool:
             "return a bool, and test a failure message with `is None`",
             stacklevel=1,
         )
-    return bool(answer) and (isinstance(answer, str) or problem_of(answer) is None)
+    return bool(answer) and (isinstance(answer, str) or failure_message(answer) is None)

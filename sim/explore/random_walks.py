@@ -40,7 +40,7 @@ class Walks:
     trails: dict[str, Trail] = field(default_factory=dict)
 
     @property
-    def guarantee(self) -> float:
+    def detection_probability(self) -> float:
         """A lower bound on the probability that one execution finds a bug of the configured depth.
 
         This is the guarantee of probabilistic concurrency testing (PCT). A bug's depth is the
@@ -54,7 +54,7 @@ class Walks:
 def random_walks(search: SearchState, walks: Walks) -> None:
     """Run random walks, choosing uniformly among the enabled steps."""
     rng = Random(walks.seed)
-    _walk_all(search, walks, lambda: lambda moves, place: moves[rng.randrange(len(moves))])
+    _run_walks(search, walks, lambda: lambda moves, place: moves[rng.randrange(len(moves))])
 
 
 def pct(search: SearchState, walks: Walks) -> None:
@@ -69,55 +69,55 @@ def pct(search: SearchState, walks: Walks) -> None:
     def begin() -> Any:
         schedule = _Priorities(rng, walks)
         return lambda moves, place: schedule.choose(
-            [(source_of(space.steps[step]), step, after) for step, after in moves], place
+            [(event_source(space.steps[step]), step, after) for step, after in moves], place
         )
 
-    _walk_all(search, walks, begin)
+    _run_walks(search, walks, begin)
 
 
-def _walk_all(search: SearchState, walks: Walks, begin: Any) -> None:
-    while walks.done < walks.count and not search.judge.broken():
+def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:
+    while walks.done < walks.count and not search.checker.has_violation():
         search.budget.check(len(search.parents), search.space.generated, search.depth)
         _walk(search, walks, begin())
         walks.done += 1
-    if not search.judge.broken():
+    if not search.checker.has_violation():
         raise BudgetExhausted(
             f"{walks.done} random walks found no violation, but are not exhaustive"
         )
 
 
 def _walk(search: SearchState, walks: Walks, choose: Any) -> None:
-    space, judge = search.space, search.judge
+    space, checker = search.space, search.checker
     starts = space.initial()
     code = starts[walks.done % len(starts)]
     trail: Trail = [(None, code)]
     search.parents.setdefault(code[0], -1)
     _check_last_state(search, walks, trail)
-    while len(trail) <= walks.steps and not judge.broken():
+    while len(trail) <= walks.steps and not checker.has_violation():
         moves = list(space.moves(code))
         prune = space.model.prune
         if not moves or (prune is not None and prune(State(space, code))):
             break
         step, code = choose(moves, len(trail))
         space.generated += 1
-        judge.look_at_steps(trail[-1][1], [(step, code)])
+        checker.check_steps(trail[-1][1], [(step, code)])
         trail.append((step, code))
         if code[0] not in search.parents:
             search.parents[code[0]] = trail[-2][1][0]
             _check_last_state(search, walks, trail)
-        elif judge.broken():
+        elif checker.has_violation():
             _record_trails(search, walks, trail)
     search.depth = max(search.depth, len(trail) - 1)
     walks.longest = max(walks.longest, len(trail) - 1)
 
 
 def _check_last_state(search: SearchState, walks: Walks, trail: Trail) -> None:
-    search.judge.look(trail[-1][1])
+    search.checker.check_state(trail[-1][1])
     _record_trails(search, walks, trail)
 
 
 def _record_trails(search: SearchState, walks: Walks, trail: Trail) -> None:
-    for name in search.judge.found:
+    for name in search.checker.found:
         walks.trails.setdefault(name, list(trail))
 
 
@@ -156,7 +156,7 @@ class _Priorities:
         return step, code
 
 
-def source_of(step: Step) -> tuple[Any, ...]:
+def event_source(step: Step) -> tuple[Any, ...]:
     """Return the source of a step's event: a link, a timer, a node or the network.
 
     Probabilistic concurrency testing (PCT) schedules each source as if it were a thread.

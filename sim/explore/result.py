@@ -29,8 +29,10 @@ class PathStep:
 
     def __str__(self) -> str:
         lines = [f"{self.number:3}. {format_step(self.step)}"]
-        lines += [f"       {n}.{name}: {_short(a)} → {_short(b)}" for n, name, a, b in self.changes]
-        lines += [f"       {text}" for text in map(_effect, executed_effects(self.step))]
+        lines += [
+            f"       {n}.{name}: {_abridge(a)} → {_abridge(b)}" for n, name, a, b in self.changes
+        ]
+        lines += [f"       {text}" for text in map(_format_effect, executed_effects(self.step))]
         return "\n".join(lines)
 
     def to_json(self) -> dict[str, Any]:
@@ -47,7 +49,7 @@ class PathStep:
                 {"node": n, "field": name, "old": plain(a), "new": plain(b)}
                 for n, name, a, b in self.changes
             ],
-            "effects": [{"effect": type(e).__name__, **_parts(e)} for e in step.effects],
+            "effects": [{"effect": type(e).__name__, **_effect_fields(e)} for e in step.effects],
         }
 
 
@@ -145,13 +147,15 @@ class Exploration:
             "verdict": self.verdict.verdict,
             "why": self.verdict.why,
             "bounds": dict(self.bounds),
-            **self._named("generated", "unique", "depth", "exhausted", "why_not_exhausted"),
+            **self._fields_by_name(
+                "generated", "unique", "depth", "exhausted", "why_not_exhausted"
+            ),
             "properties": [
                 {"property": name, **result.to_json(), "path": self._path_json(name)}
                 for name, result in self.results.items()
             ],
-            **self._named("local_states", "messages", "refused", "collision_odds"),
-            **self._named("bytes_per_state", "workers"),
+            **self._fields_by_name("local_states", "messages", "refused", "collision_odds"),
+            **self._fields_by_name("bytes_per_state", "workers"),
             "time_s": round(self.time_s, 3),
             "states_per_s": round(self.states_per_s),
             "notes": list(self.notes),
@@ -159,7 +163,7 @@ class Exploration:
             **self.facts,
         }
 
-    def _named(self, *names: str) -> dict[str, Any]:
+    def _fields_by_name(self, *names: str) -> dict[str, Any]:
         return {name: getattr(self, name) for name in names}
 
     def _repr_html_(self) -> str:
@@ -181,7 +185,7 @@ def format_step(step: Step) -> str:
     """Describe a model-checker step in one line."""
     text = _format_event(step)
     if step.choices:
-        text += f", choosing {', '.join(map(_short, step.choices))}"
+        text += f", choosing {', '.join(map(_abridge, step.choices))}"
     if step.escaped is not None and step.kind != "crash":
         text += f"; the node crashes mid-step after sending {step.escaped} of its messages"
     if step.lost:
@@ -193,11 +197,11 @@ def _format_event(step: Step) -> str:
     if step.envelope is not None:
         verb = _VERBS[step.kind]
         src, dst, message = step.envelope
-        return f"{verb} {src} → {dst}: {_short(message)}"
+        return f"{verb} {src} → {dst}: {_abridge(message)}"
     if isinstance(step.event, Fire):
-        return f"timeout at {step.node}: {_short(step.event.timer)}"
+        return f"timeout at {step.node}: {_abridge(step.event.timer)}"
     if isinstance(step.event, Invoke):
-        return f"call {step.event.id} at {step.node}: {_short(step.event.operation)}"
+        return f"call {step.event.id} at {step.node}: {_abridge(step.event.operation)}"
     if step.kind == "partition":
         return f"partition: {', '.join(step.side)} | the others"
     return f"{step.kind} {step.node}".strip()
@@ -211,26 +215,28 @@ _VERBS = {
 }
 
 
-def _effect(effect: Any) -> str:
+def _format_effect(effect: Any) -> str:
     if isinstance(effect, Send):
-        return f"sends to {effect.dst}: {_short(effect.message)}"
+        return f"sends to {effect.dst}: {_abridge(effect.message)}"
     if isinstance(effect, SetTimer):
-        return f"sets {_short(effect.timer)}"
+        return f"sets {_abridge(effect.timer)}"
     if isinstance(effect, CancelTimer):
-        return f"cancels {_short(effect.timer)}"
+        return f"cancels {_abridge(effect.timer)}"
     if isinstance(effect, Reply):
-        return f"replies to call {effect.id}: {effect.outcome.kind} {_short(effect.outcome.value)}"
+        return (
+            f"replies to call {effect.id}: {effect.outcome.kind} {_abridge(effect.outcome.value)}"
+        )
     assert isinstance(effect, Observe)
-    return f"observes {_short(effect.observation)}"
+    return f"observes {_abridge(effect.observation)}"
 
 
-def _parts(effect: Any) -> dict[str, Any]:
+def _effect_fields(effect: Any) -> dict[str, Any]:
     return {name: plain(getattr(effect, name)) for name in type(effect).__dataclass_fields__}
 
 
-def _short(value: Any, most: int = 160) -> str:
+def _abridge(value: Any, max_length: int = 160) -> str:
     text = format_value(value)
-    return text if len(text) <= most else f"{text[: most - 1]}…"
+    return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
 
 
 def format_value(value: Any) -> str:

@@ -31,23 +31,23 @@ class SearchState:
     """
 
     space: StateSpace
-    judge: PropertyChecker
+    checker: PropertyChecker
     budget: Budget
     canonical: Canonical | None = None
     parents: dict[int, int] = field(default_factory=dict)
     depth: int = 0
     why_not: str = ""  # why the search is incomplete, or ""
-    may_end: bool = field(init=False)  # whether `ends_at` must be called
+    may_end: bool = field(init=False)  # whether `must_stop_at` must be called
 
     def __post_init__(self) -> None:
-        self.may_end = self.judge.whole_steps or self.space.model.prune is not None
+        self.may_end = self.checker.whole_steps or self.space.model.prune is not None
         self.space.locals.budget = self.budget
 
     def fingerprint(self, code: EncodedState) -> int:
         """Return a state's fingerprint, canonicalized if symmetry reduction is on."""
         return code[0] if self.canonical is None else self.canonical(code)
 
-    def begin(self) -> list[EncodedState]:
+    def visit_initial_states(self) -> list[EncodedState]:
         """Visit, check and return the initial states."""
         initial = []
         for code in self.space.initial():
@@ -55,33 +55,33 @@ class SearchState:
             if fp not in self.parents:
                 self.parents[fp] = -1
                 initial.append(code)
-                self.judge.look(code)
+                self.checker.check_state(code)
         return initial
 
-    def ends_at(self, code: EncodedState) -> bool:
+    def must_stop_at(self, code: EncodedState) -> bool:
         """Return whether the search must stop at this state instead of visiting its successors.
 
         It stops if the model prunes the state or a transition invariant is violated.
         """
-        if self.judge.whole_steps and self.judge.look_at_steps(code):
+        if self.checker.whole_steps and self.checker.check_steps(code):
             return True
         prune = self.space.model.prune
         return prune is not None and bool(prune(State(self.space, code)))
 
     def expand(self, code: EncodedState) -> list[EncodedState]:
         """Check and return a state's unvisited successors, stopping early at a violation."""
-        if self.may_end and self.ends_at(code):
+        if self.may_end and self.must_stop_at(code):
             return []
         if self.canonical is not None:
             return self._expand_canonically(code)
         here, fresh = code[0], []
-        judge, parents = self.judge, self.parents
-        idle = judge.idle
+        checker, parents = self.checker, self.parents
+        idle = checker.nothing_to_check
         for new in self.space.successors(code, parents):
             if new[0] not in parents:
                 parents[new[0]] = here
                 fresh.append(new)
-                if not idle and judge.look(new):
+                if not idle and checker.check_state(new):
                     break
         return fresh
 
@@ -93,7 +93,7 @@ class SearchState:
             if fp not in self.parents:
                 self.parents[fp] = here
                 fresh.append(new)
-                if self.judge.look(new):
+                if self.checker.check_state(new):
                     break
         return fresh
 
@@ -107,9 +107,9 @@ class SearchState:
 
 def breadth_first(search: SearchState) -> None:
     """Visit all reachable states in breadth-first order."""
-    level = search.begin()
-    budget, space, judge = search.budget, search.space, search.judge
-    while level and not judge.broken():
+    level = search.visit_initial_states()
+    budget, space, checker = search.budget, search.space, search.checker
+    while level and not checker.has_violation():
         if budget.depth is not None and search.depth >= budget.depth:
             raise BudgetExhausted(
                 f"depth limit of {budget.depth} steps reached, {len(level)} states unexpanded"
@@ -119,7 +119,7 @@ def breadth_first(search: SearchState) -> None:
             if not place % BUDGET_CHECK_INTERVAL:
                 budget.check(len(search.parents), space.generated, search.depth)
             following += search.expand(code)
-            if judge.broken():
+            if checker.has_violation():
                 break
         search.depth += bool(following)
         level = following
@@ -127,10 +127,10 @@ def breadth_first(search: SearchState) -> None:
 
 def depth_first(search: SearchState) -> None:
     """Visit all reachable states in depth-first order, without a depth limit."""
-    stack = [(code, 0) for code in reversed(search.begin())]
-    budget, space, judge = search.budget, search.space, search.judge
+    stack = [(code, 0) for code in reversed(search.visit_initial_states())]
+    budget, space, checker = search.budget, search.space, search.checker
     count = 0
-    while stack and not judge.broken():
+    while stack and not checker.has_violation():
         code, depth = stack.pop()
         if not count % BUDGET_CHECK_INTERVAL:
             budget.check(len(search.parents), space.generated, search.depth)
@@ -144,13 +144,13 @@ def depth_first(search: SearchState) -> None:
 def iterative_deepening(search: SearchState) -> None:
     """Search by iterative deepening, which finds shortest counterexamples with a small frontier."""
     bound = 0
-    most = search.budget.depth
-    while not search.judge.broken():
+    max_depth = search.budget.depth
+    while not search.checker.has_violation():
         bound += 1
         if not bounded_depth_first(search, bound):
             return
-        if most is not None and bound >= most:
-            raise BudgetExhausted(f"depth limit of {most} steps reached")
+        if max_depth is not None and bound >= max_depth:
+            raise BudgetExhausted(f"depth limit of {max_depth} steps reached")
 
 
 def bounded_depth_first(search: SearchState, bound: int) -> bool:
@@ -159,10 +159,10 @@ def bounded_depth_first(search: SearchState, bound: int) -> bool:
     A state is expanded again if it is reached by a shorter path.
     """
     search.parents.clear()
-    stack = [(code, 0) for code in reversed(search.begin())]
+    stack = [(code, 0) for code in reversed(search.visit_initial_states())]
     depths = dict.fromkeys(search.parents, 0)
     beyond, count = False, 0
-    while stack and not search.judge.broken():
+    while stack and not search.checker.has_violation():
         code, depth = stack.pop()
         if depths[search.fingerprint(code)] < depth:
             continue
@@ -184,7 +184,7 @@ def _relax_successors(
     search: SearchState, code: EncodedState, depth: int, depths: dict[int, int]
 ) -> list[EncodedState]:
     """Return the successor states that are new, or are reached by a shorter path than before."""
-    if search.ends_at(code):
+    if search.must_stop_at(code):
         return []
     nearer = []
     here = search.fingerprint(code)
@@ -195,6 +195,6 @@ def _relax_successors(
             depths[fp] = depth + 1
             search.parents[fp] = here
             nearer.append(new)
-            if before is None and search.judge.look(new):
+            if before is None and search.checker.check_state(new):
                 break
     return nearer

@@ -59,7 +59,7 @@ def _split(items: list[T], parts: int) -> list[list[T]]:
     return [items[a:b] for a, b in pairwise(ends)]
 
 
-def least(low: int, high: int, fails: Callable[[int], bool], grain: int = 1) -> int:
+def minimize_integer(low: int, high: int, fails: Callable[[int], bool], grain: int = 1) -> int:
     """Find a small number from ``low`` to ``high`` for which ``fails`` returns true.
 
     This is a binary search that assumes ``fails(high)`` is true and makes O(log n) calls. If

@@ -47,9 +47,9 @@ class State:
 
     def items(self) -> Iterator[tuple[NodeId, Any]]:
         """Yield ``(node id, process)`` for the live, non-Byzantine nodes."""
-        ghosts, traitors = self._space.locals.ghosts, self._space.model.traitors
+        ghosts, byzantine = self._space.locals.ghosts, self._space.model.byzantine
         for node, number in zip(self._space.names, self._code[1], strict=True):
-            if ghosts[number] is not None and node not in traitors:
+            if ghosts[number] is not None and node not in byzantine:
                 yield node, ghosts[number]
 
     def durable(self, node: NodeId) -> dict[str, Any]:

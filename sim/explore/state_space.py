@@ -60,42 +60,48 @@ class StateSpace:
         for slot, node in enumerate(self.names):
             first = list(self.locals.initial(slot))
             started = [
-                self._started(so_far, node, slot, done) for so_far in started for done in first
+                self._add_started_node(so_far, node, slot, done)
+                for so_far in started
+                for done in first
             ]
         initial: dict[int, EncodedState] = {}
         for numbers, net, world in started:
             if initial:
                 self.locals.budget.check_time()
             net = tuple(dict.fromkeys(net)) if self.model.network == "set" else net
-            code = self.coded(numbers, net, self.worlds.number(world))
+            code = self.encode_state(numbers, net, self.worlds.intern(world))
             initial.setdefault(code[0], code)
         return list(initial.values())
 
-    def _started(
+    def _add_started_node(
         self, so_far: PartialStart, node: str, slot: int, done: LocalTransition
     ) -> PartialStart:
         numbers, net, world = so_far
         if done.choices:  # the nodes' outcomes multiply
             self.locals.budget.check_time()
-        number = self.locals.number(done.local)
-        sent = tuple(self.outcomes.sent(slot, done.sends))
+        number = self.locals.intern(done.local)
+        sent = tuple(self.outcomes.sent_message_ids(slot, done.sends))
         after = self.locals.ghosts[number]
         step = Step("start", node, Start(), done.effects, choices=done.choices, after=after)
-        return (*numbers, number), net + sent, self.worlds.begun(world, step)
+        return (*numbers, number), net + sent, self.worlds.after_startup(world, step)
 
-    def coded(self, numbers: tuple[int, ...], net: tuple[int, ...], world: int) -> EncodedState:
+    def encode_state(
+        self, numbers: tuple[int, ...], net: tuple[int, ...], world: int
+    ) -> EncodedState:
         """Build an encoded state, computing its fingerprint from scratch."""
         hashes = self.locals.hashes
-        total = sum(hashes[n] for n in numbers) + self.worlds.hashes[world] + self._net_hash(net)
+        total = (
+            sum(hashes[n] for n in numbers) + self.worlds.hashes[world] + self._network_hash(net)
+        )
         return (total & MASK, numbers, net, world)
 
-    def _net_hash(self, net: tuple[int, ...]) -> int:
+    def _network_hash(self, net: tuple[int, ...]) -> int:
         """Return the in-flight messages' contribution to the fingerprint."""
         if not self.fifo:
             return sum(self.outcomes.hashes[e] for e in net)
         queues: dict[tuple[int, int], list[int]] = {}
         for e in net:
-            queues.setdefault(self.outcomes.link(e), []).append(e)
+            queues.setdefault(self.outcomes.endpoints(e), []).append(e)
         return sum(self._queue_hash(tuple(queue)) for queue in queues.values())
 
     def _queue_hash(self, queue: tuple[int, ...]) -> int:
@@ -107,7 +113,7 @@ class StateSpace:
 
     # -- successors ---------------------------------------------------------------------------
 
-    def candidates(self, code: EncodedState) -> list[tuple[int, int, list[Outcome]]]:
+    def enabled_transitions(self, code: EncodedState) -> list[tuple[int, int, list[Outcome]]]:
         """Return the transitions that are enabled in a state, without applying the fault budgets.
 
         Each item is a tuple (node, message index, possible outcomes).
@@ -116,21 +122,23 @@ class StateSpace:
         side = self.worlds.side[world]
         group = self._groups[side].get(numbers)
         if group is None:
-            group = self._group(side, numbers)
+            group = self._transitions_by_node(side, numbers)
         tables, moves = group[0], group[1].copy()
         dst = self.outcomes.dst
-        for place, e in enumerate(self._deliverable(net) if self.fifo else net):
+        for place, e in enumerate(self._apply_fifo_mask(net) if self.fifo else net):
             if e < 0:
                 continue
             slot = dst[e]
             arriving = tables[slot].get(e)
             if arriving is None:
-                arriving = tables[slot][e] = self.outcomes.deliver(side, numbers[slot], e)
+                arriving = tables[slot][e] = self.outcomes.delivery_transitions(
+                    side, numbers[slot], e
+                )
             if arriving:
                 moves.append((slot, place, arriving))
         return moves
 
-    def _group(self, side: int, numbers: tuple[int, ...]) -> Group:
+    def _transitions_by_node(self, side: int, numbers: tuple[int, ...]) -> Group:
         """Look up the possible transitions of every node, given the nodes' state ids ``numbers``.
 
         The result is cached for this combination of node states and the network partition ``side``.
@@ -158,13 +166,13 @@ class StateSpace:
         tables = self.outcomes.tables[side]
         table = tables.get(number)
         if table is None:
-            table = tables[number] = {-1: self.outcomes.own(side, number)}
+            table = tables[number] = {-1: self.outcomes.local_transitions(side, number)}
         found = table.get(envelope)
         if found is None:
-            found = table[envelope] = self.outcomes.deliver(side, number, envelope)
+            found = table[envelope] = self.outcomes.delivery_transitions(side, number, envelope)
         return found
 
-    def _deliverable(self, net: tuple[int, ...]) -> list[int]:
+    def _apply_fifo_mask(self, net: tuple[int, ...]) -> list[int]:
         """Mask the in-flight messages that FIFO order does not allow to be delivered yet.
 
         Return the message ids in ``net``, with -1 in place of each message that is not first on its
@@ -173,7 +181,7 @@ class StateSpace:
         links: set[tuple[int, int]] = set()
         first = []
         for e in net:
-            link = self.outcomes.link(e)
+            link = self.outcomes.endpoints(e)
             first.append(-1 if link in links else e)
             links.add(link)
         return first
@@ -184,12 +192,12 @@ class StateSpace:
         This is the search's hot path; :meth:`moves` and :meth:`apply` are slower equivalents.
         """
         fp, numbers, net, world = code
-        counts, most, after, world_hashes = (
+        counts, max_messages, after, world_hashes = (
             self.counts, self.model.messages, self.worlds.after, self.worlds.hashes
         )  # fmt: skip
         following: list[EncodedState] = []
         generated = 0
-        for slot, place, outcomes in self.candidates(code):
+        for slot, place, outcomes in self.enabled_transitions(code):
             generated += len(outcomes)
             for number, sent, delta, consumed, step, changes in outcomes:
                 then = world
@@ -200,20 +208,20 @@ class StateSpace:
                         continue
                     delta += world_hashes[then] - world_hashes[world]
                 if not counts and (sent or consumed):
-                    sent, change = self._change(net, place, sent, consumed)
+                    sent, change = self._network_change(net, place, sent, consumed)
                     delta += change
                 new = (fp + delta) & MASK
                 if new in seen:
                     continue
                 net2 = net[:place] + net[place + 1 :] + sent if consumed else net + sent
-                if most is not None and len(net2) > most and len(net2) > len(net):
+                if max_messages is not None and len(net2) > max_messages and len(net2) > len(net):
                     self.refused += 1
                     generated -= 1
                     continue
                 moved = numbers[:slot] + (number,) + numbers[slot + 1 :]  # noqa: RUF005 (quicker)
                 following.append((new, moved, net2, then))
         if self.worlds.moves_possible:
-            for _, then in self.worlds.moves(world):
+            for _, then in self.worlds.partition_moves(world):
                 generated += 1
                 new = (fp + world_hashes[then] - world_hashes[world]) & MASK
                 if new not in seen:
@@ -221,7 +229,7 @@ class StateSpace:
         self.generated += generated
         return following
 
-    def _change(
+    def _network_change(
         self, net: tuple[int, ...], place: int, sent: tuple[int, ...], consumed: bool
     ) -> tuple[tuple[int, ...], int]:
         """Compute how a step changes the messages in flight.
@@ -231,7 +239,7 @@ class StateSpace:
         """
         rest = net[:place] + net[place + 1 :] if consumed else net
         if self.fifo:
-            return sent, self._net_hash(rest + sent) - self._net_hash(net)
+            return sent, self._network_hash(rest + sent) - self._network_hash(net)
         hashes = self.outcomes.hashes
         change = -hashes[net[place]] if consumed else 0
         added: list[int] = []
@@ -243,15 +251,15 @@ class StateSpace:
 
     def moves(self, code: EncodedState) -> Iterator[tuple[int, EncodedState]]:
         """Yield ``(step id, successor)`` for every step enabled in a state."""
-        for slot, place, outcomes in self.candidates(code):
+        for slot, place, outcomes in self.enabled_transitions(code):
             for outcome in outcomes:
                 after = self.apply(code, (slot, place, outcome))
                 if after is not None:
                     yield outcome[4], after
         if self.worlds.moves_possible:
             _, numbers, net, world = code
-            for step, then in self.worlds.moves(world):
-                yield step, self.coded(numbers, net, then)
+            for step, then in self.worlds.partition_moves(world):
+                yield step, self.encode_state(numbers, net, then)
 
     def apply(self, code: EncodedState, move: Move) -> EncodedState | None:
         """Return the state after a transition, or None if it would exceed a bound."""
@@ -261,9 +269,9 @@ class StateSpace:
         if then < 0:
             return None
         if not self.counts:
-            sent = self._change(net, place, sent, consumed)[0]
+            sent = self._network_change(net, place, sent, consumed)[0]
         net2 = net[:place] + net[place + 1 :] + sent if consumed else net + sent
-        most = self.model.messages
-        if most is not None and len(net2) > most and len(net2) > len(net):
+        max_messages = self.model.messages
+        if max_messages is not None and len(net2) > max_messages and len(net2) > len(net):
             return None
-        return self.coded((*numbers[:slot], number, *numbers[slot + 1 :]), net2, then)
+        return self.encode_state((*numbers[:slot], number, *numbers[slot + 1 :]), net2, then)

@@ -73,9 +73,9 @@ class Symmetry:
         self._fixed = [s for s in range(len(space.names)) if s not in self.slots]
         self._signature_cache: dict[Part, tuple[int, ...]] = {}
         self._images: dict[tuple[NodeId, ...], dict[Part, int]] = {}
-        self._check()
+        self._validate()
 
-    def _check(self) -> None:
+    def _validate(self) -> None:
         if not self.nodes:
             raise FieldError(
                 (),
@@ -99,7 +99,7 @@ class Symmetry:
                 allowed = "nodes that receive no operations"
                 raise FieldError(node, allowed, path=("symmetric",))
 
-    def canonical(self, code: EncodedState) -> int:
+    def canonical_fingerprint(self, code: EncodedState) -> int:
         """Return the canonical fingerprint shared by all states symmetric to this one."""
         signatures = self._signatures(code)
         order = sorted(self.nodes, key=signatures.__getitem__)
@@ -137,14 +137,16 @@ class Symmetry:
         The hash covers the global state, with the ids of the other symmetric nodes made
         indistinguishable.
         """
-        columns = zip(*(self._part_signatures(part) for part in self._parts(code)), strict=True)
+        columns = zip(
+            *(self._part_signatures(part) for part in self._state_components(code)), strict=True
+        )
         return {node: sum(column) & MASK for node, column in zip(self.nodes, columns, strict=True)}
 
     def _part_signatures(self, part: Part) -> tuple[int, ...]:
         found = self._signature_cache.get(part)
         if found is None:
             blind = dict.fromkeys(self.nodes, _OTHER)
-            found = tuple(self._hash(part, {**blind, node: _SELF}) for node in self.nodes)
+            found = tuple(self._hash_component(part, {**blind, node: _SELF}) for node in self.nodes)
             self._signature_cache[part] = found
         return found
 
@@ -155,15 +157,15 @@ class Symmetry:
         """
         images = self._images.setdefault(order, {})
         total = 0
-        for part in self._parts(code):
+        for part in self._state_components(code):
             image = images.get(part)
             if image is None:
                 names = dict(zip(order, self.nodes, strict=True))
-                image = images[part] = self._hash(part, names)
+                image = images[part] = self._hash_component(part, names)
             total += image
         return total & MASK
 
-    def _parts(self, code: EncodedState) -> list[Part]:
+    def _state_components(self, code: EncodedState) -> list[Part]:
         """List the components of a global state.
 
         Node states appear as non-negative integers, messages as negative integers, and the
@@ -171,29 +173,31 @@ class Symmetry:
         """
         return [*code[1], *(-1 - e for e in code[2]), (code[3],)]
 
-    def _hash(self, part: Part, names: Renaming) -> int:
+    def _hash_component(self, part: Part, names: Renaming) -> int:
         if isinstance(part, tuple):
             world = self.space.worlds.known[part[0]]
             history = rename_nodes(world.history, names)
-            return hash128("world", world.left, world.side, history, *self._histories(world, names))
+            return hash128(
+                "world", world.left, world.side, history, *self._renamed_histories(world, names)
+            )
         if part >= 0:
-            return hash128("node", *self._local(self.space.locals.known[part], part, names))
+            return hash128("node", *self._renamed_local(self.space.locals.known[part], part, names))
         src, dst, message = self.space.envelopes[-1 - part]
         view = self.space.model.view
         shown = message if view is None else view(message)
         return hash128("message", *rename_nodes((src, dst, shown), names))
 
-    def _histories(self, world: Environment, names: Renaming) -> Iterator[Any]:
+    def _renamed_histories(self, world: Environment, names: Renaming) -> Iterator[Any]:
         """Yield a comparable form of each recorded history, with its node ids renamed by ``names``.
 
         If several nodes are renamed to the same id, the order of the history's entries is ignored.
         """
         exact = len({*names.values()}) == len(names)
-        for one, number in zip(self.space.worlds.remembered, world.told, strict=True):
+        for one, number in zip(self.space.worlds.remembered, world.history_ids, strict=True):
             entries = [rename_nodes(entry, names) for entry in one.history(number)]
             yield one.hash_of(entries) if exact else tuple(sorted(entries, key=encode))
 
-    def _local(self, local: LocalState, number: int, names: Renaming) -> tuple[Any, ...]:
+    def _renamed_local(self, local: LocalState, number: int, names: Renaming) -> tuple[Any, ...]:
         node = self.space.names[local.slot]
         view, ghost = self.space.model.view, self.space.locals.ghosts[number]
         state: Any = local.state if view is None or ghost is None else view(ghost)
@@ -210,10 +214,10 @@ def _swapped(nodes: tuple[NodeId, ...], a: NodeId, b: NodeId) -> tuple[NodeId, .
 def _class_and_parameters(process: Any, names: Renaming) -> tuple[Any, ...]:
     spec = spec_of(type(process))
     values = [rename_nodes(getattr(process, name), names) for name in spec.params]
-    return (type(process), *(_unordered(value) for value in values))
+    return (type(process), *(_ignoring_order(value) for value in values))
 
 
-def _unordered(value: Any) -> Any:
+def _ignoring_order(value: Any) -> Any:
     if isinstance(value, tuple) and all(isinstance(v, str) for v in value):
         return tuple(sorted(value))
     return value

@@ -49,22 +49,22 @@ class TransitionCache:
 
     # -- messages -----------------------------------------------------------------------------
 
-    def copies(self, src: NodeId, dst: NodeId) -> tuple[NodeId, ...]:
+    def recipients(self, src: NodeId, dst: NodeId) -> tuple[NodeId, ...]:
         """Return the recipients of a message: both copies if ``dst`` has a Byzantine twin."""
         if self.model.twins.get(src, src) == dst:
             return (src,)
         return (dst, *(twin for twin, name in self.model.twins.items() if name == dst))
 
-    def sent(self, slot: int, sends: Sequence[Send]) -> Iterator[int]:
+    def sent_message_ids(self, slot: int, sends: Sequence[Send]) -> Iterator[int]:
         """Yield the ids of the messages that a node sends."""
         for send in sends:
             if not self.model.twins:
-                yield self.envelope(slot, send)
+                yield self.intern_message(slot, send)
                 continue
-            for dst in self.copies(self.locals.names[slot], send.dst):
-                yield self.envelope(slot, Send(dst, send.message))
+            for dst in self.recipients(self.locals.names[slot], send.dst):
+                yield self.intern_message(slot, Send(dst, send.message))
 
-    def envelope(self, slot: int, send: Send) -> int:
+    def intern_message(self, slot: int, send: Send) -> int:
         """Return the id of a message, assigning one if it is new."""
         envelope = Envelope(self.locals.names[slot], send.dst, send.message)
         key = digest128(tuple(envelope))
@@ -79,13 +79,13 @@ class TransitionCache:
             self.hashes.append(hash128("message", envelope.src, envelope.dst, shown))
         return number
 
-    def link(self, envelope: int) -> tuple[int, int]:
+    def endpoints(self, envelope: int) -> tuple[int, int]:
         """Return the node indexes of a message's source and destination."""
         return self.src[envelope], self.dst[envelope]
 
     # -- transitions --------------------------------------------------------------------------
 
-    def own(self, side: int, number: int) -> list[Outcome]:
+    def local_transitions(self, side: int, number: int) -> list[Outcome]:
         """Return a node's transitions that need no message: timers, calls, crash and recovery."""
         local = self.locals.known[number]
         name = self.locals.names[local.slot]
@@ -95,22 +95,22 @@ class TransitionCache:
             done = self.locals.recover(local)
             return list(self._outcomes(side, number, done, Step("recover", name, None), None))
         outcomes: list[Outcome] = []
-        for step, steps in self._events(local, name):
+        for step, steps in self._local_events(local, name):
             outcomes += self._outcomes(side, number, steps, step, None)
         if self._crashable[local.slot]:
-            outcomes += self._crashes(number, local, Step("crash", name, None, cost=CRASH))
+            outcomes += self._crash_outcomes(number, local, Step("crash", name, None, cost=CRASH))
         return outcomes
 
-    def _events(
+    def _local_events(
         self, local: LocalState, name: str
     ) -> Iterator[tuple[Step, Iterator[LocalTransition]]]:
-        most = self.model.timeouts_of(name)
-        may_fire = most is None or local.fired < most
+        max_timeouts = self.model.timeouts_of(name)
+        may_fire = max_timeouts is None or local.fired < max_timeouts
         self.timers_left |= bool(local.timers) and not may_fire
         for armed in local.timers if may_fire else ():
             if not armed.after:
                 event = Fire(armed.timer)
-                before_handler = self.locals.fired(local, armed)
+                before_handler = self.locals.after_timer_fires(local, armed)
                 yield Step("timeout", name, event), self.locals.run(before_handler, event)
         calls = self._calls[local.slot]
         if local.called < len(calls) and local.waiting < 0:
@@ -118,27 +118,29 @@ class TransitionCache:
             before_handler = local._replace(called=local.called + 1, waiting=call.id)
             yield Step("call", name, call), self.locals.run(before_handler, call)
 
-    def deliver(self, side: int, number: int, envelope: int) -> list[Outcome]:
+    def delivery_transitions(self, side: int, number: int, envelope: int) -> list[Outcome]:
         """Return the transitions for an in-flight message: delivery, duplication and loss."""
         local = self.locals.known[number]
         sent = self.envelopes[envelope]
         event = Receive(self.model.twins.get(sent.src, sent.src), sent.message)
         step = Step("deliver", sent.dst, event, envelope=sent)
-        if local.state is None or self._partitioned(side, envelope):
+        if local.state is None or self._crosses_partition(side, envelope):
             if self._set:
                 return []
-            return [self._outcome(number, number, (), step._replace(kind="lose"), envelope, True)]
+            return [
+                self._build_outcome(number, number, (), step._replace(kind="lose"), envelope, True)
+            ]
         steps = self.locals.run(local, event)
         outcomes = list(self._outcomes(side, number, steps, step, envelope))
         if self.model.duplicates and not self._set:
             again = step._replace(kind="duplicate", cost=DUPLICATE)
-            outcomes.append(self._outcome(number, number, (envelope,), again, None, False))
+            outcomes.append(self._build_outcome(number, number, (envelope,), again, None, False))
         if self.model.drops:
             lost = step._replace(kind="drop", cost=DROP)
-            outcomes.append(self._outcome(number, number, (), lost, envelope, True))
-        return [one for one in outcomes if self._does_something(number, one)]
+            outcomes.append(self._build_outcome(number, number, (), lost, envelope, True))
+        return [one for one in outcomes if self._has_effect(number, one)]
 
-    def _does_something(self, number: int, outcome: Outcome) -> bool:
+    def _has_effect(self, number: int, outcome: Outcome) -> bool:
         after, sent, _, goes, step, changes = outcome
         if after != number or sent:
             return True
@@ -156,11 +158,13 @@ class TransitionCache:
         goes = envelope is not None and not self._set
         slot = self.locals.known[number].slot
         for done in steps:
-            yield self._done(side, number, done, step, envelope, goes=goes)
+            yield self._completed_step_outcome(side, number, done, step, envelope, goes=goes)
             if self._crashable[slot]:
-                yield from self._crashes_inside(side, number, done, step, envelope, goes=goes)
+                yield from self._mid_step_crash_outcomes(
+                    side, number, done, step, envelope, goes=goes
+                )
 
-    def _done(
+    def _completed_step_outcome(
         self,
         side: int,
         number: int,
@@ -170,17 +174,17 @@ class TransitionCache:
         *,
         goes: bool,
     ) -> Outcome:
-        after = self.locals.number(done.local)
+        after = self.locals.intern(done.local)
         taken = step._replace(effects=done.effects, choices=done.choices, chosen=done.chosen)
-        sent = self._transmitted(side, done, len(done.effects))
-        return self._outcome(number, after, sent, taken, envelope, goes)
+        sent = self._transmitted_messages(side, done, len(done.effects))
+        return self._build_outcome(number, after, sent, taken, envelope, goes)
 
-    def _crashes(self, number: int, local: LocalState, step: Step) -> Iterator[Outcome]:
-        for lost, down in self.locals.crashed(local):
+    def _crash_outcomes(self, number: int, local: LocalState, step: Step) -> Iterator[Outcome]:
+        for lost, down in self.locals.states_after_crash(local):
             taken = step._replace(lost=lost)
-            yield self._outcome(number, self.locals.number(down), (), taken, None, False)
+            yield self._build_outcome(number, self.locals.intern(down), (), taken, None, False)
 
-    def _crashes_inside(
+    def _mid_step_crash_outcomes(
         self,
         side: int,
         number: int,
@@ -198,28 +202,32 @@ class TransitionCache:
         step.
         """
         for escaped in range(len(done.sends)):
-            sent = self._transmitted(side, done, escaped)
-            for lost, down in self.locals.crashed(done.local):
+            sent = self._transmitted_messages(side, done, escaped)
+            for lost, down in self.locals.states_after_crash(done.local):
                 taken = step._replace(
                     effects=done.effects, choices=done.choices, chosen=done.chosen,
                     cost=CRASH, escaped=escaped, lost=lost,
                 )  # fmt: skip
-                after = self.locals.number(down)
-                yield self._outcome(number, after, sent, taken, envelope, goes)
+                after = self.locals.intern(down)
+                yield self._build_outcome(number, after, sent, taken, envelope, goes)
 
-    def _transmitted(self, side: int, done: LocalTransition, most: int) -> tuple[int, ...]:
+    def _transmitted_messages(
+        self, side: int, done: LocalTransition, limit: int
+    ) -> tuple[int, ...]:
         slot = done.local.slot
         return tuple(
-            e for e in self.sent(slot, done.sends[:most]) if not self._partitioned(side, e)
+            e
+            for e in self.sent_message_ids(slot, done.sends[:limit])
+            if not self._crosses_partition(side, e)
         )
 
-    def _partitioned(self, side: int, envelope: int) -> bool:
+    def _crosses_partition(self, side: int, envelope: int) -> bool:
         if not side:
             return False
         group = self.worlds.sides[side]
         return (self.src[envelope] in group) != (self.dst[envelope] in group)
 
-    def _outcome(
+    def _build_outcome(
         self, before: int, after: int, sent: tuple[int, ...], step: Step,
         envelope: int | None, goes: bool,
     ) -> Outcome:  # fmt: skip
@@ -232,7 +240,7 @@ class TransitionCache:
                 delta -= self.hashes[envelope]
         number = len(self.steps)
         self.steps.append(step._replace(before=ghosts[before], after=ghosts[after]))
-        changes = step.cost != FREE or self.worlds.hears(number)
+        changes = step.cost != FREE or self.worlds.may_update_history(number)
         return (after, sent, delta, goes, number, changes)
 
 

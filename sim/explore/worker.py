@@ -53,12 +53,12 @@ class ReportBuilder:
     def __init__(self, search: SearchState) -> None:
         self.search = search
         self.unique = 0
-        self.told = [0, 0]
+        self.reported = [0, 0]
         self.held: set[int] = set()
 
     def report(self, fresh: int) -> Report:
         """Return the current statistics; ``fresh`` is the size of the new frontier."""
-        space, judge = self.search.space, self.search.judge
+        space, checker = self.search.space, self.search.checker
         return Report(
             fresh,
             self.unique,
@@ -66,30 +66,30 @@ class ReportBuilder:
             space.refused,
             self.search.bytes_per_state() * len(self.search.parents),
             self._unreported(0, space.locals.hashes),
-            self._held(),
+            self._newly_verified_hashes(),
             self._unreported(1, space.outcomes.hashes),
             space.locals.runs,
-            judge.broken(),
-            tuple(judge.found),
-            dict(judge.counts),
-            frozenset(judge.gaps),
+            checker.has_violation(),
+            tuple(checker.found),
+            dict(checker.counts),
+            frozenset(checker.gaps),
         )
 
-    def restart(self) -> None:
+    def reset_counters(self) -> None:
         """Reset the search counters in a newly forked worker.
 
         The parent process reports the work done before the fork, which must not be counted twice.
         """
-        space, judge = self.search.space, self.search.judge
+        space, checker = self.search.space, self.search.checker
         self.unique = space.generated = space.refused = space.locals.runs = 0
-        judge.counts = dict.fromkeys(judge.counts, 0)
+        checker.counts = dict.fromkeys(checker.counts, 0)
 
     def _unreported(self, which: int, hashes: list[int]) -> list[int]:
-        unreported, self.told[which] = hashes[self.told[which] :], len(hashes)
+        unreported, self.reported[which] = hashes[self.reported[which] :], len(hashes)
         return unreported
 
-    def _held(self) -> list[int]:
-        fresh = self.search.judge.held_nodes - self.held
+    def _newly_verified_hashes(self) -> list[int]:
+        fresh = self.search.checker.verified_local_states - self.held
         self.held |= fresh
         return [self.search.space.locals.hashes[number] for number in sorted(fresh)]
 
@@ -113,12 +113,12 @@ def run_worker(
     for other in others:
         other.close()
     start_watchdog()
-    tally.restart()
+    tally.reset_counters()
     worker = _Worker(tally, frontier[number :: len(inboxes)], number, inboxes)
     try:
         with rare_gc():
             while pipe.recv():
-                pipe.send(worker.level())
+                pipe.send(worker.expand_level())
     except (EOFError, BrokenPipeError):  # the parent has exited
         pass
     except Exception as error:
@@ -145,18 +145,18 @@ class _Worker:
         self.number, self.inboxes, self.count = number, inboxes, len(inboxes)
         self.mail: tuple[list[Any], list[Any]] = ([], [])
 
-    def level(self) -> Report:
+    def expand_level(self) -> Report:
         """Expand the frontier, and agree with the other workers on an owner for each new state."""
         new_to_us = self._expand_all()
         for arbiter, states in enumerate(new_to_us):
             if arbiter != self.number:
                 self._send(arbiter, REQUEST, [code[0] for code in states])
-        for sender, fingerprints in self._received(REQUEST):
-            self._send(sender, RESPONSE, bytes(map(self._give, fingerprints)))
-        following = self._not_given(new_to_us[self.number])
-        for arbiter, answers in self._received(RESPONSE):
+        for sender, fingerprints in self._receive_from_all(REQUEST):
+            self._send(sender, RESPONSE, bytes(map(self._may_hand_over, fingerprints)))
+        following = self._claim_unassigned(new_to_us[self.number])
+        for arbiter, answers in self._receive_from_all(RESPONSE):
             following += compress(new_to_us[arbiter], answers)
-        self._keep(following)
+        self._adopt_states(following)
         return self.tally.report(len(following))
 
     def _expand_all(self) -> list[list[EncodedState]]:
@@ -171,7 +171,7 @@ class _Worker:
         hash_of = search.space.locals.hashes.__getitem__
         new_to_us: list[list[EncodedState]] = [[] for _ in self.inboxes]
         for code in self.frontier:
-            for new in () if search.ends_at(code) else successors(code, parents):
+            for new in () if search.must_stop_at(code) else successors(code, parents):
                 if new[0] not in parents:
                     arbiter = new[0] % count
                     new_to_us[arbiter].append(new)
@@ -179,7 +179,7 @@ class _Worker:
                     parents[new[0]] = KEEP if ours else YIELD
         return new_to_us
 
-    def _give(self, fingerprint: int) -> bool:
+    def _may_hand_over(self, fingerprint: int) -> bool:
         """Return whether another worker may expand the state with this fingerprint.
 
         The request is granted, and recorded, unless the state has already been claimed.
@@ -189,19 +189,19 @@ class _Worker:
         self.search.parents[fingerprint] = GIVEN
         return True
 
-    def _not_given(self, states: list[EncodedState]) -> list[EncodedState]:
+    def _claim_unassigned(self, states: list[EncodedState]) -> list[EncodedState]:
         """Claim and return those of ``states`` that have not been assigned to another worker."""
         parents = self.search.parents
         kept = [code for code in states if parents[code[0]] != GIVEN]
         parents.update(dict.fromkeys([code[0] for code in kept], KEEP))
         return kept
 
-    def _keep(self, states: list[EncodedState]) -> None:
-        judge = self.search.judge
+    def _adopt_states(self, states: list[EncodedState]) -> None:
+        checker = self.search.checker
         self.tally.unique += len(states)
-        if not judge.idle:
+        if not checker.nothing_to_check:
             for code in states:
-                judge.look(code)
+                checker.check_state(code)
         self.frontier = states
 
     # -- messaging between workers ------------------------------------------------------------
@@ -209,7 +209,7 @@ class _Worker:
     def _send(self, to: int, kind: int, what: Any) -> None:
         self.inboxes[to].put((kind, self.number, what))
 
-    def _received(self, kind: int) -> list[tuple[int, Any]]:
+    def _receive_from_all(self, kind: int) -> list[tuple[int, Any]]:
         """Wait for one message of this kind from every other worker; return them by sender."""
         mailbox = self.mail[kind]
         while len(mailbox) < self.count - 1:

@@ -127,7 +127,7 @@ def _format_skip(skip: int) -> str:
 # -- nodes ----------------------------------------------------------------------------------------
 
 
-def _crash(fault: Crash) -> str:
+def _describe_crash(fault: Crash) -> str:
     if fault.escape is None:
         return _verb_formatter("crash", "recover")(fault)
     back = _format_end(fault, fault.targets, "recover")
@@ -138,7 +138,7 @@ def _crash(fault: Crash) -> str:
     return f"{_with_verb(fault.targets, 'crash')} {step}{',' if back else ''}{back}"
 
 
-def _crash_loop(fault: CrashLoop) -> str:
+def _describe_crash_loop(fault: CrashLoop) -> str:
     rhythm = f"{t(fault.down_us)} down, {t(fault.up_us)} up"
     return f"{_format_window(fault)} {_with_verb(fault.targets, 'crash')} again and again: {rhythm}"
 
@@ -153,7 +153,7 @@ def _verb_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
     return say
 
 
-def _restart(fault: Restart) -> str:
+def _describe_restart(fault: Restart) -> str:
     changed = ", ".join(
         f"{name}: {_format_parameter(value)}" for name, value in fault.parameters.items()
     )
@@ -172,7 +172,7 @@ def _format_parameter(value: object) -> str:
     return "null" if value is None else str(value).lower() if value in (True, False) else str(value)
 
 
-def _twin(fault: Twin) -> str:
+def _describe_twin(fault: Twin) -> str:
     both = f"{_with_verb(fault.both_talk_to, 'talk')} to both" if fault.both_talk_to else ""
     second = f"{_with_verb(fault.talks_to, 'talk')} to the twin" if fault.talks_to else ""
     have = "each have" if _is_plural(fault.targets) else "has"
@@ -180,7 +180,7 @@ def _twin(fault: Twin) -> str:
     return f"{_format_window(fault)} {_format_targets(fault.targets)} {have} a twin: {sides}"
 
 
-def _fire(fault: Fire) -> str:
+def _describe_fire(fault: Fire) -> str:
     kind = f" {fault.type}" if fault.type else ""
     whose = f"{'each of ' if _is_plural(fault.targets) else ''}{_format_targets(fault.targets)}"
     return (
@@ -189,7 +189,7 @@ def _fire(fault: Fire) -> str:
     )
 
 
-def _slow(fault: Slow) -> str:
+def _describe_slow(fault: Slow) -> str:
     takes = _with_verb(fault.targets, "take")
     return f"{_format_window(fault)} {takes} {fault.factor} times as long for every step"
 
@@ -197,7 +197,7 @@ def _slow(fault: Slow) -> str:
 # -- clocks and disks -----------------------------------------------------------------------------
 
 
-def _clock_offset(fault: ClockOffset) -> str:
+def _describe_clock_offset(fault: ClockOffset) -> str:
     direction = "ahead" if fault.by_us >= 0 else "behind"
     return (
         f"{_format_window(fault)} the clock of "
@@ -205,7 +205,7 @@ def _clock_offset(fault: ClockOffset) -> str:
     )
 
 
-def _clock_drift(fault: ClockDrift) -> str:
+def _describe_clock_drift(fault: ClockDrift) -> str:
     pace = "fast" if fault.ppm >= 0 else "slow"
     return (
         f"{_format_window(fault)} the clock of "
@@ -213,13 +213,13 @@ def _clock_drift(fault: ClockDrift) -> str:
     )
 
 
-def _clock_step(fault: ClockStep) -> str:
+def _describe_clock_step(fault: ClockStep) -> str:
     direction = "ahead" if fault.by_us >= 0 else "back"
     jump = f"jumps {t(abs(fault.by_us))} {direction}"
     return f"at {t(fault.at_us)} the clock of {_format_targets(fault.targets)} {jump}"
 
 
-def _disk(fault: Disk) -> str:
+def _describe_disk(fault: Disk) -> str:
     disk = f"the disk of {_format_targets(fault.targets)}"
     if fault.kind == "wipe":
         return f"at {t(fault.at_us)} {disk} loses everything"
@@ -239,7 +239,7 @@ def _disk(fault: Disk) -> str:
 # -- the network ----------------------------------------------------------------------------------
 
 
-def _partition(fault: Partition) -> str:
+def _describe_partition(fault: Partition) -> str:
     kept = " (messages in flight still arrive)" if fault.keep_in_flight else ""
     return f"{_format_window(fault)} {_PARTITION_FORMATTERS[fault.shape](fault.groups)}{kept}"
 
@@ -247,43 +247,43 @@ def _partition(fault: Partition) -> str:
 Groups = tuple[Targets, ...]
 
 
-def _groups(groups: Groups) -> str:
+def _describe_groups(groups: Groups) -> str:
     parts = [", ".join(_format_target(target) for target in group) for group in groups]
     others = ["the others"] if len(parts) == 1 else []
     return f"the network is split: {' | '.join(parts + others)}"
 
 
-def _isolate(groups: Groups) -> str:
+def _describe_isolation(groups: Groups) -> str:
     are = "are each" if _is_plural(groups[0]) else "is"
     return f"{_format_targets(groups[0])} {are} cut off from all others"
 
 
-def _bridge(groups: Groups) -> str:
+def _describe_bridge(groups: Groups) -> str:
     through = _format_targets(groups[0]) if groups else "a random node"
     return f"two random halves reach each other only through {through}"
 
 
-def _side(name: str) -> Callable[[Groups], str]:
+def _random_side_formatter(name: str) -> Callable[[Groups], str]:
     return lambda groups: (
         f"{_format_targets(groups[0])} and a random {name} are cut off from the rest"
     )
 
 
 _PARTITION_FORMATTERS: Mapping[str, Callable[[Groups], str]] = {
-    "groups": _groups,
+    "groups": _describe_groups,
     "one_way": lambda groups: (
         f"nothing gets from {_format_targets(groups[0])} to {_format_targets(groups[1])}"
     ),
-    "isolate": _isolate,
-    "majority": _side("majority"),
-    "minority": _side("minority"),
+    "isolate": _describe_isolation,
+    "majority": _random_side_formatter("majority"),
+    "minority": _random_side_formatter("minority"),
     "ring": lambda groups: "each node reaches only its two neighbours",
-    "bridge": _bridge,
+    "bridge": _describe_bridge,
     "halves": lambda groups: "the network is split into two random halves",
 }
 
 
-def _between(fault: Link | Hold) -> str:
+def _format_ends(fault: Link | Hold) -> str:
     everyone = (Target("all"),)
     if fault.src == fault.dst == everyone:
         return "all messages"
@@ -294,7 +294,7 @@ def _between(fault: Link | Hold) -> str:
     return f"messages from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
 
 
-def _effects(fault: Link) -> list[str]:
+def _link_effects(fault: Link) -> list[str]:
     corrupt = "damaged and dropped" if fault.corrupt_mode == "drop" else "damaged and delivered"
     late = f" up to {t(fault.duplicate_us)} later" if fault.duplicate_us else ""
     shares = [
@@ -312,15 +312,15 @@ def _effects(fault: Link) -> list[str]:
     return effects or ["nothing changes"]
 
 
-def _link(fault: Link) -> str:
-    return f"{_format_window(fault)} {_between(fault)}: {', '.join(_effects(fault))}"
+def _describe_link(fault: Link) -> str:
+    return f"{_format_window(fault)} {_format_ends(fault)}: {', '.join(_link_effects(fault))}"
 
 
-def _hold(fault: Hold) -> str:
-    return f"{_format_window(fault)} {_between(fault)} are held back"
+def _describe_hold(fault: Hold) -> str:
+    return f"{_format_window(fault)} {_format_ends(fault)} are held back"
 
 
-def _message(fault: OneMessage) -> str:
+def _describe_message(fault: OneMessage) -> str:
     kind = f" {fault.type}" if fault.type else ""
     many = fault.times != 1
     order = "first" if fault.in_flight else "next"
@@ -337,27 +337,27 @@ def _message(fault: OneMessage) -> str:
     return f"{_format_window(fault)} {first}{_format_skip(fault.skip)} {ends} {does}"
 
 
-def _release(fault: Release) -> str:
+def _describe_release(fault: Release) -> str:
     return f"at {t(fault.at_us)} everything held back is delivered"
 
 
 _FORMATTERS: Mapping[type[Fault], Callable[[Any], str]] = {
-    Crash: _crash,
+    Crash: _describe_crash,
     Recover: _verb_formatter("recover"),
-    CrashLoop: _crash_loop,
-    Restart: _restart,
+    CrashLoop: _describe_crash_loop,
+    Restart: _describe_restart,
     Pause: _verb_formatter("pause", "resume"),
     Resume: _verb_formatter("resume"),
-    Fire: _fire,
-    Slow: _slow,
-    ClockOffset: _clock_offset,
-    ClockDrift: _clock_drift,
-    ClockStep: _clock_step,
-    Partition: _partition,
-    Link: _link,
-    Hold: _hold,
-    Release: _release,
-    OneMessage: _message,
-    Disk: _disk,
-    Twin: _twin,
+    Fire: _describe_fire,
+    Slow: _describe_slow,
+    ClockOffset: _describe_clock_offset,
+    ClockDrift: _describe_clock_drift,
+    ClockStep: _describe_clock_step,
+    Partition: _describe_partition,
+    Link: _describe_link,
+    Hold: _describe_hold,
+    Release: _describe_release,
+    OneMessage: _describe_message,
+    Disk: _describe_disk,
+    Twin: _describe_twin,
 }

@@ -57,7 +57,7 @@ class Downtimes:
         """
         if self.permanent_left is None or not _is_permanent(faults):
             return self._reserve(faults)
-        _, count = self._hit(getattr(faults[0], "targets", ()))
+        _, count = self._affected_nodes(getattr(faults[0], "targets", ()))
         if count > self.permanent_left or not self._reserve(faults):
             return False
         self.permanent_left -= count
@@ -68,7 +68,7 @@ class Downtimes:
         if (until_us := _down_until(faults)) is None or self.admit(faults):
             return
         first = faults[0]
-        names, count = self._hit(getattr(first, "targets", ()))
+        names, count = self._affected_nodes(getattr(first, "targets", ()))
         self.taken.append((0 if isinstance(first, Twin) else first.at_us, until_us, names, count))
         if self.permanent_left is not None and _is_permanent(faults):
             self.permanent_left -= count
@@ -78,7 +78,7 @@ class Downtimes:
             return True
         first = faults[0]
         assert isinstance(first, (Crash, CrashLoop, Pause, Disk, Twin))
-        names, count = self._hit(first.targets)
+        names, count = self._affected_nodes(first.targets)
         new = (first.at_us, until_us, names, count)
         if isinstance(first, Twin):  # Byzantine for the whole run, and counted only once
             new = (0, _FOREVER, names, count)
@@ -88,12 +88,12 @@ class Downtimes:
         if any(_may_overlap(names, old[2]) for old in overlapping):
             return False
         moments = [new[0], *(old[0] for old in overlapping if old[0] > new[0])]
-        if max(_down_at(moment, overlapping) for moment in moments) + count > self.limit:
+        if max(_count_down_at(moment, overlapping) for moment in moments) + count > self.limit:
             return False
         self.taken.append(new)
         return True
 
-    def _hit(self, targets: Targets) -> tuple[tuple[str, ...] | None, int]:
+    def _affected_nodes(self, targets: Targets) -> tuple[tuple[str, ...] | None, int]:
         """Return the nodes that a fault targets, and the maximum number of nodes it can affect.
 
         The first value is None if the nodes are chosen only at run time.
@@ -113,7 +113,7 @@ def _may_overlap(one: tuple[str, ...] | None, other: tuple[str, ...] | None) -> 
     return one is None or other is None or any(name in other for name in one)
 
 
-def _down_at(moment: int, downtimes: Iterable[tuple[int, int, object, int]]) -> int:
+def _count_down_at(moment: int, downtimes: Iterable[tuple[int, int, object, int]]) -> int:
     return sum(count for start, end, _, count in downtimes if start <= moment < end)
 
 
@@ -135,7 +135,7 @@ def _down_until(faults: tuple[Fault, ...]) -> int | None:
     return _FOREVER if first.until_us is None else first.until_us
 
 
-def with_end(fault: Fault, others: Sequence[Fault]) -> tuple[Fault, ...]:
+def with_ending_fault(fault: Fault, others: Sequence[Fault]) -> tuple[Fault, ...]:
     """Pair an open-ended fault with the recover, resume or release that ends it, if any."""
     ending = ENDINGS.get(type(fault)) if fault.until_us is None else None
     ends = (o for o in others if type(o) is ending and o.at_us > fault.at_us)
@@ -159,7 +159,9 @@ def peak_down(new: Fault, others: Sequence[Fault], resolve: Callable[[Targets], 
     for fault in (new, *others):
         restarts = isinstance(fault, Restart)
         end_us = (
-            (fault.until_us or fault.at_us) if restarts else _down_until(with_end(fault, others))
+            (fault.until_us or fault.at_us)
+            if restarts
+            else _down_until(with_ending_fault(fault, others))
         )
         if end_us is None:
             if fault is new:

@@ -55,13 +55,13 @@ class InFlightMessage:
 
     def delay(self, by_us: int) -> None:
         """Postpone delivery by ``by_us``."""
-        self.cluster.note_message("delay", self.envelope, by=by_us, why="delay")
+        self.cluster.trace_message("delay", self.envelope, by=by_us, why="delay")
         self.exchange(self._deliver_later, by_us)
 
-    def double(self, by_us: int) -> None:
+    def duplicate(self, by_us: int) -> None:
         """Duplicate the message; the copy arrives ``by_us`` after the original."""
         self.cluster.network.duplicated += 1
-        self.cluster.note_message("duplicate", self.envelope, by=by_us)
+        self.cluster.trace_message("duplicate", self.envelope, by=by_us)
         self.exchange(self._deliver_twice, by_us)
 
     def _remaining_delivery(self) -> tuple[Arrive, Any]:
@@ -84,9 +84,11 @@ def _no_op(_: object) -> None:
 
 _ENVELOPE_GETTERS: Mapping[object, Callable[[Any, Any], Envelope]] = {
     Node.deliver: lambda _, sent: Envelope(sent[1], sent[0].id, sent[2]),
-    InstrumentedContext.due: lambda careful, sent: Envelope(sent[0], careful.node.id, *sent[1:]),
-    Network.due: lambda network, envelope: envelope,
-    Network._hop_due: lambda network, way: way[0],
+    InstrumentedContext.handle_message: lambda context, sent: Envelope(
+        sent[0], context.node.id, *sent[1:]
+    ),
+    Network.try_deliver: lambda network, envelope: envelope,
+    Network._arrive_at_hop: lambda network, way: way[0],
     InFlightMessage._deliver_later: lambda flying, by_us: flying.envelope,
     InFlightMessage._deliver_twice: lambda flying, by_us: flying.envelope,
 }
@@ -99,18 +101,18 @@ def in_flight(cluster: Cluster) -> list[InFlightMessage]:
 
 
 def _scheduled_messages(cluster: Cluster) -> Iterator[InFlightMessage]:
-    for entry in cluster.engine.waiting():
+    for entry in cluster.engine.pending_entries():
         _, _, arrive, what = entry
         if (envelope := _envelope_of(arrive, what)) is not None:
             yield InFlightMessage(
-                cluster, envelope, arrive, what, partial(cluster.engine.exchange, entry)
+                cluster, envelope, arrive, what, partial(cluster.engine.replace_callback, entry)
             )
 
 
 def _held_messages(cluster: Cluster) -> Iterator[InFlightMessage]:
     for rule in [rule for rule in cluster.network.rules if isinstance(rule, HoldRule)]:
         for held in sorted(rule.held, key=lambda envelope: envelope.number):
-            arrive, what = held.then or (cluster.network.due, held)
+            arrive, what = held.then or (cluster.network.try_deliver, held)
             if (envelope := _envelope_of(arrive, what)) is not None:
                 yield InFlightMessage(
                     cluster, envelope, arrive, what, partial(_set_release_callback, held)
@@ -143,5 +145,5 @@ def change_in_flight(cluster: Cluster, fault: OneMessage, pairs: Pairs, reason: 
         elif fault.does == "delay":
             message.delay(fault.by_us)
         else:
-            message.double(fault.by_us)
+            message.duplicate(fault.by_us)
     return len(chosen)

@@ -47,7 +47,7 @@ class Injector:
                 "a function that builds the new process"
             )
         self._targets = TargetResolver(cluster, subjects)
-        self._network = NetworkEffects(cluster, self._targets, self._record)
+        self._network = NetworkEffects(cluster, self._targets, self._record_fault_event)
         node_effects = NodeEffects(cluster, self._targets, restarted)
         self._handlers = node_effects.handlers() | self._network.handlers()
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
@@ -56,9 +56,9 @@ class Injector:
         for usage in self.usage:
             before_boot = usage.fault.after or isinstance(usage.fault, ENVIRONMENT_FAULTS)
             if usage.fault.at_us == 0 and before_boot:
-                self._begin(usage)
+                self._start_or_arm(usage)
             else:
-                cluster.engine.call_first(usage.fault.at_us, usage.index, self._begin, usage)
+                cluster.engine.call_first(usage.fault.at_us, usage.index, self._start_or_arm, usage)
 
     def _prepare(self, plan: Sequence[f.Fault]) -> None:
         """Prepare the cluster for the fault plan.
@@ -69,27 +69,27 @@ class Injector:
         # A node that has a twin at any time counts as Byzantine for the whole run.
         twinned = [fault.targets for fault in plan if isinstance(fault, f.Twin)]
         names = [target.name for targets in twinned for target in targets]
-        self.cluster.traitors = dict.fromkeys([*names, *(name + SUFFIX for name in names)])
+        self.cluster.byzantine = dict.fromkeys([*names, *(name + SUFFIX for name in names)])
         for node in self._nodes_to_instrument(plan):
-            self.cluster.careful(node)
+            self.cluster.instrument(node)
 
-    def begun(self) -> list[Usage]:
+    def started_faults(self) -> list[Usage]:
         """Return the faults that are active, have ended, or are waiting for a triggering event."""
         coming = {id(entry[3]) for entry in self._pending_entries()}
         return [usage for usage in self.usage if id(usage) not in coming]
 
-    def coming(self) -> list[f.Fault]:
+    def upcoming_faults(self) -> list[f.Fault]:
         """Return the faults that have not started yet, in start order."""
         return [entry[3].fault for entry in sorted(self._pending_entries())]
 
-    def replace_coming(self, plan: Sequence[f.Fault], texts: Sequence[str] = ()) -> None:
+    def replace_upcoming(self, plan: Sequence[f.Fault], texts: Sequence[str] = ()) -> None:
         """Replace the faults that have not started yet with those of ``plan``.
 
         Active faults end as scheduled. Raises ValueError if a new fault starts in the past.
         """
-        engine, begun = self.cluster.engine, self.begun()
+        engine, begun = self.cluster.engine, self.started_faults()
         for entry in self._pending_entries():
-            engine.exchange(entry, _no_op, None)
+            engine.replace_callback(entry, _no_op, None)
         self.texts = [self.texts[usage.index] for usage in begun]
         self.texts += list(texts) or [repr(fault) for fault in plan]
         rules = self._network.rules
@@ -102,11 +102,15 @@ class Injector:
             usage.index = index
         self._prepare([usage.fault for usage in self.usage])
         for rank, usage in enumerate(coming, self._ranks):
-            engine.call_first(usage.fault.at_us, rank, self._begin, usage)
+            engine.call_first(usage.fault.at_us, rank, self._start_or_arm, usage)
         self._ranks += len(coming)
 
     def _pending_entries(self) -> list[Entry]:
-        return [entry for entry in self.cluster.engine.waiting() if entry[2] == self._begin]
+        return [
+            entry
+            for entry in self.cluster.engine.pending_entries()
+            if entry[2] == self._start_or_arm
+        ]
 
     def _nodes_to_instrument(self, plan: Sequence[f.Fault]) -> list[NodeId]:
         """Return the nodes that need the slower, instrumented execution mode.
@@ -116,12 +120,12 @@ class Injector:
         disks = any(isinstance(fault, f.Disk) for fault in plan)
         escapes = any(isinstance(fault, f.Crash) and fault.escape is not None for fault in plan)
         for node in self.cluster.nodes.values() if disks else ():
-            node.own_disk()
+            node.ensure_disk()
         return list(self.cluster.nodes) if disks or escapes else []
 
     # -- beginning and ending -------------------------------------------------------------
 
-    def _begin(self, usage: Usage) -> None:
+    def _start_or_arm(self, usage: Usage) -> None:
         if usage.fault.after is None:
             self._start(usage)
         else:
@@ -134,8 +138,10 @@ class Injector:
         once.
         """
         if (limit := usage.fault.after.max_down) is not None:
-            fault = _with_nodes(fault, self.resolve(getattr(fault, "targets", ())))
-            others = [_with_nodes(one.timed, one.targets) for one in self.usage if one.timed]
+            fault = _with_resolved_targets(fault, self.resolve(getattr(fault, "targets", ())))
+            others = [
+                _with_resolved_targets(one.timed, one.targets) for one in self.usage if one.timed
+            ]
             if peak_down(fault, others, self.resolve) > limit:
                 return False
         usage.fired = fault
@@ -144,7 +150,9 @@ class Injector:
 
     def _start(self, usage: Usage) -> None:
         # A partition is recorded later, once its groups have been resolved.
-        cause = -1 if isinstance(usage.fault, f.Partition) else self._record(usage, "fault")
+        cause = (
+            -1 if isinstance(usage.fault, f.Partition) else self._record_fault_event(usage, "fault")
+        )
         undo = self._handlers[type(usage.fault)](usage, cause)
         if undo is None:
             return
@@ -157,9 +165,9 @@ class Injector:
 
     def _end(self, ending: tuple[Usage, Undo]) -> None:
         usage, undo = ending
-        undo(self._record(usage, "heal") if usage.used_up_us is None else -1)
+        undo(self._record_fault_event(usage, "heal") if usage.used_up_us is None else -1)
 
-    def _record(self, usage: Usage, kind: str, **more: Any) -> int:
+    def _record_fault_event(self, usage: Usage, kind: str, **more: Any) -> int:
         recorder = self.cluster.recorder
         if recorder is None:
             return -1
@@ -168,15 +176,15 @@ class Injector:
             self.cluster.now, None, kind, -1, fault=usage.index, text=text, **more
         )
 
-    def settle(self) -> list[Usage]:
+    def collect_usage(self) -> list[Usage]:
         """Collect and return how many nodes, messages or writes each fault affected."""
         for index, rules in self._network.rules.items():
             self.usage[index].touched = sum(rule.touched for rule in rules)
         return self.usage
 
-    def unused(self) -> list[Usage]:
+    def unused_faults(self) -> list[Usage]:
         """Return the faults that had no effect."""
-        return [usage for usage in self.settle() if not usage.touched]
+        return [usage for usage in self.collect_usage() if not usage.touched]
 
     @property
     def nodes(self) -> list[NodeId]:
@@ -188,7 +196,7 @@ class Injector:
         return self._targets.resolve(targets)
 
 
-def _with_nodes(fault: Any, nodes: Sequence[NodeId]) -> f.Fault:
+def _with_resolved_targets(fault: Any, nodes: Sequence[NodeId]) -> f.Fault:
     """Return a fault whose role and random targets are replaced by the nodes actually selected.
 
     ``nodes`` lists the selected nodes. If it is empty, the fault is returned unchanged.

@@ -19,10 +19,10 @@ from typing import Any, TypeVar
 
 from splitbrain.protocols.values import MS
 from splitbrain.sim.faults.downtime import ENDINGS as ENDINGS
-from splitbrain.sim.faults.downtime import Downtimes, with_end
+from splitbrain.sim.faults.downtime import Downtimes, with_ending_fault
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis_kinds import PERMANENT_CRASH, Kind
-from splitbrain.sim.faults.nemesis_rng import Domains, FaultSampler, pick
+from splitbrain.sim.faults.nemesis_rng import Domains, FaultSampler, weighted_choice
 from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, NemesisSpec, kinds_named
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.validation import FieldError
@@ -53,7 +53,7 @@ def draw_plan(
     Raises:
         FieldError: If the cluster is too small for every fault kind in ``spec``.
     """
-    limit = spec.most_down(len(nodes))
+    limit = spec.down_limit(len(nodes))
     domains = {"rack": racks or {}, "zone": zones or {}, "region": regions or {}}
     sampler = FaultSampler(
         rng=rng,
@@ -62,20 +62,23 @@ def draw_plan(
         start_us=spec.start_us,
         stop_us=spec.stop_us,
         end_us=spec.end_us,
-        most_down=len(nodes) if limit is None else limit,
-        most_permanent=spec.most_permanent(len(nodes)) or 0,
+        max_down=len(nodes) if limit is None else limit,
+        max_permanent=spec.permanent_limit(len(nodes)) or 0,
         endless=spec.mode == "safety",
         roles=tuple(roles),
         sole_roles=spec.sole_roles,
         domains=domains,
     )
-    possible, downtimes = possible_kinds(spec, len(nodes), limit), _downtimes(spec, nodes, domains)
+    possible, downtimes = (
+        possible_kinds(spec, len(nodes), limit),
+        _new_downtimes(spec, nodes, domains),
+    )
     if spec.interval_us is not None:
         drawn = _draw_alternating(sampler, possible, spec.interval_us)
         admitted = (faults for faults in drawn if downtimes is None or downtimes.admit(faults))
         return Plan(tuple(fault for faults in admitted for fault in faults)).sorted()
     swarm = _draw_swarm(possible, rng)
-    number = _draw_number(spec, swarm, rng)
+    number = _draw_fault_count(spec, swarm, rng)
     return Plan(tuple(_draw_faults(sampler, swarm, number, downtimes))).sorted()
 
 
@@ -84,10 +87,10 @@ def _draw_alternating(
 ) -> Iterator[tuple[Fault, ...]]:
     """Start and end each type of fault in turn. Each phase lasts up to twice the interval."""
     phase = (MS, 2 * interval_us)
-    for group in dict.fromkeys(kind.group for kind in possible):
+    for group in dict.fromkeys(kind.family for kind in possible):
         at_us = sampler.start_us
         while at_us < sampler.stop_us:
-            kind = sampler.rng.choice([kind for kind in possible if kind.group == group])
+            kind = sampler.rng.choice([kind for kind in possible if kind.family == group])
             for_us = sampler.duration(kind.options.for_us or phase)
             kind = replace(kind, options=replace(kind.options, for_us=(for_us, for_us)))
             yield kind.sample(replace(sampler, start_us=at_us, stop_us=at_us + 1))
@@ -109,19 +112,19 @@ def draw_future_faults(
     passed to ``draw_plan``.
     """
     plan = draw_plan(spec, nodes, rng, **where)
-    drawn = [future for fault in plan if (future := _future_part(fault, now_us)) is not None]
+    drawn = [future for fault in plan if (future := _if_still_upcoming(fault, now_us)) is not None]
     domains = {kind.removesuffix("s"): named for kind, named in where.items() if kind != "roles"}
-    downtimes = _downtimes(spec, nodes, domains)
+    downtimes = _new_downtimes(spec, nodes, domains)
     if downtimes is None:
         return Plan(tuple(drawn))
     # Triggered faults may have overlapped in ways that `admit` rejects.
-    settle = downtimes.record if spec.triggered else downtimes.admit
+    settle = downtimes.record if spec.has_triggers else downtimes.admit
     for fault in settled:
-        settle(with_end(fault, settled))
-    return Plan(tuple(fault for fault in drawn if downtimes.admit(with_end(fault, drawn))))
+        settle(with_ending_fault(fault, settled))
+    return Plan(tuple(fault for fault in drawn if downtimes.admit(with_ending_fault(fault, drawn))))
 
 
-def _future_part(fault: Fault, now_us: int) -> Fault | None:
+def _if_still_upcoming(fault: Fault, now_us: int) -> Fault | None:
     """Return the fault if it can still start after ``now_us``, and otherwise None.
 
     A fault triggered by a protocol event is adjusted to react only to events after ``now_us``.
@@ -134,8 +137,8 @@ def _future_part(fault: Fault, now_us: int) -> Fault | None:
     return replace(fault, at_us=now_us, after=replace(after, within_us=left_us))
 
 
-def _downtimes(spec: NemesisSpec, nodes: Sequence[str], domains: Domains) -> Downtimes | None:
-    limit, permanent = spec.most_down(len(nodes)), spec.most_permanent(len(nodes))
+def _new_downtimes(spec: NemesisSpec, nodes: Sequence[str], domains: Domains) -> Downtimes | None:
+    limit, permanent = spec.down_limit(len(nodes)), spec.permanent_limit(len(nodes))
     if limit is None and permanent is None:
         return None
     return Downtimes(tuple(nodes), domains, len(nodes) if limit is None else limit, permanent)
@@ -154,7 +157,7 @@ def possible_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> list[Kin
         if kind.nodes <= nodes
         and kind.lines <= spec.budget
         and not (kind.down and limit == 0)
-        and not (kind.name == PERMANENT_CRASH and not spec.most_permanent(nodes))
+        and not (kind.name == PERMANENT_CRASH and not spec.permanent_limit(nodes))
         and not (kind.harm and spec.mode == "liveness")
     ]
     if not possible:
@@ -169,10 +172,10 @@ def possible_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> list[Kin
 
 def _draw_swarm(possible: list[Kind], rng: Random) -> Swarm:
     """Choose a random subset of fault kinds for one plan, each with a weight (swarm testing)."""
-    groups = _random_subset(list(dict.fromkeys(kind.group for kind in possible)), rng)
+    groups = _random_subset(list(dict.fromkeys(kind.family for kind in possible)), rng)
     swarm: Swarm = []
     for group in groups:
-        variants = _random_subset([kind for kind in possible if kind.group == group], rng)
+        variants = _random_subset([kind for kind in possible if kind.family == group], rng)
         weighted = [(kind, 1 + rng.randrange(9)) for kind in variants]
         swarm.append((weighted, 1 + rng.randrange(9)))
     return swarm
@@ -183,7 +186,7 @@ def _random_subset(options: list[T], rng: Random) -> list[T]:
     return [one for one in options if rng.randrange(2)] or [rng.choice(options)]
 
 
-def _draw_number(spec: NemesisSpec, swarm: Swarm, rng: Random) -> int:
+def _draw_fault_count(spec: NemesisSpec, swarm: Swarm, rng: Random) -> int:
     least = min(kind.lines for variants, _ in swarm for kind, _ in variants)
     return max(least, 1 + rng.randrange(ceil(spec.intensity * spec.budget)))
 
@@ -193,7 +196,7 @@ def _draw_faults(
 ) -> list[Fault]:
     faults: list[Fault] = []
     while fitting := _within_budget(swarm, number - len(faults)):
-        kind = pick(sampler.rng, pick(sampler.rng, fitting))
+        kind = weighted_choice(sampler.rng, weighted_choice(sampler.rng, fitting))
         for _ in range(_TRIES):
             drawn = kind.sample(sampler)
             if downtimes is None or downtimes.admit(drawn):

@@ -34,7 +34,7 @@ from splitbrain.sim.faults.faults import (
     Twin,
 )
 from splitbrain.sim.faults.nemesis_options import NO_OPTIONS, KindOptions
-from splitbrain.sim.faults.nemesis_rng import FaultSampler, pick
+from splitbrain.sim.faults.nemesis_rng import FaultSampler, weighted_choice
 from splitbrain.sim.faults.targets import ALL
 
 Draw = Callable[[FaultSampler], tuple[Fault, ...]]
@@ -69,36 +69,38 @@ class Kind:
     options: KindOptions = NO_OPTIONS
 
     @property
-    def word(self) -> str:
+    def keyword(self) -> str:
         """The fault keyword without the variant: ``partition`` for ``partition:ring``."""
         return self.name.partition(":")[0]
 
     @property
-    def group(self) -> tuple[str, KindOptions]:
+    def family(self) -> tuple[str, KindOptions]:
         """A key shared by related fault kinds, such as all shapes of partition.
 
         For each random plan, the nemesis first selects groups, and then fault kinds within each
         group.
         """
-        return self.name if self.base else self.word, self.options
+        return self.name if self.base else self.keyword, self.options
 
     @property
-    def labels(self) -> list[str]:
+    def coverage_labels(self) -> list[str]:
         """The names under which coverage reports count faults of this kind."""
-        return [after.label(self.word) for after in self.options.after] or [self.base or self.name]
+        return [after.label(self.keyword) for after in self.options.after] or [
+            self.base or self.name
+        ]
 
     @property
     def needs_named_targets(self) -> bool:
         """Whether this kind of fault must name its target nodes before the run starts."""
         return self.name in ("recover", "resume", "twin")
 
-    def accepts(self, option: str) -> bool:
+    def accepts_option(self, option: str) -> bool:
         """Return whether this kind of fault supports the given scenario-file option."""
         return {
             "targets": self.name not in _WITHOUT_TARGETS,
             "for": self.name not in _WITHOUT_DURATION,
             "by": self.name == _LATE_DUPLICATE,
-            "escape": self.word == "crash",
+            "escape": self.keyword == "crash",
         }.get(option, self.lines == 1 and not self.needs_named_targets)
 
     def sample(self, sampler: FaultSampler) -> tuple[Fault, ...]:
@@ -112,157 +114,174 @@ class Kind:
         (fault,) = faults
         if self.options.escape and isinstance(fault, Crash):
             fault = replace(fault, escape=sampler.rng.randrange(len(sampler.nodes)))
-        return (sampler.triggered(fault, down=self.down),)
+        return (sampler.with_trigger(fault, down=self.down),)
 
 
 # -- nodes and clocks -----------------------------------------------------------------------------
 
 
-def _crash(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Crash(**sampler.lasting(), targets=sampler.targets(sampler.most_down)),)
+def _draw_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (Crash(**sampler.timing(), targets=sampler.targets(sampler.max_down)),)
 
 
-def _permanent_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
+def _draw_permanent_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
     # Named nodes, because a target that is unknown until run time excludes every later crash.
-    targets = sampler.targets(sampler.most_permanent, fixed=True)
-    return (Crash(at_us=sampler.moment(), targets=targets),)
+    targets = sampler.targets(sampler.max_permanent, fixed=True)
+    return (Crash(at_us=sampler.start_time(), targets=targets),)
 
 
-def _instant_restart(sampler: FaultSampler) -> tuple[Fault, ...]:
-    at_us = sampler.moment()
-    return (Crash(at_us=at_us, until_us=at_us + 1, targets=sampler.targets(sampler.most_down)),)
+def _draw_instant_restart(sampler: FaultSampler) -> tuple[Fault, ...]:
+    at_us = sampler.start_time()
+    return (Crash(at_us=at_us, until_us=at_us + 1, targets=sampler.targets(sampler.max_down)),)
 
 
-def _escape(sampler: FaultSampler) -> tuple[Fault, ...]:
+def _draw_mid_step_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
     escape = sampler.rng.randrange(len(sampler.nodes))
-    return (Crash(**sampler.lasting(), targets=sampler.targets(sampler.most_down), escape=escape),)
+    return (Crash(**sampler.timing(), targets=sampler.targets(sampler.max_down), escape=escape),)
 
 
-def _crash_loop(sampler: FaultSampler) -> tuple[Fault, ...]:
-    window = sampler.lasting()
+def _draw_crash_loop(sampler: FaultSampler) -> tuple[Fault, ...]:
+    window = sampler.timing()
     length = (window["until_us"] or sampler.end_us) - window["at_us"]
-    period = max(2, length // sampler.grain_us // (2 + sampler.rng.randrange(7)))
+    period = max(2, length // sampler.granularity_us // (2 + sampler.rng.randrange(7)))
     down = 1 + sampler.rng.randrange(period - 1)
-    times = {"down_us": down * sampler.grain_us, "up_us": (period - down) * sampler.grain_us}
-    return (CrashLoop(**window, targets=sampler.targets(sampler.most_down), **times),)
+    times = {
+        "down_us": down * sampler.granularity_us,
+        "up_us": (period - down) * sampler.granularity_us,
+    }
+    return (CrashLoop(**window, targets=sampler.targets(sampler.max_down), **times),)
 
 
-def _pause(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Pause(**sampler.lasting(), targets=sampler.targets(sampler.most_down)),)
+def _draw_pause(sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (Pause(**sampler.timing(), targets=sampler.targets(sampler.max_down)),)
 
 
-def _pair(
+def _draw_start_and_end(
     first: type[Crash] | type[Pause], second: type[Recover] | type[Resume], sampler: FaultSampler
 ) -> tuple[Fault, ...]:
     at_us, until_us = sampler.window()
-    targets = sampler.targets(sampler.most_down, fixed=True)
+    targets = sampler.targets(sampler.max_down, fixed=True)
     return first(at_us=at_us, targets=targets), second(at_us=until_us, targets=targets)
 
 
-def _slow(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Slow(**sampler.lasting(), targets=sampler.anyone(), factor=1 + sampler.scaled(99)),)
+def _draw_slowdown(sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (
+        Slow(
+            **sampler.timing(),
+            targets=sampler.any_targets(),
+            factor=1 + sampler.scaled_by_intensity(99),
+        ),
+    )
 
 
-def _clock_offset(sampler: FaultSampler) -> tuple[Fault, ...]:
-    by_us = sampler.signed(MS * sampler.magnitude(4))
-    return (ClockOffset(**sampler.lasting(), targets=sampler.anyone(), by_us=by_us),)
+def _draw_clock_offset(sampler: FaultSampler) -> tuple[Fault, ...]:
+    by_us = sampler.with_random_sign(MS * sampler.magnitude(4))
+    return (ClockOffset(**sampler.timing(), targets=sampler.any_targets(), by_us=by_us),)
 
 
-def _clock_drift(sampler: FaultSampler) -> tuple[Fault, ...]:
-    ppm = sampler.signed(10 * sampler.magnitude(4))
-    return (ClockDrift(**sampler.lasting(), targets=sampler.anyone(), ppm=ppm),)
+def _draw_clock_drift(sampler: FaultSampler) -> tuple[Fault, ...]:
+    ppm = sampler.with_random_sign(10 * sampler.magnitude(4))
+    return (ClockDrift(**sampler.timing(), targets=sampler.any_targets(), ppm=ppm),)
 
 
-def _clock_step(sampler: FaultSampler) -> tuple[Fault, ...]:
-    by_us = sampler.signed(MS * sampler.magnitude(4))
-    return (ClockStep(at_us=sampler.moment(), targets=sampler.anyone(), by_us=by_us),)
+def _draw_clock_step(sampler: FaultSampler) -> tuple[Fault, ...]:
+    by_us = sampler.with_random_sign(MS * sampler.magnitude(4))
+    return (ClockStep(at_us=sampler.start_time(), targets=sampler.any_targets(), by_us=by_us),)
 
 
-def _twin(sampler: FaultSampler) -> tuple[Fault, ...]:
-    nodes = sampler.shuffled()
-    node = sampler.one()[0].name if sampler.pool else nodes[0]
+def _draw_twin(sampler: FaultSampler) -> tuple[Fault, ...]:
+    nodes = sampler.shuffled_nodes()
+    node = sampler.single_target()[0].name if sampler.target_pool else nodes[0]
     others = [other for other in nodes if other != node]
     sides = [1 + sampler.rng.randrange(2), *(sampler.rng.randrange(3) for _ in others[1:])]
     second, both = (
-        sampler.named(peer for peer, side in zip(others, sides, strict=True) if side == one)
+        sampler.as_targets(peer for peer, side in zip(others, sides, strict=True) if side == one)
         for one in (1, 2)
     )
-    window, targets = sampler.lasting(), sampler.named([node])
+    window, targets = sampler.timing(), sampler.as_targets([node])
     return (Twin(**window, targets=targets, talks_to=second, both_talk_to=both),)
 
 
 # -- the network ----------------------------------------------------------------------------------
 
 
-def _groups(sampler: FaultSampler) -> tuple[Targets, ...]:
-    nodes = sampler.shuffled()
+def _draw_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
+    nodes = sampler.shuffled_nodes()
     parts = 3 if len(nodes) > 2 and sampler.chance(4) else 2
     cuts = sorted(sampler.rng.sample(range(1, len(nodes)), parts - 1))
     bounds = zip([0, *cuts], [*cuts, len(nodes)], strict=True)
-    return tuple(sampler.named(nodes[low:high]) for low, high in bounds)
+    return tuple(sampler.as_targets(nodes[low:high]) for low, high in bounds)
 
 
-def _one_way(sampler: FaultSampler) -> tuple[Targets, ...]:
-    nodes = sampler.shuffled()
+def _draw_one_way_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
+    nodes = sampler.shuffled_nodes()
     cut = 1 + sampler.rng.randrange(len(nodes) - 1)
     end = cut + 1 + sampler.rng.randrange(len(nodes) - cut)
-    return sampler.named(nodes[:cut]), sampler.named(nodes[cut:end])
+    return sampler.as_targets(nodes[:cut]), sampler.as_targets(nodes[cut:end])
 
 
 _PARTITION_SHAPES: Mapping[Shape, tuple[int, Callable[[FaultSampler], tuple[Targets, ...]]]] = {
-    "groups": (2, _groups),
-    "one_way": (2, _one_way),
-    "isolate": (2, lambda sampler: (sampler.anyone(),)),
-    "majority": (3, lambda sampler: (sampler.one(),)),
-    "minority": (3, lambda sampler: (sampler.one(),)),
+    "groups": (2, _draw_groups),
+    "one_way": (2, _draw_one_way_groups),
+    "isolate": (2, lambda sampler: (sampler.any_targets(),)),
+    "majority": (3, lambda sampler: (sampler.single_target(),)),
+    "minority": (3, lambda sampler: (sampler.single_target(),)),
     "ring": (4, lambda sampler: ()),
-    "bridge": (3, lambda sampler: (sampler.one(),) if sampler.pool or sampler.chance(2) else ()),
+    "bridge": (
+        3,
+        lambda sampler: (
+            (sampler.single_target(),) if sampler.target_pool or sampler.chance(2) else ()
+        ),
+    ),
     "halves": (2, lambda sampler: ()),
 }
 """For each partition shape: the minimum cluster size and a function that draws its groups."""
 
 
-def _partition(shape: Shape, sampler: FaultSampler) -> tuple[Fault, ...]:
+def _draw_partition(shape: Shape, sampler: FaultSampler) -> tuple[Fault, ...]:
     groups = _PARTITION_SHAPES[shape][1](sampler)
     keep = sampler.chance(4)
-    return (Partition(**sampler.lasting(), shape=shape, groups=groups, keep_in_flight=keep),)
+    return (Partition(**sampler.timing(), shape=shape, groups=groups, keep_in_flight=keep),)
 
 
-def _endpoints(sampler: FaultSampler) -> dict[str, Any]:
+def _draw_endpoints(sampler: FaultSampler) -> dict[str, Any]:
     """Draw the ``src``, ``dst`` and ``both`` fields of a Link or Hold fault."""
-    if sampler.pool:
-        senders, receivers = sampler.rng.sample([sampler.anyone(), (ALL,)], 2)
+    if sampler.target_pool:
+        senders, receivers = sampler.rng.sample([sampler.any_targets(), (ALL,)], 2)
         return {"src": senders, "dst": receivers, "both": not sampler.chance(3)}
-    where = pick(sampler.rng, [("everywhere", 1), ("around", 2), ("between", 2)])
+    where = weighted_choice(sampler.rng, [("everywhere", 1), ("around", 2), ("between", 2)])
     if where == "everywhere":
         return {"src": (ALL,), "dst": (ALL,)}
     both = not sampler.chance(3)
     if where == "around":
-        return {"src": sampler.anyone(), "dst": (ALL,), "both": both}
+        return {"src": sampler.any_targets(), "dst": (ALL,), "both": both}
     src, dst = sampler.rng.sample(sampler.nodes, 2)
-    return {"src": sampler.named([src]), "dst": sampler.named([dst]), "both": both}
+    return {"src": sampler.as_targets([src]), "dst": sampler.as_targets([dst]), "both": both}
 
 
-def _delay(sampler: FaultSampler) -> dict[str, Any]:
+def _draw_delay(sampler: FaultSampler) -> dict[str, Any]:
     delay_us = MS * sampler.magnitude(3)
     return {"delay_us": delay_us, "jitter_us": delay_us * sampler.rng.randrange(11) // 10}
 
 
 _EFFECTS: Mapping[str, Callable[[FaultSampler], dict[str, Any]]] = {
-    "loss": lambda sampler: {"loss": sampler.share()},
-    "delay": _delay,
-    "duplicate": lambda sampler: {"duplicate": sampler.share()},
-    "corrupt": lambda sampler: {"corrupt": sampler.share()},
-    "corrupt-deliver": lambda sampler: {"corrupt": sampler.share(), "corrupt_mode": "deliver"},
+    "loss": lambda sampler: {"loss": sampler.probability()},
+    "delay": _draw_delay,
+    "duplicate": lambda sampler: {"duplicate": sampler.probability()},
+    "corrupt": lambda sampler: {"corrupt": sampler.probability()},
+    "corrupt-deliver": lambda sampler: {
+        "corrupt": sampler.probability(),
+        "corrupt_mode": "deliver",
+    },
     "reorder": lambda sampler: {
-        "reorder": sampler.share(),
+        "reorder": sampler.probability(),
         "reorder_us": MS * sampler.magnitude(3),
     },
 }
 
 
-def _link(effect: str, sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Link(**sampler.lasting(), **_endpoints(sampler), **_EFFECTS[effect](sampler)),)
+def _draw_link_fault(effect: str, sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (Link(**sampler.timing(), **_draw_endpoints(sampler), **_EFFECTS[effect](sampler)),)
 
 
 def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
@@ -278,40 +297,42 @@ def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
     return replace(sampler, options=replace(sampler.options, by_us=(by_us, by_us)))
 
 
-def _late_duplicate(sampler: FaultSampler) -> tuple[Fault, ...]:
-    share, by_us = sampler.share(), sampler.duration(sampler.options.by_us or _LATE_BY_US)
-    return (Link(**sampler.lasting(), **_endpoints(sampler), duplicate=share, duplicate_us=by_us),)
+def _draw_late_duplicate(sampler: FaultSampler) -> tuple[Fault, ...]:
+    share, by_us = sampler.probability(), sampler.duration(sampler.options.by_us or _LATE_BY_US)
+    return (
+        Link(**sampler.timing(), **_draw_endpoints(sampler), duplicate=share, duplicate_us=by_us),
+    )
 
 
-def _hold(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Hold(**sampler.lasting(), **_endpoints(sampler)),)
+def _draw_hold(sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (Hold(**sampler.timing(), **_draw_endpoints(sampler)),)
 
 
-def _release(sampler: FaultSampler) -> tuple[Fault, ...]:
+def _draw_hold_and_release(sampler: FaultSampler) -> tuple[Fault, ...]:
     at_us, until_us = sampler.window()
-    return Hold(at_us=at_us, **_endpoints(sampler)), Release(at_us=until_us)
+    return Hold(at_us=at_us, **_draw_endpoints(sampler)), Release(at_us=until_us)
 
 
 # -- disks ----------------------------------------------------------------------------------------
 
 
-def _disk(kind: DiskKind, sampler: FaultSampler) -> tuple[Fault, ...]:
+def _draw_disk_fault(kind: DiskKind, sampler: FaultSampler) -> tuple[Fault, ...]:
     """Draw a disk fault that has a duration and does not itself crash the node."""
     delay_us = MS * sampler.magnitude(3) if kind == "slow" else 0
-    return (Disk(**sampler.lasting(), targets=sampler.anyone(), kind=kind, delay_us=delay_us),)
+    return (Disk(**sampler.timing(), targets=sampler.any_targets(), kind=kind, delay_us=delay_us),)
 
 
-def _full(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Disk(**sampler.lasting(), targets=sampler.targets(sampler.most_down), kind="full"),)
+def _draw_full_disk(sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (Disk(**sampler.timing(), targets=sampler.targets(sampler.max_down), kind="full"),)
 
 
-def _corrupt(sampler: FaultSampler) -> tuple[Fault, ...]:
-    targets, detected = sampler.targets(sampler.most_down), sampler.chance(2)
-    return (Disk(at_us=sampler.moment(), targets=targets, kind="corrupt", detected=detected),)
+def _draw_disk_corruption(sampler: FaultSampler) -> tuple[Fault, ...]:
+    targets, detected = sampler.targets(sampler.max_down), sampler.chance(2)
+    return (Disk(at_us=sampler.start_time(), targets=targets, kind="corrupt", detected=detected),)
 
 
-def _wipe(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Disk(at_us=sampler.moment(), targets=sampler.anyone(), kind="wipe"),)
+def _draw_disk_wipe(sampler: FaultSampler) -> tuple[Fault, ...]:
+    return (Disk(at_us=sampler.start_time(), targets=sampler.any_targets(), kind="wipe"),)
 
 
 # -- the table ------------------------------------------------------------------------------------
@@ -321,43 +342,51 @@ _DATA_LOSS = "data loss is permanent"
 _STAYS_DOWN = "the nodes it crashes stay down"
 
 _ALL_KINDS = (
-    Kind("crash", _crash, down=True),
-    Kind("crash:escape", _escape, down=True),
-    Kind("recover", partial(_pair, Crash, Recover), lines=2, down=True, harm=_OPEN_ENDED),
-    Kind("crash_loop", _crash_loop, down=True),
-    Kind("pause", _pause, down=True),
-    Kind("resume", partial(_pair, Pause, Resume), lines=2, down=True, harm=_OPEN_ENDED),
-    Kind("slow", _slow),
-    Kind("clock_offset", _clock_offset),
-    Kind("clock_drift", _clock_drift, harm="the accumulated clock skew is permanent"),
-    Kind("clock_step", _clock_step, harm="the clock jump is permanent"),
+    Kind("crash", _draw_crash, down=True),
+    Kind("crash:escape", _draw_mid_step_crash, down=True),
+    Kind(
+        "recover",
+        partial(_draw_start_and_end, Crash, Recover),
+        lines=2,
+        down=True,
+        harm=_OPEN_ENDED,
+    ),
+    Kind("crash_loop", _draw_crash_loop, down=True),
+    Kind("pause", _draw_pause, down=True),
+    Kind(
+        "resume", partial(_draw_start_and_end, Pause, Resume), lines=2, down=True, harm=_OPEN_ENDED
+    ),
+    Kind("slow", _draw_slowdown),
+    Kind("clock_offset", _draw_clock_offset),
+    Kind("clock_drift", _draw_clock_drift, harm="the accumulated clock skew is permanent"),
+    Kind("clock_step", _draw_clock_step, harm="the clock jump is permanent"),
     *(
-        Kind(f"partition:{shape}", partial(_partition, shape), nodes=nodes)
+        Kind(f"partition:{shape}", partial(_draw_partition, shape), nodes=nodes)
         for shape, (nodes, _) in _PARTITION_SHAPES.items()
     ),
     *(
-        Kind(f"link:{effect}", partial(_link, effect), nodes=2)
+        Kind(f"link:{effect}", partial(_draw_link_fault, effect), nodes=2)
         for effect in _EFFECTS
         if effect != "corrupt-deliver"
     ),
     Kind(
         "link:corrupt-deliver",
-        partial(_link, "corrupt-deliver"),
+        partial(_draw_link_fault, "corrupt-deliver"),
         nodes=2,
         harm="a node may keep a corrupted value",
     ),
-    Kind("hold", _hold, nodes=2),
-    Kind("release", _release, nodes=2, lines=2, harm=_OPEN_ENDED),
-    Kind("disk:slow", partial(_disk, "slow")),
-    Kind("disk:lose-unsynced", partial(_disk, "lose-unsynced"), harm=_DATA_LOSS),
-    Kind("disk:torn", partial(_disk, "torn"), harm=_DATA_LOSS),
-    Kind("disk:corrupt", _corrupt, down=True, harm=_DATA_LOSS),
-    Kind("disk:full", _full, down=True, harm=_STAYS_DOWN),
-    Kind("disk:wipe", _wipe, harm=_DATA_LOSS),
-    Kind("twin", _twin, nodes=2, down=True, asked=True),
-    Kind(PERMANENT_CRASH, _permanent_crash, down=True, asked=True, base="crash"),
-    Kind("crash:instant", _instant_restart, down=True, asked=True, base="crash"),
-    Kind(_LATE_DUPLICATE, _late_duplicate, nodes=2, asked=True, base="link:duplicate"),
+    Kind("hold", _draw_hold, nodes=2),
+    Kind("release", _draw_hold_and_release, nodes=2, lines=2, harm=_OPEN_ENDED),
+    Kind("disk:slow", partial(_draw_disk_fault, "slow")),
+    Kind("disk:lose-unsynced", partial(_draw_disk_fault, "lose-unsynced"), harm=_DATA_LOSS),
+    Kind("disk:torn", partial(_draw_disk_fault, "torn"), harm=_DATA_LOSS),
+    Kind("disk:corrupt", _draw_disk_corruption, down=True, harm=_DATA_LOSS),
+    Kind("disk:full", _draw_full_disk, down=True, harm=_STAYS_DOWN),
+    Kind("disk:wipe", _draw_disk_wipe, harm=_DATA_LOSS),
+    Kind("twin", _draw_twin, nodes=2, down=True, asked=True),
+    Kind(PERMANENT_CRASH, _draw_permanent_crash, down=True, asked=True, base="crash"),
+    Kind("crash:instant", _draw_instant_restart, down=True, asked=True, base="crash"),
+    Kind(_LATE_DUPLICATE, _draw_late_duplicate, nodes=2, asked=True, base="link:duplicate"),
 )
 _WITHOUT_TARGETS = ("partition:groups", "partition:one_way", "partition:ring", "partition:halves")
 _WITHOUT_DURATION = (PERMANENT_CRASH, "crash:instant", "clock_step", "disk:corrupt", "disk:wipe")

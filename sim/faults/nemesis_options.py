@@ -74,7 +74,7 @@ def _parse_entry(value: object, scope: PlanScope) -> tuple[str, KindOptions]:
         return value, NO_OPTIONS
     fields = Fields(value, _KEYS, "a kind of fault")
     scope = replace(scope, triggered="after" in fields.value)
-    name = fields.need("kind", str, "a kind of fault such as crash")
+    name = fields.require("kind", str, "a kind of fault such as crash")
     options = KindOptions(
         targets=fields.read("targets", partial(_parse_pool, scope=scope), ()),
         for_us=fields.read("for", _parse_range, None),
@@ -88,7 +88,7 @@ def _parse_entry(value: object, scope: PlanScope) -> tuple[str, KindOptions]:
             fields.errors.append(
                 FieldError(fields.value[key], f"{key} only with after", path=(key,))
             )
-    fields.done()
+    fields.raise_errors()
     return name, options
 
 

@@ -19,7 +19,7 @@ T = TypeVar("T")
 Domains = Mapping[str, Mapping[str, Sequence[str]]]
 
 
-def pick(rng: Random, weighted: Sequence[tuple[T, int]]) -> T:
+def weighted_choice(rng: Random, weighted: Sequence[tuple[T, int]]) -> T:
     """Choose a value with probability proportional to its integer weight."""
     drawn = rng.randrange(sum(weight for _, weight in weighted))
     for value, weight in weighted:
@@ -44,12 +44,12 @@ class FaultSampler:
     start_us: int
     stop_us: int
     end_us: int
-    most_down: int
+    max_down: int
     endless: bool
     roles: tuple[str, ...] = ()
     sole_roles: tuple[str, ...] = ()
     domains: Domains
-    most_permanent: int = 0
+    max_permanent: int = 0
     options: KindOptions = NO_OPTIONS
 
     # -- sizes --------------------------------------------------------------------------------
@@ -58,26 +58,26 @@ class FaultSampler:
         """Return True with probability 1 / ``one_in``."""
         return self.rng.randrange(one_in) == 0
 
-    def scaled(self, top: int) -> int:
+    def scaled_by_intensity(self, top: int) -> int:
         """Draw an integer from 1 to ``top * intensity``."""
         return 1 + self.rng.randrange(max(1, int(top * self.intensity)))
 
-    def share(self) -> float:
+    def probability(self) -> float:
         """Draw a random probability that is a multiple of 0.01."""
-        return self.scaled(100) / 100
+        return self.scaled_by_intensity(100) / 100
 
     def magnitude(self, powers: int) -> int:
         """Draw a random number d * 10**k, with d uniform in 1..9 and k uniform below ``powers``."""
         return int(10 ** self.rng.randrange(powers)) * (1 + self.rng.randrange(9))
 
-    def signed(self, size: int) -> int:
+    def with_random_sign(self, size: int) -> int:
         """Return ``size`` with a random sign."""
         return size if self.chance(2) else -size
 
     # -- time ---------------------------------------------------------------------------------
 
     @property
-    def grain_us(self) -> int:
+    def granularity_us(self) -> int:
         """The granularity of random fault times, in µs.
 
         It is 1 ms to keep plans readable, or 1 µs if faults are confined to a period shorter than 1
@@ -85,12 +85,12 @@ class FaultSampler:
         """
         return MS if self.stop_us - self.start_us >= SECOND else 1
 
-    def moment(self) -> int:
+    def start_time(self) -> int:
         """Draw a fault's start time."""
         if self.options.after and self.chance(3):  # some events occur only early in a run
             return self.start_us
-        steps = -(-(self.stop_us - self.start_us) // self.grain_us)
-        return self.start_us + self.grain_us * self.rng.randrange(steps)
+        steps = -(-(self.stop_us - self.start_us) // self.granularity_us)
+        return self.start_us + self.granularity_us * self.rng.randrange(steps)
 
     def duration(self, span: Range) -> int:
         """Draw a random duration in µs from a range.
@@ -102,15 +102,15 @@ class FaultSampler:
 
     def window(self) -> tuple[int, int]:
         """Draw a fault's start and end times. Short and long faults are about equally likely."""
-        at_us = self.moment()
+        at_us = self.start_time()
         if self.options.for_us is not None:
             return at_us, min(at_us + self.duration(self.options.for_us), self.end_us)
         half = int((self.end_us - self.start_us) * self.intensity) // 2
-        longest = max(1, (half // self.grain_us) >> self.rng.randrange(5))
-        length = self.grain_us * (1 + self.rng.randrange(longest))
+        longest = max(1, (half // self.granularity_us) >> self.rng.randrange(5))
+        length = self.granularity_us * (1 + self.rng.randrange(longest))
         return at_us, min(at_us + length, self.end_us)
 
-    def lasting(self) -> dict[str, Any]:
+    def timing(self) -> dict[str, Any]:
         """Draw a fault's start time ``at_us`` and end time ``until_us``.
 
         If ``endless`` is true, the end time may be None, meaning that the fault never ends.
@@ -119,7 +119,7 @@ class FaultSampler:
         ends = not self.endless or self.options.for_us is not None or not self.chance(8)
         return {"at_us": at_us, "until_us": until_us if ends else None}
 
-    def triggered(self, fault: Fault, *, down: bool) -> Fault:
+    def with_trigger(self, fault: Fault, *, down: bool) -> Fault:
         """Convert a fault with a fixed start time into one triggered by a protocol event.
 
         The fault must still start and end within the period in which the nemesis may inject faults.
@@ -131,87 +131,93 @@ class FaultSampler:
             delay_us=0 if delay_us is None else self.duration(delay_us),
             within_us=self.stop_us - fault.at_us,
             for_us=None if until_us is None else until_us - fault.at_us,
-            max_down=self.most_down if down and self.most_down < len(self.nodes) else None,
+            max_down=self.max_down if down and self.max_down < len(self.nodes) else None,
         )
         return replace(fault, after=after, until_us=None if until_us is None else self.end_us)
 
     # -- targets ------------------------------------------------------------------------------
 
     @property
-    def pool(self) -> Targets:
+    def target_pool(self) -> Targets:
         """The targets from which the current kind of fault must choose; empty if unrestricted."""
         pool = self.options.targets or ((TRIGGER,) if self.options.after else ())
-        expanded = (self.named(self.nodes) if one == ALL else (one,) for one in pool)
+        expanded = (self.as_targets(self.nodes) if one == ALL else (one,) for one in pool)
         return tuple(dict.fromkeys(target for targets in expanded for target in targets))
 
-    def _from_pool(self, most: int) -> Targets:
-        names = [target.name for target in self.pool if target.kind == "node"]
-        most = min(most, len(names))
-        if most > 1 and self.chance(5):
-            return self.named(self.rng.sample(names, 2 + self.rng.randrange(most - 1)))
-        return (self.rng.choice(self.pool),)
+    def _from_pool(self, max_nodes: int) -> Targets:
+        names = [target.name for target in self.target_pool if target.kind == "node"]
+        max_nodes = min(max_nodes, len(names))
+        if max_nodes > 1 and self.chance(5):
+            return self.as_targets(self.rng.sample(names, 2 + self.rng.randrange(max_nodes - 1)))
+        return (self.rng.choice(self.target_pool),)
 
-    def targets(self, most: int, *, fixed: bool = False) -> Targets:
-        """Draw fault targets that select at most ``most`` nodes.
+    def targets(self, max_nodes: int, *, fixed: bool = False) -> Targets:
+        """Draw fault targets that select at most ``max_nodes`` nodes.
 
         If ``fixed`` is true, avoid targets that are resolved at run time (roles and ``random``).
         """
-        if self.pool:
-            return self._from_pool(most)
-        options = [("node", 8), *([("nodes", 2)] if most > 1 else [])]
-        options += [(kind, 1) for kind in self.domains if self._fitting(kind, most)]
-        if most >= len(self.nodes):
+        if self.target_pool:
+            return self._from_pool(max_nodes)
+        options = [("node", 8), *([("nodes", 2)] if max_nodes > 1 else [])]
+        options += [
+            (kind, 1) for kind in self.domains if self._domains_within_limit(kind, max_nodes)
+        ]
+        if max_nodes >= len(self.nodes):
             options.append(("all", 1))
         if not fixed:
             options.append(("random", 2))
-            options += [("role", 4)] if self._roles(most) else []
-        return self._targets(pick(self.rng, options), most)
+            options += [("role", 4)] if self._roles_within_limit(max_nodes) else []
+        return self._targets_of_kind(weighted_choice(self.rng, options), max_nodes)
 
-    def _targets(self, kind: str, most: int) -> Targets:
+    def _targets_of_kind(self, kind: str, max_nodes: int) -> Targets:
         rng = self.rng
         if kind == "node":
-            return self.named([rng.choice(self.nodes)])
+            return self.as_targets([rng.choice(self.nodes)])
         if kind == "nodes":
-            return self.named(rng.sample(self.nodes, 2 + rng.randrange(most - 1)))
+            return self.as_targets(rng.sample(self.nodes, 2 + rng.randrange(max_nodes - 1)))
         if kind == "random":
-            return (Target("random", count=1 + rng.randrange(most)),)
+            return (Target("random", count=1 + rng.randrange(max_nodes)),)
         if kind == "all":
             return (ALL,)
-        names = self._roles(most) if kind == "role" else self._fitting(kind, most)
+        names = (
+            self._roles_within_limit(max_nodes)
+            if kind == "role"
+            else self._domains_within_limit(kind, max_nodes)
+        )
         return (Target(cast(TargetKind, kind), rng.choice(names)),)
 
-    def _fitting(self, kind: str, most: int) -> list[str]:
-        return [name for name, nodes in self.domains[kind].items() if 1 <= len(nodes) <= most]
+    def _domains_within_limit(self, kind: str, max_nodes: int) -> list[str]:
+        return [name for name, nodes in self.domains[kind].items() if 1 <= len(nodes) <= max_nodes]
 
-    def _roles(self, most: int) -> tuple[str, ...]:
-        """Return the roles (such as leader) that no more than ``most`` nodes can hold at once."""
-        if most >= len(self.nodes):
+    def _roles_within_limit(self, max_nodes: int) -> tuple[str, ...]:
+        """Return the roles (such as leader) that at most ``max_nodes`` nodes can hold at once."""
+        if max_nodes >= len(self.nodes):
             return self.roles
         return tuple(role for role in self.roles if role in self.sole_roles)
 
-    def named(self, nodes: Iterable[str]) -> Targets:
+    def as_targets(self, nodes: Iterable[str]) -> Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
         chosen = tuple(nodes)
         return tuple(Target("node", node) for node in self.nodes if node in chosen)
 
-    def one(self) -> Targets:
+    def single_target(self) -> Targets:
         """Draw a fault target that selects one node: by id, by role, or at random."""
-        if self.pool:
+        if self.target_pool:
             return self._from_pool(1)
         options = [("node", 4), ("random", 1), *([("role", 3)] if self.roles else [])]
-        kind = pick(self.rng, options)
+        kind = weighted_choice(self.rng, options)
         if kind == "role":
             return (Target("role", self.rng.choice(self.roles)),)
-        return self._targets(kind, 1)
+        return self._targets_of_kind(kind, 1)
 
-    def anyone(self) -> Targets:
+    def any_targets(self) -> Targets:
         """Draw fault targets that may select any number of nodes.
 
         Use this for faults that leave their target nodes running.
         """
         return self.targets(len(self.nodes))
 
-    def shuffled(self) -> list[str]:
+    def shuffled_nodes(self) -> list[str]:
         """Return the nodes in random order."""
         nodes = list(self.nodes)
         self.rng.shuffle(nodes)

@@ -27,7 +27,7 @@ EXCLUDED_FROM_LIVENESS: Mapping[str, str] = {
 }
 """Fault kinds that liveness mode never generates, each with the reason."""
 
-FAULT_KEYWORDS = tuple(dict.fromkeys(kind.word for kind in KINDS.values()))
+FAULT_KEYWORDS = tuple(dict.fromkeys(kind.keyword for kind in KINDS.values()))
 
 
 BUDGET_MAX = 10_000
@@ -71,11 +71,11 @@ class NemesisSpec:
     interval_us: int | None = None
 
     def __post_init__(self) -> None:
-        errors = [*self._amount_errors(), *self._kind_errors(), *self._time_errors()]
+        errors = [*self._limit_errors(), *self._kind_errors(), *self._time_errors()]
         if errors:
             raise FieldErrors(errors)
 
-    def _amount_errors(self) -> Iterable[FieldError]:
+    def _limit_errors(self) -> Iterable[FieldError]:
         if not 0 < self.intensity <= 1:
             allowed = 'a number above 0 and at most 1, or a percentage such as "50%"'
             yield FieldError(self.intensity, allowed, path=("intensity",))
@@ -113,7 +113,7 @@ class NemesisSpec:
     def _option_errors(self, name: str, options: KindOptions) -> Iterable[FieldError]:
         kinds = [kind for kind in kinds_named(name) if self.mode == "safety" or _heals(kind)]
         for key, given in options.to_value().items():
-            if not any(kind.accepts(key) for kind in kinds):
+            if not any(kind.accepts_option(key) for kind in kinds):
                 yield FieldError(given, f"no '{key}', which does not apply to {name}", path=(key,))
         limited = self.mode == "liveness" or self.max_down is not None or name == PERMANENT_CRASH
         for role in (target.name for target in options.targets if target.kind == "role"):
@@ -137,7 +137,7 @@ class NemesisSpec:
             )
             if self.interval_us < least:
                 yield FieldError(given, f"at least {format_duration(least)}", path=("interval",))
-            if self.triggered:
+            if self.has_triggers:
                 yield FieldError(given, "interval only without `after`", path=("interval",))
         if self.heal_at_us is None:
             return
@@ -155,7 +155,7 @@ class NemesisSpec:
         return list(zip(names, self.options or [NO_OPTIONS] * len(names), strict=True))
 
     @property
-    def triggered(self) -> bool:
+    def has_triggers(self) -> bool:
         """Whether the nemesis is configured to start any faults in response to protocol events."""
         return any(options.after for options in self.options)
 
@@ -164,7 +164,7 @@ class NemesisSpec:
         """The latest possible end time of a generated fault."""
         return self.stop_us if self.heal_at_us is None else self.heal_at_us
 
-    def most_down(self, nodes: int) -> int | None:
+    def down_limit(self, nodes: int) -> int | None:
         """Return how many nodes may be down at once in a cluster of size ``nodes``.
 
         Return None if there is no limit.
@@ -173,14 +173,14 @@ class NemesisSpec:
             return min(self.max_down, nodes)
         return (nodes - 1) // 2 if self.mode == "liveness" else None
 
-    def most_permanent(self, nodes: int) -> int | None:
+    def permanent_limit(self, nodes: int) -> int | None:
         """Return how many nodes may crash and never recover.
 
         Return None if the fault kind ``crash:permanent`` is not enabled.
         """
         if PERMANENT_CRASH not in (self.kinds or ()):
             return None
-        limit = self.most_down(nodes)
+        limit = self.down_limit(nodes)
         if self.max_permanent is None:
             return (nodes - 1) // 2 if limit is None else limit
         return min(self.max_permanent, nodes if limit is None else limit)
@@ -238,7 +238,7 @@ def kinds_named(name: str, options: KindOptions = NO_OPTIONS) -> list[Kind]:
     return [
         replace(kind, options=options)
         for kind in KINDS.values()
-        if name in (kind.name, kind.group[0]) and all(map(kind.accepts, keys))
+        if name in (kind.name, kind.family[0]) and all(map(kind.accepts_option, keys))
     ]
 
 
@@ -276,7 +276,7 @@ def parse_nemesis(
         "mode": mode,
         "heal_at_us": heal_at_us,
         "intensity": fields.read("intensity", parse_probability, 0.5),
-        "budget": fields.read("budget", partial(parse_whole, least=1, most=BUDGET_MAX), 10),
+        "budget": fields.read("budget", partial(parse_whole, minimum=1, maximum=BUDGET_MAX), 10),
         "kinds": None if kinds is None else tuple(name for name, _ in kinds),
         "options": options if any(one != NO_OPTIONS for one in options) else (),
         "max_permanent": fields.read("max_permanent", parse_whole, None),
@@ -294,7 +294,7 @@ def _parse_stop(fields: Fields, mode: Mode, heal_at_us: int | None, duration_us:
     if default is None and duration_us is not None:
         default = duration_us // 2 if mode == "liveness" else duration_us
     if default is None:
-        return fields.need("stop", parse_duration, 'a time such as "30s"')
+        return fields.require("stop", parse_duration, 'a time such as "30s"')
     return fields.read("stop", parse_duration, default)
 
 

@@ -35,15 +35,17 @@ class NetworkEffects:
     def handlers(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
         return {
-            f.Partition: self._partition,
-            f.Link: self._link,
-            f.Hold: self._hold,
-            f.Release: self._release,
-            f.OneMessage: self._message,
-            f.Twin: self._twin,
+            f.Partition: self._start_partition,
+            f.Link: self._start_link_fault,
+            f.Hold: self._start_hold,
+            f.Release: self._release_all_holds,
+            f.OneMessage: self._start_message_fault,
+            f.Twin: self._start_twin,
         }
 
-    def _rule(self, usage: Usage, rule: Rule, ending: Callable[[], None] | None = None) -> Undo:
+    def _install_rule(
+        self, usage: Usage, rule: Rule, ending: Callable[[], None] | None = None
+    ) -> Undo:
         self.cluster.network.rules.append(rule)
         self.rules[usage.index] = [rule]
 
@@ -55,7 +57,7 @@ class NetworkEffects:
 
         return stop
 
-    def _partition(self, usage: Usage, cause: int) -> Undo:
+    def _start_partition(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         groups = [self._targets.endpoints(targets) for targets in fault.groups]
         usage.targets = tuple(n for group in groups for n in group)
@@ -64,47 +66,48 @@ class NetworkEffects:
         cut.keep_in_flight = fault.keep_in_flight
         if self.cluster.recorder is not None:
             there = dict.fromkeys((*self.cluster.nodes, *usage.targets))
-            self._record(usage, "fault", cut=cut.between(list(there)))
-        return self._rule(usage, cut)
+            self._record(usage, "fault", cut=cut.blocked_links(list(there)))
+        return self._install_rule(usage, cut)
 
-    def _link(self, usage: Usage, cause: int) -> Undo:
+    def _start_link_fault(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
-        pairs = self._pairs(fault)
+        pairs = self._affected_links(fault)
         rule = LinkFaultRule(fault, pairs, self.cluster.streams["faults"], f"fault ({usage.index})")
-        return self._rule(usage, rule)
+        return self._install_rule(usage, rule)
 
-    def _message(self, usage: Usage, cause: int) -> Undo | None:
+    def _start_message_fault(self, usage: Usage, cause: int) -> Undo | None:
         fault = usage.timed
-        pairs, reason = self._pairs(fault), f"message ({usage.index})"
+        pairs, reason = self._affected_links(fault), f"message ({usage.index})"
         if not fault.in_flight:
-            return self._rule(
-                usage, MessageFaultRule(fault, pairs, reason, partial(self._exhaust, usage))
+            return self._install_rule(
+                usage,
+                MessageFaultRule(fault, pairs, reason, partial(self._end_exhausted_fault, usage)),
             )
         usage.touched = change_in_flight(self.cluster, fault, pairs, reason)
         return None
 
-    def _hold(self, usage: Usage, cause: int) -> Undo:
-        rule = HoldRule(self._pairs(usage.timed))
-        return self._rule(usage, rule, lambda: self._release_held(rule))
+    def _start_hold(self, usage: Usage, cause: int) -> Undo:
+        rule = HoldRule(self._affected_links(usage.timed))
+        return self._install_rule(usage, rule, lambda: self._release_held(rule))
 
     def _release_held(self, rule: HoldRule) -> None:
         for envelope in sorted(rule.held, key=lambda e: e.number):  # in the order of sending
-            self.cluster.network.go_on(envelope)
+            self.cluster.network.release_held(envelope)
         rule.held.clear()
 
-    def _release(self, usage: Usage, cause: int) -> None:
+    def _release_all_holds(self, usage: Usage, cause: int) -> None:
         for rule in [r for r in self.cluster.network.rules if isinstance(r, HoldRule)]:
             usage.touched += len(rule.held)
             self.cluster.network.rules.remove(rule)
             self._release_held(rule)
 
-    def _pairs(self, fault: Any) -> frozenset[tuple[NodeId, NodeId]]:
+    def _affected_links(self, fault: Any) -> frozenset[tuple[NodeId, NodeId]]:
         src, dst = self._targets.endpoints(fault.src), self._targets.endpoints(fault.dst)
         pairs = {(a, b) for a in src for b in dst if a != b}
         both = getattr(fault, "both", False)
         return frozenset(pairs | {(b, a) for a, b in pairs} if both else pairs)
 
-    def _twin(self, usage: Usage, cause: int) -> Undo:
+    def _start_twin(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         hit, reason = self._targets.resolve(fault.targets), f"twin ({usage.index})"
         usage.targets = tuple(hit)
@@ -122,7 +125,7 @@ class NetworkEffects:
 
         return stop
 
-    def _exhaust(self, usage: Usage) -> None:
+    def _end_exhausted_fault(self, usage: Usage) -> None:
         """End a message fault early, because it has affected the requested number of messages."""
         usage.used_up_us = self.cluster.now
         self._record(usage, "heal")

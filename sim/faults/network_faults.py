@@ -32,7 +32,7 @@ class PartitionRule(Rule):
         self.reason = "partition"
         self.keep_in_flight = False
 
-    def judge(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "due" and self.keep_in_flight:
             return PASS
         if not self.blocked(envelope.src, envelope.dst):
@@ -40,7 +40,7 @@ class PartitionRule(Rule):
         self.touched += 1
         return Drop(self.reason)
 
-    def between(self, nodes: Sequence[NodeId]) -> list[tuple[list[NodeId], list[NodeId]]]:
+    def blocked_links(self, nodes: Sequence[NodeId]) -> list[tuple[list[NodeId], list[NodeId]]]:
         """List the blocked links as (senders, destinations they cannot reach) pairs."""
         missing: dict[tuple[NodeId, ...], list[NodeId]] = {}
         for src in nodes:
@@ -65,10 +65,10 @@ class PartitionRule(Rule):
         if shape == "bridge":
             bridge = list(groups[0]) if groups else [rng.choice(list(nodes))]
             nodes = [node for node in nodes if node not in bridge]
-        return cls(_separation_test(_sides(shape, groups, nodes, rng), nodes))
+        return cls(_separation_test(_partition_groups(shape, groups, nodes, rng), nodes))
 
 
-def _sides(shape: str, groups: Groups, nodes: Sequence[NodeId], rng: Random) -> Groups:
+def _partition_groups(shape: str, groups: Groups, nodes: Sequence[NodeId], rng: Random) -> Groups:
     """Compute the groups of a partition. Unlisted nodes form an implicit extra group."""
     if shape == "groups":
         return groups
@@ -97,15 +97,15 @@ class LinkFaultRule(Rule):
     def __init__(self, fault: Link, pairs: Pairs, rng: Random, reason: str) -> None:
         self.fault, self.pairs, self.rng, self.reason = fault, pairs, rng, reason
 
-    def judge(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "due" or (envelope.src, envelope.dst) not in self.pairs:
             return PASS
-        verdict = self._draw(envelope)
+        verdict = self._draw_verdict(envelope)
         if verdict is not PASS:
             self.touched += 1
         return verdict
 
-    def _draw(self, envelope: Envelope) -> Verdict:
+    def _draw_verdict(self, envelope: Envelope) -> Verdict:
         fault, random = self.fault, self.rng.random
         if fault.loss and random() < fault.loss:
             return Drop(f"loss ({self.reason})")
@@ -143,7 +143,7 @@ class MessageFaultRule(Rule):
         self.fault, self.pairs, self.reason, self.used_up = fault, pairs, reason, used_up
         self.seen = 0
 
-    def judge(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         fault = self.fault
         if stage == "due" or (envelope.src, envelope.dst) not in self.pairs:
             return PASS
@@ -171,7 +171,7 @@ class HoldRule(Rule):
         self.pairs = pairs
         self.held: list[Envelope] = []
 
-    def judge(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         if (envelope.src, envelope.dst) not in self.pairs:
             return PASS
         self.touched += 1

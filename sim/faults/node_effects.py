@@ -32,18 +32,18 @@ class NodeEffects:
     def handlers(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
         return {
-            f.Crash: self._crash,
+            f.Crash: self._start_crash,
             f.Recover: self._recover,
-            f.CrashLoop: self._crash_loop,
+            f.CrashLoop: self._start_crash_loop,
             f.Restart: self._restart,
             f.Pause: self._pause,
             f.Resume: self._resume,
-            f.Fire: self._fire,
-            f.Slow: self._slow,
-            f.ClockOffset: self._clock,
-            f.ClockDrift: self._clock,
-            f.ClockStep: self._clock,
-            f.Disk: self._disk,
+            f.Fire: self._fire_timer,
+            f.Slow: self._start_slowdown,
+            f.ClockOffset: self._start_clock_fault,
+            f.ClockDrift: self._start_clock_fault,
+            f.ClockStep: self._start_clock_fault,
+            f.Disk: self._start_disk_fault,
         }
 
     # -- nodes ----------------------------------------------------------------------------
@@ -65,7 +65,7 @@ class NodeEffects:
 
         The node recovers unless another crash fault still keeps it down.
         """
-        if self._remove_holder(self._down.get(node, []), node, usage):
+        if self._remove_active_fault(self._down.get(node, []), node, usage):
             self._try_recover(node, cause)
 
     def _try_recover(self, node: NodeId, cause: int) -> bool:
@@ -75,23 +75,23 @@ class NodeEffects:
             self._stuck[node] = None
         return back
 
-    def _remove_holder(self, holders: list[Usage], node: NodeId, usage: Usage) -> bool:
+    def _remove_active_fault(self, holders: list[Usage], node: NodeId, usage: Usage) -> bool:
         """Remove a fault from a node's active faults, and return whether none remain."""
         if usage not in holders:
             return False
         holders.remove(usage)
         return not holders and node in self.cluster.nodes
 
-    def _crash(self, usage: Usage, cause: int) -> Undo:
+    def _start_crash(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
         if fault.escape is None:
-            _touch(usage, hit, sum(self._keep_down(n, usage, cause) for n in hit))
+            _count_affected(usage, hit, sum(self._keep_down(n, usage, cause) for n in hit))
         else:
-            _touch(usage, hit, 0)
+            _count_affected(usage, hit, 0)
             for node in hit:
                 self._down.setdefault(node, []).append(usage)
-                self.cluster.careful(node).escapes.append((fault.escape, usage))
+                self.cluster.instrument(node).escapes.append((fault.escape, usage))
 
         def recover(end: int) -> None:
             for node in hit:
@@ -106,9 +106,9 @@ class NodeEffects:
         hit = self._targets.resolve(usage.timed.targets)
         for node in hit:
             self._down.pop(node, None)
-        _touch(usage, [n for n in hit if self._try_recover(n, cause)])
+        _count_affected(usage, [n for n in hit if self._try_recover(n, cause)])
 
-    def _crash_loop(self, usage: Usage, cause: int) -> Undo:
+    def _start_crash_loop(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
         usage.targets = tuple(hit)
@@ -136,11 +136,11 @@ class NodeEffects:
     def _restart(self, usage: Usage, cause: int) -> Undo | None:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
-        _touch(usage, hit)
+        _count_affected(usage, hit)
         assert self._restarted is not None
         for node in hit:
             self._keep_down(node, usage, cause)
-            self.cluster.nodes[node].exchange(self._restarted(node, fault.parameters))
+            self.cluster.nodes[node].replace_process(self._restarted(node, fault.parameters))
 
         def start(end: int) -> None:
             for node in hit:
@@ -159,11 +159,11 @@ class NodeEffects:
             else:  # any earlier pause was ended by a crash
                 self._paused[node] = [usage]
                 self.cluster.pause(node, cause=cause)
-        _touch(usage, hit)
+        _count_affected(usage, hit)
 
         def resume(end: int) -> None:
             for node in hit:
-                if self._remove_holder(self._paused.get(node, []), node, usage):
+                if self._remove_active_fault(self._paused.get(node, []), node, usage):
                     self.cluster.resume(node, cause=end)
 
         return resume
@@ -172,21 +172,24 @@ class NodeEffects:
         hit = self._targets.resolve(usage.timed.targets)
         for node in hit:
             self._paused.pop(node, None)
-        _touch(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
+        _count_affected(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
 
-    def _fire(self, usage: Usage, cause: int) -> None:
+    def _fire_timer(self, usage: Usage, cause: int) -> None:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
-        _touch(usage, [n for n in hit if self.cluster.nodes[n].fire(fault.type, fault.skip)])
+        _count_affected(
+            usage,
+            [n for n in hit if self.cluster.nodes[n].fire_timer_early(fault.type, fault.skip)],
+        )
 
-    def _slow(self, usage: Usage, cause: int) -> Undo:
+    def _start_slowdown(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
         slowed = [self.cluster.nodes[node] for node in hit]
         for node in slowed:
             node.slow_down(fault.factor)
         before_boot = self.cluster.now == 0
-        _touch(usage, hit, sum(node.up or before_boot for node in slowed))
+        _count_affected(usage, hit, sum(node.up or before_boot for node in slowed))
 
         def stop(end: int) -> None:
             for node in slowed:
@@ -196,13 +199,13 @@ class NodeEffects:
 
     # -- clocks ---------------------------------------------------------------------------
 
-    def _clock(self, usage: Usage, cause: int) -> Undo:
+    def _start_clock_fault(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
         drift = isinstance(fault, f.ClockDrift)
         amount = fault.ppm if drift else fault.by_us
         self._change_clocks(hit, amount, drift, cause)
-        _touch(usage, hit, 0 if amount == 0 else None)
+        _count_affected(usage, hit, 0 if amount == 0 else None)
 
         def stop(end: int) -> None:
             if not isinstance(fault, f.ClockStep):
@@ -213,26 +216,26 @@ class NodeEffects:
     def _change_clocks(self, nodes: list[NodeId], amount: int, drift: bool, cause: int) -> None:
         now = self.cluster.now
         for node in (n for n in nodes if n in self.cluster.nodes):
-            clock = self.cluster.nodes[node].own_clock()
+            clock = self.cluster.nodes[node].ensure_clock()
             (clock.drift if drift else clock.step)(now, amount)
-            self.cluster.note_node(node, "clock", cause, **{"ppm" if drift else "by": amount})
+            self.cluster.trace_event(node, "clock", cause, **{"ppm" if drift else "by": amount})
 
     # -- disks ----------------------------------------------------------------------------
 
-    def _disk(self, usage: Usage, cause: int) -> Undo:
+    def _start_disk_fault(self, usage: Usage, cause: int) -> Undo:
         fault = usage.timed
         hit = self._targets.resolve(fault.targets)
         usage.targets = tuple(hit)
         for node in hit:
-            disk = self.cluster.nodes[node].own_disk()
-            self.cluster.note_node(node, "disk", cause, why=fault.kind)
+            disk = self.cluster.nodes[node].ensure_disk()
+            self.cluster.trace_event(node, "disk", cause, why=fault.kind)
             self._toggle_disk_fault(disk, usage, on=True)
 
         def stop(end: int) -> None:
             for node in (n for n in hit if n in self.cluster.nodes):
-                self.cluster.note_node(node, "disk", end, why=f"{fault.kind} ends")
-                self._toggle_disk_fault(self.cluster.nodes[node].own_disk(), usage, on=False)
-                self.cluster.careful(node).speed_up_disk()
+                self.cluster.trace_event(node, "disk", end, why=f"{fault.kind} ends")
+                self._toggle_disk_fault(self.cluster.nodes[node].ensure_disk(), usage, on=False)
+                self.cluster.instrument(node).speed_up_disk()
                 if node in self._stuck and not self._down.get(node):
                     del self._stuck[node]
                     self._try_recover(node, end)
@@ -245,7 +248,7 @@ class NodeEffects:
         if fault.kind == "lose-unsynced":
             disk.lying += by
             if not disk.lying:
-                disk.settle()
+                disk.persist_unsynced()
         elif fault.kind == "torn":
             disk.torn += by
         elif fault.kind == "full":
@@ -256,7 +259,7 @@ class NodeEffects:
             usage.touched += len(disk.stored)
             disk.wipe()
         elif on:
-            usage.touched += disk.damage(self.rng, usage.index if fault.detected else None)
+            usage.touched += disk.corrupt_field(self.rng, usage.index if fault.detected else None)
         elif fault.kind == "corrupt":
             disk.repair(usage.index)
         if on and fault.kind in _DISK_STATES:
@@ -265,6 +268,6 @@ class NodeEffects:
             disk.usages = [pair for pair in disk.usages if pair[1] is not usage]
 
 
-def _touch(usage: Usage, nodes: Sequence[NodeId], count: int | None = None) -> None:
+def _count_affected(usage: Usage, nodes: Sequence[NodeId], count: int | None = None) -> None:
     usage.touched += len(nodes) if count is None else count
     usage.targets = tuple(nodes)

@@ -134,10 +134,10 @@ def _shifted(fault: Fault, us: int) -> Fault:
 
 def to_values(plan: Plan) -> list[dict[str, object]]:
     """Serialize a plan to YAML- or JSON-compatible data that `parse_plan` reads back."""
-    return [_fault_value(fault) for fault in plan.faults]
+    return [_serialize_fault(fault) for fault in plan.faults]
 
 
-def _fault_value(fault: Fault) -> dict[str, object]:
+def _serialize_fault(fault: Fault) -> dict[str, object]:
     word = NAMES[type(fault)]
     form = FAULT_SYNTAX[word]
     value: dict[str, object] = {"at": format_duration(fault.at_us)}
@@ -228,14 +228,14 @@ def _parse_fault(value: object, setting: PlanScope) -> Fault:
     if len(words) != 1:
         return _reject_entry(value, words, setting)
     form = FAULT_SYNTAX[words[0]]
-    fields = _fields(value, words[0], form)
+    fields = _entry_reader(value, words[0], form)
     setting = replace(setting, triggered="after" in value)
     values = _parse_window(fields, setting) | _parse_parts(fields, words[0], form, setting)
     form.check(fields)
     return fields.build(lambda: form.fault(**values))
 
 
-def _fields(value: Mapping[object, object], word: str, form: FaultSyntax) -> Fields:
+def _entry_reader(value: Mapping[object, object], word: str, form: FaultSyntax) -> Fields:
     """Create a ``Fields`` reader for one entry of a fault plan.
 
     The keys ``until`` and ``for`` are rejected if the fault type has no duration.
@@ -262,13 +262,13 @@ def _parse_parts(
                 raise
             raise FieldError(value, error.allowed, hint=hint) from None
 
-    parts = fields.attempt(word, parse) or {}
+    parts = fields.try_read(word, parse) or {}
     for option in form.options:
         read = partial(option.parse, setting=setting) if option.names else option.parse
         if option.needed:
-            parts[option.field] = fields.need(option.key, read, option.allowed)
+            parts[option.field] = fields.require(option.key, read, option.allowed)
         elif option.key in fields.value:
-            parts[option.field] = fields.attempt(option.key, read)
+            parts[option.field] = fields.try_read(option.key, read)
     return parts
 
 
@@ -284,7 +284,7 @@ def _misplaced_option_hint(value: object, word: str, form: FaultSyntax) -> str:
 
 def _parse_window(fields: Fields, setting: PlanScope) -> dict[str, Any]:
     """Parse a fault's start and end times, recording errors in ``fields``."""
-    at_us = cast("int | None", fields.need("at", parse_duration, _EXPECTED_TIME))
+    at_us = cast("int | None", fields.require("at", parse_duration, _EXPECTED_TIME))
     if at_us is not None and setting.duration_us is not None and at_us > setting.duration_us:
         allowed = f"at most the duration of the run, {format_duration(setting.duration_us)}"
         fields.errors.append(FieldError(fields.value["at"], allowed, path=("at",)))
@@ -328,18 +328,18 @@ def _reject_entry(value: Mapping[object, object], words: list[str], setting: Pla
 
 
 def _missing_keyword_errors(value: Mapping[object, object]) -> list[FieldError]:
-    owners = _option_owners()
+    owners = _fault_types_by_option()
     others = [key for key in value if key not in _WINDOW]
     unknown = [key for key in others if key not in owners]
     if unknown:
-        return [_unknown_fault(key) for key in unknown]
+        return [_unknown_fault_error(key) for key in unknown]
     hint = "put the time and the fault in the same entry: {at: 5s, crash: n1}"
     if others:
         hint = f"{others[0]} is an option of {owners[str(others[0])]}"
     return [FieldError(dict(value), f"an entry with a fault: {', '.join(FAULT_SYNTAX)}", hint=hint)]
 
 
-def _unknown_fault(key: object) -> FieldError:
+def _unknown_fault_error(key: object) -> FieldError:
     path = (key if isinstance(key, int) else str(key),)
     word, colon, rest = str(key).partition(":")
     if colon and rest:
@@ -351,7 +351,7 @@ def _unknown_fault(key: object) -> FieldError:
     return unknown_name(key, FAULT_SYNTAX, "a fault", path)
 
 
-def _option_owners() -> dict[str, str]:
+def _fault_types_by_option() -> dict[str, str]:
     """Map each option name to the fault types (such as ``crash``) that accept the option."""
     owners: dict[str, list[str]] = {}
     for word, form in FAULT_SYNTAX.items():

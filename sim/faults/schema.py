@@ -26,12 +26,12 @@ def plan_schema() -> Schema:
         "title": "splitbrain fault",
         "description": "An entry of a fault plan: the fault type, its targets and its time window.",
         "type": "object",
-        "oneOf": [_branch(word, form) for word, form in FAULT_SYNTAX.items()],
+        "oneOf": [_fault_schema(word, form) for word, form in FAULT_SYNTAX.items()],
         "$defs": _definitions(),
     }
 
 
-def _branch(word: str, form: FaultSyntax) -> Schema:
+def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     ends = ("until", "for") if form.lasting else ()
     properties: Schema = {"at": _ref("duration"), "after": _ref("trigger")}
     properties |= {"until": _ref("positive_duration")} if ends else {}
@@ -41,7 +41,7 @@ def _branch(word: str, form: FaultSyntax) -> Schema:
     needed = [option.key for option in form.options if option.needed]
     branch: Schema = {
         "title": word,
-        "description": _summary(form),
+        "description": _docstring_summary(form),
         "properties": properties,
         "required": ["at", word, *needed],
         "additionalProperties": False,
@@ -51,7 +51,7 @@ def _branch(word: str, form: FaultSyntax) -> Schema:
     return branch | (form.rules or {})
 
 
-def _summary(form: FaultSyntax) -> str:
+def _docstring_summary(form: FaultSyntax) -> str:
     """Return the first paragraph of the fault class's docstring as one line."""
     paragraph = (form.fault.__doc__ or "").split("\n\n")[0]
     return " ".join(paragraph.replace("``", "").split())
@@ -61,11 +61,11 @@ def _ref(name: str) -> Schema:
     return {"$ref": f"#/$defs/{name}"}
 
 
-def _text(pattern: str) -> Schema:
+def _string_schema(pattern: str) -> Schema:
     return {"type": "string", "pattern": rf"^\s*{pattern}\s*$"}
 
 
-def _one_key(key: str, value: Schema) -> Schema:
+def _single_key_schema(key: str, value: Schema) -> Schema:
     return {
         "type": "object",
         "properties": {key: value},
@@ -75,24 +75,24 @@ def _one_key(key: str, value: Schema) -> Schema:
 
 
 def _definitions() -> Schema:
-    zero_text = _text(r"[+-]?0(\.0+)?")
-    duration = {"anyOf": [_text(rf"\+?{PATTERN}"), zero_text, _ZERO]}
-    positive = _text(rf"\+?(?=[^1-9]*[1-9]){PATTERN}")
-    signed = {"anyOf": [_text(rf"[+-]?{PATTERN}"), zero_text, _ZERO]}
-    share = _text(rf"({NUMBER}\s*%|{NUMBER})")
+    zero_text = _string_schema(r"[+-]?0(\.0+)?")
+    duration = {"anyOf": [_string_schema(rf"\+?{PATTERN}"), zero_text, _ZERO]}
+    positive = _string_schema(rf"\+?(?=[^1-9]*[1-9]){PATTERN}")
+    signed = {"anyOf": [_string_schema(rf"[+-]?{PATTERN}"), zero_text, _ZERO]}
+    share = _string_schema(rf"({NUMBER}\s*%|{NUMBER})")
     return {
         "duration": duration,
         "positive_duration": positive,
         "signed_duration": signed,
         "probability": {"anyOf": [{"type": "number", "minimum": 0, "maximum": 1}, share]},
-        "trigger": _trigger(
+        "trigger": _trigger_schema(
             skip=_COUNT, delay=_ref("duration"), within=_ref("positive_duration"), max_down=_COUNT
         ),
         **_target_definitions(),
     }
 
 
-def _trigger(**timing: Schema) -> Schema:
+def _trigger_schema(**timing: Schema) -> Schema:
     name = {"type": "string", "pattern": "^[A-Za-z_][A-Za-z0-9_]*$"}
     return {
         "description": "The protocol event that starts the fault.",
@@ -108,13 +108,18 @@ def nemesis_kind_schema() -> Schema:
 
     It refers to definitions (``$defs``) in the schema that `plan_schema` returns.
     """
-    span = {"anyOf": [_ref("duration"), _text(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]}
+    span = {"anyOf": [_ref("duration"), _string_schema(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]}
     return {
         "type": ["string", "object"],
         "properties": {
             "kind": {"type": "string"},
             "targets": _ref("targets"),
-            "after": {"anyOf": [_trigger(), {"type": "array", "items": _trigger(), "minItems": 1}]},
+            "after": {
+                "anyOf": [
+                    _trigger_schema(),
+                    {"type": "array", "items": _trigger_schema(), "minItems": 1},
+                ]
+            },
             **dict.fromkeys(("for", "by", "delay"), span),
             "escape": {"type": "boolean"},
         },
@@ -126,8 +131,8 @@ def nemesis_kind_schema() -> Schema:
 
 def _target_definitions() -> Schema:
     name: Schema = {"type": "string", "minLength": 1}
-    named = [_one_key(kind, name) for kind in ("role", "rack", "zone", "region")]
-    random = _one_key("random", {"type": "integer", "minimum": 1})
+    named = [_single_key_schema(kind, name) for kind in ("role", "rack", "zone", "region")]
+    random = _single_key_schema("random", {"type": "integer", "minimum": 1})
     group = {"type": "array", "items": _ref("target"), "minItems": 1, "uniqueItems": True}
     ends = {
         "type": "object",
@@ -135,7 +140,7 @@ def _target_definitions() -> Schema:
         "required": ["from", "to"],
         "additionalProperties": False,
     }
-    shapes = [_one_key(shape, _ref("targets")) for shape in KEYED_SHAPES]
+    shapes = [_single_key_schema(shape, _ref("targets")) for shape in KEYED_SHAPES]
     groups = {"type": "array", "items": group, "minItems": 1}
     return {
         "target": {"anyOf": [name, *named, random]},

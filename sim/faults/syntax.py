@@ -105,25 +105,25 @@ def _ref(name: str) -> Schema:
 _parse_signed = partial(parse_duration, allow_negative=True)
 
 
-def _duration(key: str, field: str, *, least: int = 0, **more: Any) -> Option:
+def _duration_option(key: str, field: str, *, least: int = 0, **more: Any) -> Option:
     parse = parse_positive_duration if least else parse_duration
     name = "positive_duration" if least else "duration"
     allowed = 'a duration such as "1s"'
     return Option(key, field, parse, format_duration, _ref(name), allowed, **more)
 
 
-def _signed(key: str, field: str) -> Option:
+def _signed_duration_option(key: str, field: str) -> Option:
     allowed = 'a duration such as "100ms" or "-100ms"'
     schema = _ref("signed_duration")
     return Option(key, field, _parse_signed, format_duration, schema, allowed, needed=True)
 
 
-def _integer(key: str, least: int, allowed: str, *, needed: bool = False) -> Option:
+def _integer_option(key: str, least: int, allowed: str, *, needed: bool = False) -> Option:
     schema = {"type": "integer", "minimum": least}
-    return Option(key, key, partial(parse_whole, least=least), int, schema, allowed, needed)
+    return Option(key, key, partial(parse_whole, minimum=least), int, schema, allowed, needed)
 
 
-def _probability(key: str, **more: Any) -> Option:
+def _probability_option(key: str, **more: Any) -> Option:
     allowed = 'a probability such as "10%"'
     return Option(
         key, key, parse_probability, write_probability, _ref("probability"), allowed, **more
@@ -139,11 +139,11 @@ def write_probability(share: float) -> object:
         return share
 
 
-def _flag(key: str) -> Option:
+def _flag_option(key: str) -> Option:
     return Option(key, key, parse_flag, bool, {"type": "boolean"}, "true or false")
 
 
-def _choice(key: str, field: str, names: tuple[str, ...], *, needed: bool = False) -> Option:
+def _choice_option(key: str, field: str, names: tuple[str, ...], *, needed: bool = False) -> Option:
     def parse(value: object) -> object:
         if value not in names:
             raise unknown_name(value, names, f"{key}")
@@ -153,7 +153,7 @@ def _choice(key: str, field: str, names: tuple[str, ...], *, needed: bool = Fals
     return Option(key, field, parse, str, {"enum": list(names)}, allowed, needed)
 
 
-def _text(key: str, allowed: str) -> Option:
+def _text_option(key: str, allowed: str) -> Option:
     def parse(value: object) -> str:
         if not isinstance(value, str) or not value.isidentifier():
             raise FieldError(value, allowed)
@@ -249,7 +249,7 @@ def _check_twin(fields: Fields) -> None:
                 fields.errors.append(FieldError(name, allowed, path=(key,)))
 
 
-def _no_effect(fault: Link) -> bool:
+def _has_no_effect(fault: Link) -> bool:
     return not any((fault.loss, fault.delay_us, fault.jitter_us, fault.duplicate)) and not any(
         (_corrupts(fault), _reorders(fault))
     )
@@ -269,11 +269,11 @@ def _has_delay(fault: OneMessage) -> bool:
     return fault.does not in IMMEDIATE_ACTIONS
 
 
-def _slow_disk(fault: Disk) -> bool:
+def _is_slow_disk(fault: Disk) -> bool:
     return fault.kind == "slow"
 
 
-def _only(key: str, value: str) -> Schema:
+def _allow_only_for(key: str, value: str) -> Schema:
     """Build a JSON Schema rule that allows ``key`` only if the key "fault" is set to ``value``."""
     return {"if": {"required": [key]}, "then": {"properties": {"fault": {"const": value}}}}
 
@@ -289,8 +289,8 @@ _ENDLESS: Schema = {"properties": {"until": False, "for": False}}
 _DISK_RULES: Schema = {
     "allOf": [
         {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},
-        _only("delay", "slow"),
-        _only("detected", "corrupt"),
+        _allow_only_for("delay", "slow"),
+        _allow_only_for("detected", "corrupt"),
         {"if": {"properties": {"fault": {"const": "wipe"}}}, "then": _ENDLESS},
         {
             "if": {"properties": {"detected": {"const": False}}, "required": ["detected"]},
@@ -339,9 +339,9 @@ def _parse_named(value: object, setting: PlanScope) -> Parts:
     return {"targets": targets}
 
 
-def _peers(key: str) -> Option:
+def _peers_option(key: str) -> Option:
     def parse(value: object, setting: PlanScope) -> object:
-        return parse_targets(value, replace(setting.of_messages(), triggered=False))
+        return parse_targets(value, replace(setting.including_clients(), triggered=False))
 
     allowed = "nodes such as [n3, n4]"
     return Option(key, key, parse, write_targets, _ref("targets"), allowed, names=True)
@@ -362,25 +362,25 @@ ENDS = Subject(parse_ends, write_ends, _ref("ends"))
 EVERYTHING = Subject(_parse_all, lambda fault: "all", {"const": "all"})
 
 _LINK_OPTIONS = (
-    _probability("loss", shown=_no_effect),
-    _duration("delay", "delay_us"),
-    _duration("jitter", "jitter_us"),
-    _probability("duplicate", shown=lambda fault: bool(fault.duplicate_us)),
-    _duration("duplicate_by", "duplicate_us", least=1),
-    _probability("corrupt", shown=_corrupts),
-    _choice("corrupt_mode", "corrupt_mode", ("drop", "deliver")),
-    _probability("reorder", shown=_reorders),
-    _duration("reorder_by", "reorder_us"),
-    _flag("both"),
+    _probability_option("loss", shown=_has_no_effect),
+    _duration_option("delay", "delay_us"),
+    _duration_option("jitter", "jitter_us"),
+    _probability_option("duplicate", shown=lambda fault: bool(fault.duplicate_us)),
+    _duration_option("duplicate_by", "duplicate_us", least=1),
+    _probability_option("corrupt", shown=_corrupts),
+    _choice_option("corrupt_mode", "corrupt_mode", ("drop", "deliver")),
+    _probability_option("reorder", shown=_reorders),
+    _duration_option("reorder_by", "reorder_us"),
+    _flag_option("both"),
 )
 _DISK_OPTIONS = (
-    _choice("fault", "kind", get_args(DiskKind), needed=True),
-    _duration("delay", "delay_us", shown=_slow_disk),
-    _flag("detected"),
+    _choice_option("fault", "kind", get_args(DiskKind), needed=True),
+    _duration_option("delay", "delay_us", shown=_is_slow_disk),
+    _flag_option("detected"),
 )
 _UP_DOWN = (
-    _duration("up", "up_us", least=1, needed=True),
-    _duration("down", "down_us", least=1, needed=True),
+    _duration_option("up", "up_us", least=1, needed=True),
+    _duration_option("down", "down_us", least=1, needed=True),
 )
 _SOME_PARAMETERS = (
     "a mapping of parameters such as {interval: 20ms}, or {} for those of the scenario"
@@ -391,52 +391,60 @@ _PARAMETERS = Option(
     _SOME_PARAMETERS,
     needed=True,
 )
-_FACTOR = _integer("factor", 1, "a whole number, at least 1", needed=True)
-_ESCAPE = _integer("escape", 0, "a whole number of messages, at least 0")
+_FACTOR = _integer_option("factor", 1, "a whole number, at least 1", needed=True)
+_ESCAPE = _integer_option("escape", 0, "a whole number of messages, at least 0")
 # At -1,000,000 ppm the clock would stop and its timers would never fire.
-_PPM = _integer("ppm", -999_999, "µs gained per second, a whole number such as 200", needed=True)
+_PPM = _integer_option(
+    "ppm", -999_999, "µs gained per second, a whole number such as 200", needed=True
+)
 
 
 _MESSAGE_OPTIONS = (
-    _choice("does", "does", ("drop", "delay", "duplicate", "deliver"), needed=True),
-    _text("type", "a message class name such as RequestVote"),
-    _duration("by", "by_us", shown=_has_delay),
-    _integer("skip", 0, "a whole number of messages, at least 0"),
-    _integer("times", 1, "a whole number of messages, at least 1"),
-    _flag("in_flight"),
+    _choice_option("does", "does", ("drop", "delay", "duplicate", "deliver"), needed=True),
+    _text_option("type", "a message class name such as RequestVote"),
+    _duration_option("by", "by_us", shown=_has_delay),
+    _integer_option("skip", 0, "a whole number of messages, at least 0"),
+    _integer_option("times", 1, "a whole number of messages, at least 1"),
+    _flag_option("in_flight"),
 )
 _FIRE_OPTIONS = (
-    _text("type", "a timer class name such as ElectionTimeout"),
-    _integer("skip", 0, "a whole number of timers, at least 0"),
+    _text_option("type", "a timer class name such as ElectionTimeout"),
+    _integer_option("skip", 0, "a whole number of timers, at least 0"),
 )
 
 
-def _form(word: str, *options: Option, subject: Subject = TARGETS, **more: Any) -> FaultSyntax:
+def _fault_syntax(
+    word: str, *options: Option, subject: Subject = TARGETS, **more: Any
+) -> FaultSyntax:
     return FaultSyntax(FAULTS[word], subject, options, **more)
 
 
 FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
-    "crash": _form("crash", _ESCAPE),
-    "recover": _form("recover", lasting=False),
-    "crash_loop": _form("crash_loop", *_UP_DOWN),
-    "restart": _form("restart", _PARAMETERS),
-    "pause": _form("pause"),
-    "resume": _form("resume", lasting=False),
-    "fire": _form("fire", *_FIRE_OPTIONS, lasting=False),
-    "slow": _form("slow", _FACTOR),
-    "clock_offset": _form("clock_offset", _signed("by", "by_us")),
-    "clock_drift": _form("clock_drift", _PPM),
-    "clock_step": _form("clock_step", _signed("by", "by_us"), lasting=False),
-    "partition": _form("partition", _flag("keep_in_flight"), subject=PARTITION),
-    "link": _form("link", *_LINK_OPTIONS, subject=ENDS, check=_check_link, rules=_LINK_RULES),
-    "hold": _form("hold", _flag("both"), subject=ENDS),
-    "release": _form("release", subject=EVERYTHING, lasting=False),
-    "message": _form(
+    "crash": _fault_syntax("crash", _ESCAPE),
+    "recover": _fault_syntax("recover", lasting=False),
+    "crash_loop": _fault_syntax("crash_loop", *_UP_DOWN),
+    "restart": _fault_syntax("restart", _PARAMETERS),
+    "pause": _fault_syntax("pause"),
+    "resume": _fault_syntax("resume", lasting=False),
+    "fire": _fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
+    "slow": _fault_syntax("slow", _FACTOR),
+    "clock_offset": _fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),
+    "clock_drift": _fault_syntax("clock_drift", _PPM),
+    "clock_step": _fault_syntax(
+        "clock_step", _signed_duration_option("by", "by_us"), lasting=False
+    ),
+    "partition": _fault_syntax("partition", _flag_option("keep_in_flight"), subject=PARTITION),
+    "link": _fault_syntax(
+        "link", *_LINK_OPTIONS, subject=ENDS, check=_check_link, rules=_LINK_RULES
+    ),
+    "hold": _fault_syntax("hold", _flag_option("both"), subject=ENDS),
+    "release": _fault_syntax("release", subject=EVERYTHING, lasting=False),
+    "message": _fault_syntax(
         "message", *_MESSAGE_OPTIONS, subject=ENDS, check=_check_message, rules=_MESSAGE_RULES
     ),
-    "disk": _form("disk", *_DISK_OPTIONS, check=_check_disk, rules=_DISK_RULES),
-    "twin": _form(
-        "twin", *map(_peers, _SIDES), subject=NAMED, check=_check_twin, rules=_TWIN_RULES
+    "disk": _fault_syntax("disk", *_DISK_OPTIONS, check=_check_disk, rules=_DISK_RULES),
+    "twin": _fault_syntax(
+        "twin", *map(_peers_option, _SIDES), subject=NAMED, check=_check_twin, rules=_TWIN_RULES
     ),
 }
 """The syntax of each fault keyword in :data:`splitbrain.sim.faults.faults.FAULTS`."""

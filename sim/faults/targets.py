@@ -50,20 +50,20 @@ class PlanScope:
     kinds: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     triggered: bool = False
 
-    def of_messages(self) -> PlanScope:
+    def including_clients(self) -> PlanScope:
         """Return a copy of this scope that accepts client names as well as node names.
 
         It is used to parse the senders and receivers in network faults.
         """
         return replace(self, nodes=(*self.nodes, *self.clients), clients=())
 
-    def domain(self, kind: str) -> tuple[str, ...]:
+    def domain_names(self, kind: str) -> tuple[str, ...]:
         """Return the names of all racks, zones or regions, depending on ``kind``."""
         return {"rack": self.racks, "zone": self.zones, "region": self.regions}[kind]
 
     def has_domain(self, kind: str, name: str) -> bool:
         """Return whether a rack, zone or region exists. Accepts paths such as ``region/zone``."""
-        known = self.domain(kind)
+        known = self.domain_names(kind)
         *outer, inner = name.split("/")
         around = (*self.zones, *self.regions)
         return name in known or (inner in known and all(part in around for part in outer))
@@ -74,10 +74,10 @@ class PlanScope:
             return False
         if self.roles is not None:
             return name in self.roles
-        return not any(_pattern(name) == _pattern(node) != node for node in self.nodes)
+        return not any(_mask_digits(name) == _mask_digits(node) != node for node in self.nodes)
 
 
-def _pattern(name: str) -> str:
+def _mask_digits(name: str) -> str:
     """Replace the digits in a name with ``#``.
 
     This reveals that an unknown name such as ``n12`` has the same form as the real node ids.
@@ -157,7 +157,7 @@ def _syntax_hint(word: str, setting: PlanScope) -> str:
             f"a twin cannot be targeted separately: network faults on {node} affect both copies, "
             "and other faults affect only the first"
         )
-    domains = [kind for kind in _DOMAINS if word in setting.domain(kind)]
+    domains = [kind for kind in _DOMAINS if word in setting.domain_names(kind)]
     if domains:
         return f"write {{{domains[0]}: {word}}}"
     ends = re.fullmatch(r"(\w+)\s*(?:-|->|→|<->|to|,)\s*(\w+)", word)
@@ -171,13 +171,13 @@ def _syntax_hint(word: str, setting: PlanScope) -> str:
 
 def _parse_keyed(key: str, name: object, setting: PlanScope) -> Target:
     if key == "random":
-        return Target("random", count=parse_whole(name, least=1, most=len(setting.nodes)))
+        return Target("random", count=parse_whole(name, minimum=1, maximum=len(setting.nodes)))
     if not isinstance(name, str):
         raise FieldError(name, f"the name of a {key}")
     if key == "role":
         return _parse_role(name, setting)
     if not setting.has_domain(key, name):
-        raise unknown_name(name, setting.domain(key), f"a {key} of the topology")
+        raise unknown_name(name, setting.domain_names(key), f"a {key} of the topology")
     return Target(cast(Literal["rack", "zone", "region"], key), name)
 
 
@@ -234,7 +234,7 @@ def _parse_groups(value: list[object] | tuple[object, ...], setting: PlanScope) 
     if not value or not all(isinstance(group, (list, tuple)) for group in value):
         hint = "each group is a list; [[n1, n2]] separates n1 and n2 from all other nodes"
         raise FieldError(value, "groups such as [[n1, n2], [n3, n4, n5]]", hint=hint)
-    ends = setting.of_messages()
+    ends = setting.including_clients()
     groups = parse_each(value, lambda group: parse_targets(group, ends))
     for index, group in enumerate(groups):
         before = [target for other in groups[:index] for target in other]
@@ -293,7 +293,7 @@ def parse_ends(value: object, setting: PlanScope) -> Parts:
     The value is either {from: n1, to: n2}, or a single target such as n1, which means all links of
     that node.
     """
-    setting = setting.of_messages()
+    setting = setting.including_clients()
     if isinstance(value, Mapping) and not {"from", "to", *_KEYS} & value.keys():
         raise FieldError(dict(value), "{from: n1, to: n2}, or n1 for all links of a node")
     if not isinstance(value, Mapping) or not ("from" in value or "to" in value):
@@ -303,9 +303,9 @@ def parse_ends(value: object, setting: PlanScope) -> Parts:
     def parse(one: object) -> Targets:
         return parse_targets(one, setting)
 
-    src = fields.need("from", parse, _TARGET)
-    dst = fields.need("to", parse, _TARGET)
-    fields.done()
+    src = fields.require("from", parse, _TARGET)
+    dst = fields.require("to", parse, _TARGET)
+    fields.raise_errors()
     return {"src": src, "dst": dst}
 
 

@@ -22,20 +22,20 @@ def parse_trigger(value: object, scope: PlanScope, *, timing: bool = True) -> Tr
     are rejected.
     """
     fields = Fields(value, (*EVENTS, "node", *(_TIMING if timing else ())), "a trigger")
-    fields.done()
+    fields.raise_errors()
     events = [event for event in EVENTS if event in fields.value]
     if len(events) != 1:
         raise FieldError(value, f"exactly one of {', '.join(EVENTS)}, as in {{sends: Vote}}")
     trigger = Trigger(
         events[0],
-        fields.need(events[0], _parse_class_name, "a class name"),
+        fields.require(events[0], _parse_class_name, "a class name"),
         nodes=fields.read("node", partial(_parse_nodes, scope=scope), ()),
         skip=fields.read("skip", parse_whole, 0),
         delay_us=fields.read("delay", parse_duration, 0),
         within_us=fields.read("within", parse_positive_duration, None),
         max_down=fields.read("max_down", parse_whole, None),
     )
-    fields.done()
+    fields.raise_errors()
     return trigger
 
 

@@ -64,7 +64,7 @@ class TriggerMonitor:
 
     def _update_listeners(self) -> None:
         for node in self._resolve((Target("all"),)):
-            self._cluster.careful(node).listener = self._on_event if self._armed else None
+            self._cluster.instrument(node).listener = self._on_event if self._armed else None
 
     def _on_event(self, node: Node, event: str, value: object) -> None:
         for armed in tuple(self._armed):
@@ -79,7 +79,7 @@ class TriggerMonitor:
             if interrupts_step(armed.fault):
                 self._fire((armed, node.id))
             else:
-                node.when_stored(partial(self._schedule, armed, node.id))
+                node.when_durable(partial(self._schedule, armed, node.id))
 
     def _schedule(self, armed: _Armed, node: NodeId) -> None:
         engine = self._cluster.engine
@@ -93,7 +93,7 @@ class TriggerMonitor:
         if armed not in self._armed:
             return
         now_us = self._cluster.now
-        if armed.expired(now_us) or armed.start(_timed(armed, node, now_us)):
+        if armed.expired(now_us) or armed.start(_instantiate_fault(armed, node, now_us)):
             self._armed.remove(armed)
             self._update_listeners()
 
@@ -112,7 +112,7 @@ def _class_names(value: object) -> Iterator[str]:
         yield from _class_names(value.value)
 
 
-def _timed(armed: _Armed, node: NodeId, now_us: int) -> Fault:
+def _instantiate_fault(armed: _Armed, node: NodeId, now_us: int) -> Fault:
     """Give a fault concrete times and targets once its triggering event occurs at ``node``."""
 
     def bind(targets: Targets) -> Targets:

@@ -7,7 +7,7 @@ completions.
 
 from __future__ import annotations
 
-from splitbrain.sim.history.csv_format import value_of
+from splitbrain.sim.history.csv_format import parse_literal
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.from_simulation import from_records
 from splitbrain.sim.history.jsonl import history_lines, write_history
@@ -23,7 +23,7 @@ __all__ = [
     "from_records",
     "history_lines",
     "parse_history",
+    "parse_literal",
     "read_history",
-    "value_of",
     "write_history",
 ]

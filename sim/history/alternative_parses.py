@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any
 
 from splitbrain.protocols.values import Map
-from splitbrain.sim.history.csv_format import value_of
+from splitbrain.sim.history.csv_format import parse_literal
 from splitbrain.sim.history.errors import HistoryError, short_repr
 from splitbrain.sim.history.operations import (
     QUERY_OPERATIONS,
@@ -57,7 +57,7 @@ def _is_pair(value: Any) -> bool:
     return type(value) is tuple and len(value) >= 2
 
 
-def by_key(history: History) -> History:
+def split_keys(history: History) -> History:
     """Split each ``[key value]`` (or ``[key expected new]``) value into a key and a value.
 
     Raises HistoryError if a value has no key.
@@ -115,7 +115,7 @@ def as_transactions(history: History) -> History:
     )
 
 
-def without_nil(history: History) -> History:
+def ignore_nil_reads(history: History) -> History:
     """Mark reads that returned nil as indeterminate, so that checkers ignore them."""
     return _map_operations(history, lambda o: replace(o, kind="info") if is_nil_read(o) else o)
 
@@ -125,7 +125,7 @@ def is_nil_read(operation: Operation) -> bool:
     return operation.op in READS and operation.kind == "ok" and operation.result is None
 
 
-def untyped(history: History) -> History:
+def normalize_types(history: History) -> History:
     """Normalize the history's values, so that for example the string "3" equals the number 3.
 
     Strings become the numbers or booleans they represent, and EDN keywords become their names.
@@ -141,7 +141,7 @@ def untyped(history: History) -> History:
 
 def _coerce(value: Any) -> Any:
     if isinstance(value, str):
-        parsed = value_of(_PADDING.sub("", value.removeprefix(":")))
+        parsed = parse_literal(_PADDING.sub("", value.removeprefix(":")))
         return parsed if isinstance(parsed, bool | int | float) else value.removeprefix(":")
     if type(value) is tuple:
         return tuple(map(_coerce, value))

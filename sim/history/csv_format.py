@@ -2,7 +2,7 @@
 
 The columns are those of the native format (``client, start, end, kind, op, key, value, result``) or
 of Jepsen's events (``process, type, f, value``). Semicolons and tabs also work as separators, and
-title rows above the header are skipped. Cells are parsed with :func:`value_of`.
+title rows above the header are skipped. Cells are parsed with :func:`parse_literal`.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from splitbrain.sim.history.event_pairing import AMBIGUITIES, event_of, history_
 from splitbrain.sim.history.jsonl import FIELDS, move_read_values_to_results, operation_of
 from splitbrain.sim.history.missing_value_checks import require_values
 from splitbrain.sim.history.operations import History
-from splitbrain.sim.history.text_encoding import lines_of
+from splitbrain.sim.history.text_encoding import numbered_lines
 
 _EVENTS = frozenset({"process", "type", "f"})
 _OPERATIONS = frozenset({"client", "start", "kind", "op"})
@@ -41,7 +41,7 @@ _WORDS = {"": None, "nil": None, "null": None, "none": None, "nan": None}
 _WORDS |= {"true": True, "false": False}  # type: ignore[dict-item]
 
 
-def value_of(text: str) -> Any:
+def parse_literal(text: str) -> Any:
     """Parse a literal: a number, boolean, null, quoted string, or JSON or EDN collection.
 
     Any other text is returned as a string.
@@ -52,19 +52,19 @@ def value_of(text: str) -> Any:
     if text[0] not in '"[{(#+-.0123456789' or _ZERO_PADDED.fullmatch(text):
         return text
     try:
-        forms = [form.value for form in read_forms(f"[{_NULL.sub(_nil, text)}]")]
+        forms = [form.value for form in read_forms(f"[{_NULL.sub(_null_to_nil, text)}]")]
     except HistoryError:
         return text
     return forms[0] if len(forms) == 1 and not isinstance(forms[0], OpaqueValue) else text
 
 
-def _nil(found: re.Match[str]) -> str:
+def _null_to_nil(found: re.Match[str]) -> str:
     return "nil" if found[0] == "null" else found[0]
 
 
 def shell_literal(value: Any) -> str:
-    """Format a value as a shell-quoted literal that `value_of` can parse."""
-    if isinstance(value, str) and value_of(value) == value:
+    """Format a value as a shell-quoted literal that `parse_literal` can parse."""
+    if isinstance(value, str) and parse_literal(value) == value:
         return shell.quote(value)
     return shell.quote(_format_edn(value))
 
@@ -93,11 +93,11 @@ def read_table(text: str) -> History:
         allowed = "columns process, type, f, value; or client, start, end, kind, op, value, result"
         raise HistoryError("the table has no header row", allowed)
     if frozenset(head[2]) >= _EVENTS:
-        return history_of(event_of(row, line) for line, row in _rows(text, *head))
+        return history_of(event_of(row, line) for line, row in _read_rows(text, *head))
     others = [name for name in head[2] if name and name not in FIELDS]
     operations = [
         operation_of({name: row.get(name) for name in FIELDS}, line, number)
-        for number, (line, row) in enumerate(_rows(text, *head))
+        for number, (line, row) in enumerate(_read_rows(text, *head))
     ]
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
@@ -130,7 +130,7 @@ def _find_header(text: str) -> tuple[int, str, list[str]] | None:
 
 def _header_candidates(text: str) -> Iterator[tuple[int, str, list[str]]]:
     """Yield possible CSV header rows by splitting the first few lines at each known separator."""
-    for number, line in islice(lines_of(text), _MAX_HEADER_LINE):
+    for number, line in islice(numbered_lines(text), _MAX_HEADER_LINE):
         if len(line) <= _LONGEST_HEAD:
             for separator in _SEPARATORS:
                 cells = line.split(separator)
@@ -138,11 +138,11 @@ def _header_candidates(text: str) -> Iterator[tuple[int, str, list[str]]]:
                 yield number, separator, names
 
 
-def _rows(
+def _read_rows(
     text: str, above: int, separator: str, names: list[str]
 ) -> Iterator[tuple[int, dict[str, Any]]]:
     csv.field_size_limit(_LONGEST_CELL)
-    lines = (f"{line}\n" for number, line in lines_of(text) if number > above)
+    lines = (f"{line}\n" for number, line in numbered_lines(text) if number > above)
     reader = csv.reader(lines, delimiter=separator)
     while True:
         line = above + reader.line_num + 1
@@ -161,14 +161,16 @@ def _rows(
             yield (
                 line,
                 {
-                    name: _time(cell, separator, name, line) if name in _TIMES else value_of(cell)
+                    name: _parse_timestamp(cell, separator, name, line)
+                    if name in _TIMES
+                    else parse_literal(cell)
                     for name, cell in named
                     if name
                 },
             )
 
 
-def _time(cell: str, separator: str, name: str, line: int) -> Any:
+def _parse_timestamp(cell: str, separator: str, name: str, line: int) -> Any:
     """Parse an integer timestamp that may have thousands separators, like 20.000 or 20,000."""
     text = cell.strip()
     if _ROUNDED.fullmatch(text):
@@ -177,6 +179,6 @@ def _time(cell: str, separator: str, name: str, line: int) -> Any:
             f"a spreadsheet has rounded the time to {text}", allowed, field=name, line=line
         )
     if _ZERO_PADDED.fullmatch(text):
-        return value_of(text.lstrip("0") or "0")
+        return parse_literal(text.lstrip("0") or "0")
     groups = _GROUPED if separator == ";" else _GROUPED_BUT_BY_POINTS
-    return int(re.sub(r"\D", "", text)) if groups.fullmatch(text) else value_of(text)
+    return int(re.sub(r"\D", "", text)) if groups.fullmatch(text) else parse_literal(text)

@@ -97,16 +97,16 @@ class _OpenCollection:
         if self.opener in "([":
             return tuple(self.items)
         try:
-            return self._map() if self.opener == "{" else self._set()
+            return self._build_map() if self.opener == "{" else self._build_set()
         except TypeError:
             raise HistoryError("a map key or set member is not hashable") from None
 
-    def _map(self) -> Any:
+    def _build_map(self) -> Any:
         if len(self.items) % 2:
             raise HistoryError("a map needs a value for every key")
         return MixedKeyMap(zip(self.items[::2], self.items[1::2], strict=True))
 
-    def _set(self) -> Any:
+    def _build_set(self) -> Any:
         """Build a Python set from the members of an EDN set.
 
         Return an ``OpaqueValue`` instead if distinct EDN members, such as 1 and true, are equal in
@@ -121,25 +121,25 @@ def read_forms(text: str) -> Iterator[Form]:
 
     A file with one map per line therefore parses the same as one vector of maps.
     """
-    return _read(text, opened=True)
+    return _read_values(text, opened=True)
 
 
 def read_value(text: str) -> Any:
     """Parse the first EDN value and ignore the rest; raise HistoryError if there is none."""
-    form = next(_read(text, opened=False), None)
+    form = next(_read_values(text, opened=False), None)
     if form is None:
         raise HistoryError("a value is missing: the text contains no EDN value")
     return form.value
 
 
-def _read(text: str, opened: bool) -> Iterator[Form]:
+def _read_values(text: str, opened: bool) -> Iterator[Form]:
     """Yield the top-level EDN values.
 
     If ``opened`` is true and one list encloses the whole input, yield that list's elements instead.
     """
     levels, top, over = [_OpenCollection("", 0)], 0, False
     counted, line = 0, 1
-    for kind, token, at in _tokens(text):
+    for kind, token, at in _tokenize(text):
         level, began = levels[-1], at
         try:
             if over:
@@ -151,10 +151,10 @@ def _read(text: str, opened: bool) -> Iterator[Form]:
                 if alone and token in "([":
                     top, level.tag = 1, ""
                 opened = opened and not alone
-                _open(levels, token, at)
+                _open_collection(levels, token, at)
                 continue
             if kind == "close":
-                closed = _close(levels, token, text)
+                closed = _close_collection(levels, token, text)
                 began = at = closed.began
                 value = closed.close()
                 if len(levels) == top:
@@ -172,41 +172,41 @@ def _read(text: str, opened: bool) -> Iterator[Form]:
             else:
                 value = _SCALARS[kind](token)
         except HistoryError as error:
-            raise error.at(_line(text, at)) from None
+            raise error.at(_line_at(text, at)) from None
         if level.add(value) and len(levels) == top + 1:
             line += text.count("\n", counted, began)
             counted = began
             yield Form(level.items.pop(), line)
     if len(levels) > 1:
-        opener, line = levels[-1].opener, _line(text, levels[-1].began)
+        opener, line = levels[-1].opener, _line_at(text, levels[-1].began)
         raise HistoryError(
             f"{short_repr(opener)} is never closed", short_repr(_ENDS[opener]), line=line
         )
 
 
-def _line(text: str, at: int) -> int:
+def _line_at(text: str, at: int) -> int:
     return text.count("\n", 0, at) + 1
 
 
-def _open(levels: list[_OpenCollection], opener: str, at: int) -> None:
+def _open_collection(levels: list[_OpenCollection], opener: str, at: int) -> None:
     if len(levels) > MAX_DEPTH:
         raise HistoryError("collections are nested too deep", f"at most {MAX_DEPTH} levels")
     levels.append(_OpenCollection(opener, at))
 
 
-def _close(levels: list[_OpenCollection], token: str, text: str) -> _OpenCollection:
+def _close_collection(levels: list[_OpenCollection], token: str, text: str) -> _OpenCollection:
     if len(levels) == 1:
         raise HistoryError(f"{short_repr(token)} has no matching opening bracket")
     opener, began = levels[-1].opener, levels[-1].began
     if _ENDS[opener] != token:
         problem = (
-            f"{short_repr(token)} closes the {short_repr(opener)} of line {_line(text, began)}"
+            f"{short_repr(token)} closes the {short_repr(opener)} of line {_line_at(text, began)}"
         )
         raise HistoryError(problem, short_repr(_ENDS[opener]))
     return levels.pop()
 
 
-def _tokens(text: str) -> Iterator[tuple[str, Any, int]]:
+def _tokenize(text: str) -> Iterator[tuple[str, Any, int]]:
     """Split EDN text into tokens, yielding ``(kind, text, offset)`` for each.
 
     For speed, a line that holds one simple map is yielded as a single, already parsed token.
@@ -216,20 +216,20 @@ def _tokens(text: str) -> Iterator[tuple[str, Any, int]]:
     while True:
         part = match(text, at)
         if part is None:
-            raise _unreadable(text, at)
+            raise _tokenizer_error(text, at)
         kind = part.lastgroup or "end"
         begin, at = part.span(kind)
         if kind == "end":
             return
         line = _PLAIN_LINE.match(text, begin) if kind == "open" else None
-        if line is not None and (parsed := _plain_map(line[0])) is not None:
+        if line is not None and (parsed := _parse_simple_map(line[0])) is not None:
             at = line.end()
             yield "map", parsed, begin
         else:
             yield kind, text[begin:at], begin
 
 
-def _plain_map(line: str) -> MixedKeyMap | None:
+def _parse_simple_map(line: str) -> MixedKeyMap | None:
     """Parse a line that holds one simple EDN map, bypassing the slower general tokenizer.
 
     Return None if the line is not exactly one valid map.
@@ -250,19 +250,19 @@ def _plain_map(line: str) -> MixedKeyMap | None:
             pairs = zip(items[::2], items[1::2], strict=True)
             outer.append(MixedKeyMap(pairs) if end == "}" else tuple(items))
             items = outer
-        items += map(_atom, atoms.split())
+        items += map(_parse_atom, atoms.split())
     return items[0] if len(items) == 1 and not enclosing else None
 
 
-def _unreadable(text: str, at: int) -> HistoryError:
+def _tokenizer_error(text: str, at: int) -> HistoryError:
     """Build the tokenizer's error, for an unterminated string or a lone backslash."""
     blank = _BLANK.match(text, at)
     begin = at if blank is None else blank.end()
     what = "a string that is never closed" if text[begin] == '"' else short_repr(text[begin])
-    return HistoryError(f"cannot read {what}", line=_line(text, begin))
+    return HistoryError(f"cannot read {what}", line=_line_at(text, begin))
 
 
-def _string(token: str) -> Any:
+def _parse_string(token: str) -> Any:
     inside = token[1:-1]
     if "\\" not in inside:
         return inside
@@ -281,7 +281,7 @@ def _unescaped(escape: re.Match[str]) -> str:
     return chr(int(code[1:], 16)) if len(code) == 5 else _ESCAPES[code]
 
 
-def _char(token: str) -> Any:
+def _parse_character(token: str) -> Any:
     name = token[1:]
     if re.fullmatch("u[0-9a-fA-F]{4}", name):
         return chr(int(name[1:], 16))
@@ -289,7 +289,7 @@ def _char(token: str) -> Any:
 
 
 @lru_cache(4096)
-def _atom(token: str) -> Any:
+def _parse_atom(token: str) -> Any:
     if not (token[0].isdigit() or token[0] in "+-"):
         return _WORDS.get(token, token)
     if len(token) > _MAX_DIGITS:
@@ -306,8 +306,8 @@ def _atom(token: str) -> Any:
 
 
 _SCALARS: dict[str, Callable[[str], Any]] = {
-    "string": _string,
-    "char": _char,
-    "atom": _atom,
+    "string": _parse_string,
+    "char": _parse_character,
+    "atom": _parse_atom,
     "unread": OpaqueValue,
 }

@@ -25,13 +25,13 @@ class HistoryError(ValueError):
 
     def at(self, line: int) -> HistoryError:
         """Return a copy of this error with the line number set, unless it already has one."""
-        return self._with(self.line or line, self.path)
+        return self._with_location(self.line or line, self.path)
 
     def within(self, path: str) -> HistoryError:
         """Return a copy of this error with the file path set."""
-        return self._with(self.line, path)
+        return self._with_location(self.line, path)
 
-    def _with(self, line: int, path: str) -> HistoryError:
+    def _with_location(self, line: int, path: str) -> HistoryError:
         return HistoryError(self.problem, self.allowed, line=line, field=self.field, path=path)
 
     def _message(self) -> str:

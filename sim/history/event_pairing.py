@@ -87,8 +87,11 @@ def event_of(entry: Mapping[Any, Any], line: int, colon: str = "") -> Event:
         field = _NAMES[colon][(process, kind, op).index(None)]
         allowed = "events with process, type and f"
         raise HistoryError("required field is missing", allowed, line=line, field=field)
-    kind, op = intern(_name(kind, colon + "type", line).lower()), _name(op, colon + "f", line)
-    client, number, at = intern(client_name(process)), _number(index), _number(time)
+    kind, op = (
+        intern(_parse_name(kind, colon + "type", line).lower()),
+        _parse_name(op, colon + "f", line),
+    )
+    client, number, at = intern(client_name(process)), _number_or_none(index), _number_or_none(time)
     known = _READ[colon]
     others = (
         () if known.issuperset(entry) else tuple(sorted(str(n) for n in entry if n not in known))
@@ -124,7 +127,7 @@ def client_name(process: Any) -> str:
     return process.text if isinstance(process, OpaqueValue) else str(process)
 
 
-def _name(value: Any, field: str, line: int) -> str:
+def _parse_name(value: Any, field: str, line: int) -> str:
     name = value.strip().lstrip(":") if isinstance(value, str) else ""
     if not name:
         raise HistoryError(
@@ -136,11 +139,11 @@ def _name(value: Any, field: str, line: int) -> str:
     return name
 
 
-def _number(value: Any) -> float | None:
+def _number_or_none(value: Any) -> float | None:
     return value if type(value) in (int, float) and value == value else None
 
 
-def too_long(line: int = 0) -> HistoryError:
+def too_long_error(line: int = 0) -> HistoryError:
     """Build the error for a history that exceeds :data:`MAX_OPERATIONS`."""
     return HistoryError("the history is too long", f"{MAX_OPERATIONS:,} operations", line=line)
 
@@ -154,7 +157,7 @@ def history_of(events: Iterable[Event]) -> History:
             continue
         clients.append(event)
         if len(clients) > 2 * MAX_OPERATIONS:
-            raise too_long(event.line)
+            raise too_long_error(event.line)
     if not clients:
         raise HistoryError("the history has no client operations", "at least one operation")
     notes = [f"ignored: nemesis events ({faults:,})"] if faults else []
@@ -170,14 +173,14 @@ def history_of(events: Iterable[Event]) -> History:
         notes.append(f"events were sorted by {by}, which differs from their order in the file")
         together = sorted(zip(moments, clients, strict=True), key=lambda pair: pair[0])
         moments, clients = [at for at, _ in together], [event for _, event in together]
-    missing = _omissions(clients)
+    missing = _missing_information(clients)
     notes += [f"the history records no {name}" for name in missing]
     timed: Iterable[tuple[int, Event]] = zip(moments, clients, strict=True)
     pairing = _Pairing()
     for at, event in _with_invocations(timed) if "invocations" in missing else timed:
-        pairing.take(at, event)
+        pairing.add_event(at, event)
     kv = all(event.op in _KV and event.key is not None for event in clients)
-    initial = (True, _absent(clients)) if kv else (False, None)
+    initial = (True, _infer_absent_value(clients)) if kv else (False, None)
     model = "kv" if kv else ""
     operations = pairing.operations()
     _require_values(operations, clients, [*others])
@@ -212,7 +215,7 @@ def _require_values(
     require_values(operations, ignored, "value", absent, explicit_nil)
 
 
-def _omissions(events: Sequence[Event]) -> tuple[str, ...]:
+def _missing_information(events: Sequence[Event]) -> tuple[str, ...]:
     """Return which information the history lacks: "invocations", "processes", both or neither.
 
     Raise HistoryError if missing process ids prevent matching invocations with completions.
@@ -260,7 +263,7 @@ def _event_times(moments: Sequence[int], events: Sequence[Event]) -> tuple[float
     return ordered if ordered[0] < ordered[-1] else ()
 
 
-def _absent(events: Iterable[Event]) -> str | None:
+def _infer_absent_value(events: Iterable[Event]) -> str | None:
     """Infer which value a get returns for a key that was never set.
 
     The result is None if some get returned nil and no get returned the empty string. Otherwise it
@@ -305,7 +308,7 @@ class _Pairing:
         self._open: dict[str, tuple[int, Event]] = {}
         self._done: list[tuple[int, Event, int | None, Kind, Any]] = []
 
-    def take(self, at: int, event: Event) -> None:
+    def add_event(self, at: int, event: Event) -> None:
         """Consume the next event; raise HistoryError if it is invalid at this point."""
         if event.type == "invoke":
             self._invoke(at, event)
@@ -323,7 +326,7 @@ class _Pairing:
         """
         calls = self._done + [(at, event, None, "info", None) for at, event in self._open.values()]
         calls.sort(key=lambda call: call[0])
-        return tuple(_operation(number, *call) for number, call in enumerate(calls))
+        return tuple(_build_operation(number, *call) for number, call in enumerate(calls))
 
     def _invoke(self, at: int, event: Event) -> None:
         before = self._open.get(event.process)
@@ -337,7 +340,7 @@ class _Pairing:
                 problem, "one operation at a time per process", line=event.line, field="process"
             )
         if len(self._done) + len(self._open) >= MAX_OPERATIONS:
-            raise too_long(event.line)
+            raise too_long_error(event.line)
         self._open[event.process] = (at, event)
 
     def _complete(self, at: int, event: Event) -> None:
@@ -356,11 +359,11 @@ class _Pairing:
                 f"completes {event.op!r}, but invoked {call.op!r}"
             )
             raise HistoryError(problem, repr(call.op), line=event.line, field="f")
-        result = _result(event) if event.type == "ok" else None
+        result = _completion_result(event) if event.type == "ok" else None
         self._done.append((start, call, at, cast(Kind, event.type), result))
 
 
-def _operation(
+def _build_operation(
     number: int, at: int, call: Event, end: int | None, kind: Kind, result: Any
 ) -> Operation:
     if kind != "fail":
@@ -385,7 +388,7 @@ def _opaque_text(value: Any) -> str:
     return ""
 
 
-def _result(event: Event) -> Any:
+def _completion_result(event: Event) -> Any:
     """Return the result of a successful operation from its completion event.
 
     A value that merely repeats the operation's argument does not count as a result.

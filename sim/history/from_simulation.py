@@ -83,7 +83,7 @@ def from_records(
     completed gets the kind ``info`` (unknown outcome). The function ``describe`` maps a call to its
     name, key and value.
     """
-    return History.of((_operation(record, describe) for record in records), model=model)
+    return History.of((_to_operation(record, describe) for record in records), model=model)
 
 
 def as_history(operations: object) -> History:
@@ -101,11 +101,11 @@ def as_history(operations: object) -> History:
                 f"expected a History, a list of Operation or run.history, got {short_repr(item)}"
             )
     return History.of(
-        item if isinstance(item, Operation) else _operation(item, describe) for item in items
+        item if isinstance(item, Operation) else _to_operation(item, describe) for item in items
     )
 
 
-def _operation(record: Record, describe: Callable[[object], CallDescription]) -> Operation:
+def _to_operation(record: Record, describe: Callable[[object], CallDescription]) -> Operation:
     op, key, value = describe(record.call)
     outcome = record.outcome
     start, client = record.invoked_us, record.node

@@ -18,7 +18,7 @@ from splitbrain.sim.history.edn import read_forms, read_value
 from splitbrain.sim.history.errors import HistoryError, short_repr
 from splitbrain.sim.history.event_pairing import NEMESIS, Event, event_of, history_of
 from splitbrain.sim.history.operations import History
-from splitbrain.sim.history.text_encoding import lines_of
+from splitbrain.sim.history.text_encoding import numbered_lines
 
 _EVENT = r"""(?P<process>"[^"\n]*"|[^\s"]+)[ \t]+:(?P<type>invoke|ok|fail|info)(?![^\s])"""
 _LOGGER = r"jepsen\.util(?:[ ]-|:)?\s+(?:\[[^\]\n]{0,99}\]\s+)*"
@@ -36,12 +36,12 @@ _FORM = "PROCESS :TYPE :OPERATION VALUE"
 def read_lines(text: str) -> History:
     """Parse a history from a Jepsen log or ``history.txt``."""
     text = _COLOUR.sub("", text)
-    return history_of(_events(text, LOG_EVENT if LOG_EVENT.search(text) else None))
+    return history_of(_parse_events(text, LOG_EVENT if LOG_EVENT.search(text) else None))
 
 
-def _events(text: str, logged: re.Pattern[str] | None) -> Iterator[Event]:
+def _parse_events(text: str, logged: re.Pattern[str] | None) -> Iterator[Event]:
     begun, another = False, 0
-    for number, line in lines_of(text):
+    for number, line in numbered_lines(text):
         match = PLAIN_EVENT.match(line) if logged is None else logged.search(line)
         if match is not None:
             if another:
@@ -49,14 +49,14 @@ def _events(text: str, logged: re.Pattern[str] | None) -> Iterator[Event]:
                     "a second Jepsen test starts here", "the log of one test", line=another
                 )
             begun = True
-            yield _event(match, line, number)
+            yield _parse_event(match, line, number)
         elif begun and logged is not None and _TEST_START.search(line):
             another = number
         elif logged is None and line.strip():
             raise HistoryError(f"cannot read {short_repr(line)}", _FORM, line=number)
 
 
-def _event(match: re.Match[str], line: str, number: int) -> Event:
+def _parse_event(match: re.Match[str], line: str, number: int) -> Event:
     rest = _REST.match(line, match.end())
     if rest is None:
         raise HistoryError(f"cannot read {short_repr(line)}", _FORM, line=number)
@@ -73,10 +73,10 @@ def _event(match: re.Match[str], line: str, number: int) -> Event:
 
 def read_edn(text: str) -> History:
     """Parse a history from EDN event maps, optionally wrapped in one vector or list."""
-    return history_of(_maps(text))
+    return history_of(_event_maps(text))
 
 
-def _maps(text: str) -> Iterator[Event]:
+def _event_maps(text: str) -> Iterator[Event]:
     for entry, line in read_forms(text):
         if not isinstance(entry, Map):
             problem = f"{short_repr(entry)} is not an event"

@@ -30,12 +30,12 @@ from splitbrain.sim.history.event_pairing import (
     OMISSIONS,
     event_of,
     history_of,
-    too_long,
+    too_long_error,
 )
 from splitbrain.sim.history.from_simulation import Record, as_history
 from splitbrain.sim.history.missing_value_checks import require_values
 from splitbrain.sim.history.operations import KINDS, QUERY_OPERATIONS, History, Kind, Operation
-from splitbrain.sim.history.text_encoding import lines_of
+from splitbrain.sim.history.text_encoding import numbered_lines
 
 FORMAT = 1
 HEADER = "splitbrain_history"
@@ -67,9 +67,9 @@ def history_lines(history: History) -> Iterator[str]:
         header["unclear"] = [*history.unclear]
     if history.missing:
         header["missing"] = [*history.missing]
-    yield _line(header)
+    yield _json_line(header)
     for operation in history.operations:
-        yield _line(_entry(operation))
+        yield _json_line(_operation_to_json(operation))
 
 
 def write_history(path: str | os.PathLike[str], history: Iterable[Operation | Record]) -> None:
@@ -79,11 +79,11 @@ def write_history(path: str | os.PathLike[str], history: Iterable[Operation | Re
         file.write(lines)
 
 
-def _line(entry: dict[str, Any]) -> str:
+def _json_line(entry: dict[str, Any]) -> str:
     return json.dumps(entry, separators=(",", ":"), ensure_ascii=True, allow_nan=False) + "\n"
 
 
-def _entry(operation: Operation) -> dict[str, Any]:
+def _operation_to_json(operation: Operation) -> dict[str, Any]:
     entry: dict[str, Any] = {"id": operation.id, "client": operation.client}
     entry.update(start=operation.start, end=operation.end, kind=operation.kind, op=operation.op)
     for name in ("key", "value", "result"):
@@ -115,21 +115,23 @@ def read_jsonl(text: str) -> History:
 
     To accept the output of dataframe tools, integers may be written as 1950.0 and NaN means null.
     """
-    entries = _entries(text)
+    entries = _json_objects(text)
     line, first = next(entries, (0, None))
     if first is None:
         raise HistoryError("the file is empty", f'a first line {{"{HEADER}": {FORMAT}}}')
     if first.get(HEADER) is None and text.lstrip().startswith("["):  # arrays need no header
         header, entries = {}, chain([(line, first)], entries)
     else:
-        header = _call_at_line(line, _header, first)
+        header = _call_at_line(line, _parse_header, first)
     operations, numbered = [], "unit" in header
     for number, (line, entry) in enumerate(entries):
         operations.append(operation_of(entry, line, number))
         numbered = numbered and "id" in entry
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
-    initial = (True, _value(header["initial"], "initial")) if "initial" in header else (False, None)
+    initial = (
+        (True, _freeze(header["initial"], "initial")) if "initial" in header else (False, None)
+    )
     unit, model = header.get("unit") or "us", header.get("model") or ""
     unclear = header.get("unclear")
     if unclear is None:  # files from `write_history` have ids and are unambiguous
@@ -145,22 +147,25 @@ def read_jsonl(text: str) -> History:
 def read_events(text: str) -> History:
     """Parse a history from Jepsen-style JSON events, one per line or in an array."""
     return history_of(
-        event_of({name: _value(value, name) for name, value in entry.items()}, line)
-        for line, entry in _entries(text)
+        event_of({name: _freeze(value, name) for name, value in entry.items()}, line)
+        for line, entry in _json_objects(text)
     )
 
 
-def _entries(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
+def _json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
     """Yield each JSON object in the file with its line number.
 
     If the file is a single JSON array, the line number is always 0.
     """
     if text.lstrip().startswith("["):
-        yield from ((0, _object(value)) for value in _parse_json(text))
+        yield from ((0, _require_object(value)) for value in _parse_json(text))
         return
-    for number, line in lines_of(text):
+    for number, line in numbered_lines(text):
         if line.strip():
-            yield number, _call_at_line(number, lambda line: _object(_parse_json(line)), line)
+            yield (
+                number,
+                _call_at_line(number, lambda line: _require_object(_parse_json(line)), line),
+            )
 
 
 def _call_at_line(line: int, make: Callable[..., T], *given: Any) -> T:
@@ -185,13 +190,13 @@ def _parse_json(text: str) -> Any:
         raise HistoryError(f"this is not JSON ({why})", "one JSON object per line") from None
 
 
-def _object(entry: Any) -> dict[str, Any]:
+def _require_object(entry: Any) -> dict[str, Any]:
     if not isinstance(entry, dict):
         raise HistoryError(f"invalid value {short_repr(entry)}", "one JSON object per line")
     return entry
 
 
-def _header(entry: dict[str, Any]) -> dict[str, Any]:
+def _parse_header(entry: dict[str, Any]) -> dict[str, Any]:
     if entry.get(HEADER) != FORMAT or isinstance(entry[HEADER], bool):
         problem = f"invalid value {short_repr(entry.get(HEADER))}"
         raise HistoryError(problem, f"format version {FORMAT}, on the first line", field=HEADER)
@@ -252,10 +257,10 @@ def move_read_values_to_results(
 
 def operation_of(entry: dict[str, Any], line: int, number: int) -> Operation:
     """Validate one record and convert it to an operation; ``number`` is its index in the file."""
-    return _call_at_line(line, _operation, entry, line, number)
+    return _call_at_line(line, _parse_operation, entry, line, number)
 
 
-def _operation(entry: dict[str, Any], line: int, number: int) -> Operation:
+def _parse_operation(entry: dict[str, Any], line: int, number: int) -> Operation:
     _reject_unknown_fields(entry, FIELDS)
     for name in _REQUIRED:
         if entry.get(name) is None:
@@ -263,21 +268,25 @@ def _operation(entry: dict[str, Any], line: int, number: int) -> Operation:
                 "required field is missing", f"lines with {', '.join(_REQUIRED)}", field=name
             )
     if number >= MAX_OPERATIONS:
-        raise too_long()
+        raise too_long_error()
     kind = cast(Kind, str(entry["kind"]).strip().lower())
     if kind not in KINDS:
         raise HistoryError(
             f"invalid value {short_repr(entry['kind'])}", ", ".join(KINDS), field="kind"
         )
-    end = None if entry.get("end") is None else _integer(entry["end"], "end")
-    id_ = number if entry.get("id") is None else _integer(entry["id"], "id")
-    start, client, op = _integer(entry["start"], "start"), entry["client"], entry["op"]
-    client = _text(client if isinstance(client, str) else str(_integer(client, "client")), "client")
-    key, value, result = (_value(entry.get(name), name) for name in ("key", "value", "result"))
-    return Operation(id_, client, start, end, kind, _text(op, "op"), key, value, result, line)
+    end = None if entry.get("end") is None else _require_integer(entry["end"], "end")
+    id_ = number if entry.get("id") is None else _require_integer(entry["id"], "id")
+    start, client, op = _require_integer(entry["start"], "start"), entry["client"], entry["op"]
+    client = _require_text(
+        client if isinstance(client, str) else str(_require_integer(client, "client")), "client"
+    )
+    key, value, result = (_freeze(entry.get(name), name) for name in ("key", "value", "result"))
+    return Operation(
+        id_, client, start, end, kind, _require_text(op, "op"), key, value, result, line
+    )
 
 
-def _integer(value: Any, field: str) -> int:
+def _require_integer(value: Any, field: str) -> int:
     if type(value) is float and value.is_integer():
         value = int(value)
     if type(value) is not int or not -_MAX_INT64 <= value <= _MAX_INT64:
@@ -288,20 +297,20 @@ def _integer(value: Any, field: str) -> int:
     return value
 
 
-def _text(value: Any, field: str) -> str:
+def _require_text(value: Any, field: str) -> str:
     if not isinstance(value, str) or not value:
         raise HistoryError(f"invalid value {short_repr(value)}", "a non-empty string", field=field)
     return value
 
 
-def _value(value: Any, field: str, depth: int = 0) -> Any:
+def _freeze(value: Any, field: str, depth: int = 0) -> Any:
     """Make a JSON value immutable: arrays become tuples and objects become Maps."""
     if isinstance(value, list | dict) and depth >= MAX_DEPTH:
         raise HistoryError(
             "the value is nested too deep", f"at most {MAX_DEPTH} levels", field=field
         )
     if isinstance(value, list):
-        return tuple(_value(item, field, depth + 1) for item in value)
+        return tuple(_freeze(item, field, depth + 1) for item in value)
     if isinstance(value, dict):
-        return Map({key: _value(item, field, depth + 1) for key, item in value.items()})
+        return Map({key: _freeze(item, field, depth + 1) for key, item in value.items()})
     return value

@@ -15,18 +15,18 @@ from splitbrain.sim.history import event_pairing as events
 from splitbrain.sim.history.alternative_parses import (
     are_transactions,
     as_transactions,
-    by_key,
+    ignore_nil_reads,
     is_nil_read,
     looks_keyed,
-    untyped,
-    without_nil,
+    normalize_types,
+    split_keys,
 )
 from splitbrain.sim.history.csv_format import is_table, missing_columns, read_table
 from splitbrain.sim.history.errors import HistoryError, short_repr
 from splitbrain.sim.history.jepsen import LOG_EVENT, PLAIN_EVENT, read_edn, read_lines
 from splitbrain.sim.history.jsonl import HEADER, read_events, read_jsonl
 from splitbrain.sim.history.operations import History
-from splitbrain.sim.history.text_encoding import text_of
+from splitbrain.sim.history.text_encoding import decode_text
 
 Format: TypeAlias = Literal["jsonl", "edn", "log", "json", "csv"]
 FORMATS: tuple[str, ...] = get_args(Format)
@@ -106,20 +106,20 @@ def parse_history(
 ) -> History:
     """Parse a history from bytes, with the options of `read_history`; errors mention ``name``."""
     try:
-        text = text_of(_decompress(data))
-        format = format or detect(text)
+        text = decode_text(_decompress(data))
+        format = format or detect_format(text)
         if format not in _READERS:
             raise HistoryError(f"unknown format {short_repr(format)}", ", ".join(FORMATS))
         reader, mark = _READERS[format]
         if text.count(mark) > events.MAX_OPERATIONS:  # fail before minutes of parsing
-            raise events.too_long()
+            raise events.too_long_error()
         history = replace(reader(text), source=name)
         return _apply_options(history, keyed, initial, nil, untyped)
     except HistoryError as error:
         raise error.within(name) from None
 
 
-def detect(text: str) -> Format:
+def detect_format(text: str) -> Format:
     """Detect the format of a history; raise HistoryError if it is not recognized."""
     start = text[:4096].lstrip()
     first, _, _ = start.partition("\n")
@@ -197,7 +197,7 @@ def _apply_options(
         history = as_transactions(history)
         notes.append("lists of reads and writes are interpreted as transactions")
     if keyed or (keyed is None and "keyed" in unclear and looks_keyed(history)):
-        history = by_key(history)
+        history = split_keys(history)
         if keyed is None:
             unclear.remove("keyed")
             notes.append(
@@ -206,9 +206,9 @@ def _apply_options(
     if nil == "unread":
         unread = sum(map(is_nil_read, history))
         notes += [f"ignored: reads that returned nil ({unread:,})"] if unread else []
-        history = without_nil(history)
+        history = ignore_nil_reads(history)
     if typeless:
-        history = untyped(history)
+        history = normalize_types(history)
     if initial is not UNSAID:
         history = replace(history, initial=(True, initial))
         unclear = [name for name in unclear if name != "initial"]

@@ -14,7 +14,7 @@ _BYTE_ORDER_MARKS = {
 }
 
 
-def text_of(data: bytes) -> str:
+def decode_text(data: bytes) -> str:
     """Decode UTF-8 or UTF-16, with or without a byte order mark, and normalize line ends to LF.
 
     Raises:
@@ -32,7 +32,7 @@ def text_of(data: bytes) -> str:
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
-def lines_of(text: str) -> Iterator[tuple[int, str]]:
+def numbered_lines(text: str) -> Iterator[tuple[int, str]]:
     """Yield ``(line number, line)`` lazily, counting from 1."""
     at, number = 0, 1
     while at <= len(text):

@@ -58,14 +58,14 @@ class GilbertElliott:
         return cls(good_to_bad, 1 / length)
 
     @property
-    def bad_share(self) -> float:
+    def bad_state_probability(self) -> float:
         """The long-run probability that the Gilbert-Elliott channel is in its bad (lossy) state."""
         return self.p_good_to_bad / (self.p_good_to_bad + self.p_bad_to_good)
 
     @property
     def loss_rate(self) -> float:
         """The long-run fraction of messages lost."""
-        bad = self.bad_share
+        bad = self.bad_state_probability
         return (1 - bad) * self.loss_good + bad * self.loss_bad
 
     @property
@@ -75,7 +75,7 @@ class GilbertElliott:
         Computed as loss_rate / P(a message is lost and the previous one is not). With the default
         loss probabilities this is 1 / p_bad_to_good.
         """
-        bad, to_bad, to_good = self.bad_share, self.p_good_to_bad, self.p_bad_to_good
+        bad, to_bad, to_good = self.bad_state_probability, self.p_good_to_bad, self.p_bad_to_good
         next_good = (1 - to_bad) * self.loss_good + to_bad * self.loss_bad
         next_bad = (1 - to_good) * self.loss_bad + to_good * self.loss_good
         starts = (1 - bad) * (1 - self.loss_good) * next_good + bad * (1 - self.loss_bad) * next_bad
@@ -102,9 +102,9 @@ class GilbertElliottState:
     def __init__(self, spec: GilbertElliott, rng: Random) -> None:
         self.spec = spec
         self._random = rng.random
-        self.bad = self._random() < spec.bad_share
+        self.bad = self._random() < spec.bad_state_probability
 
-    def lost(self) -> bool:
+    def draw_loss(self) -> bool:
         """Draw whether the next message is lost, then advance the Markov chain."""
         spec, random = self.spec, self._random
         loss = spec.loss_bad if self.bad else spec.loss_good
@@ -126,12 +126,12 @@ def parse_burst(value: object) -> GilbertElliott:
         return value
     if isinstance(value, Mapping) and ("loss" in value or "length" in value):
         fields = Fields(value, ("loss", "length"), "burst (by its loss and length)")
-        loss = fields.need("loss", parse_probability, _EXAMPLE)
-        length = fields.need("length", _parse_length, "a mean number of messages, at least 1")
+        loss = fields.require("loss", parse_probability, _EXAMPLE)
+        length = fields.require("length", _parse_length, "a mean number of messages, at least 1")
         return fields.build(lambda: GilbertElliott.from_loss(loss, length))
     fields = Fields(value, ("p_good_to_bad", "p_bad_to_good", "loss_good", "loss_bad"), "burst")
-    to_bad = fields.need("p_good_to_bad", parse_probability, _EXAMPLE)
-    to_good = fields.need("p_bad_to_good", parse_probability, _EXAMPLE)
+    to_bad = fields.require("p_good_to_bad", parse_probability, _EXAMPLE)
+    to_good = fields.require("p_bad_to_good", parse_probability, _EXAMPLE)
     loss_good = fields.read("loss_good", parse_probability, 0.0)
     loss_bad = fields.read("loss_bad", parse_probability, 1.0)
     return fields.build(lambda: GilbertElliott(to_bad, to_good, loss_good, loss_bad))

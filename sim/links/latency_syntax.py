@@ -73,7 +73,7 @@ def _parse_uniform(value: object) -> Latency:
         return _parse_range(value)
     if not isinstance(value, (list, tuple)) or len(value) != 2:
         raise FieldError(value, "[low, high] such as [30ms, 40ms]")
-    return Uniform(*_durations(value))
+    return Uniform(*_parse_durations(value))
 
 
 def _parse_empirical(value: object) -> Latency:
@@ -83,10 +83,10 @@ def _parse_empirical(value: object) -> Latency:
             "a list of recorded delays such as [1ms, 2ms, 7ms]",
             hint="scenario files stay self-contained: write the samples into the list",
         )
-    return Empirical(_durations(value))
+    return Empirical(_parse_durations(value))
 
 
-def _durations(values: list[object] | tuple[object, ...]) -> tuple[int, ...]:
+def _parse_durations(values: list[object] | tuple[object, ...]) -> tuple[int, ...]:
     durations: list[int] = []
     errors: list[FieldError] = []
     for index, value in enumerate(values):
@@ -103,7 +103,7 @@ Parser = Callable[[object], Any]
 _DURATION: tuple[Parser, str] = (parse_duration, 'a duration such as "10ms"')
 
 
-def _number(allowed: str) -> tuple[Parser, str]:
+def _number_parser(allowed: str) -> tuple[Parser, str]:
     def parse(value: object) -> float:
         if isinstance(value, (int, float)) and not isinstance(value, bool):
             return value
@@ -126,15 +126,15 @@ def _distribution_parser(
 
     def parse(value: object) -> Latency:
         fields = Fields(value, (*needed, *durations), name)
-        given = [fields.need(key, *how) for key, how in needed.items()]
+        given = [fields.require(key, *how) for key, how in needed.items()]
         given += [fields.read(key, parse_duration, default) for key, default in durations.items()]
         return fields.build(lambda: distribution(*given))
 
     return parse
 
 
-_SIGMA = _number("a number from 0 to 10 such as 0.5")
-_ALPHA = _number("a number from 0.1 to 1000 such as 2.5")
+_SIGMA = _number_parser("a number from 0 to 10 such as 0.5")
+_ALPHA = _number_parser("a number from 0.1 to 1000 such as 2.5")
 _OFFSET = (partial(parse_duration, allow_negative=True), 'a duration such as "5ms" or "-5ms"')
 
 LATENCY_FORMS: Mapping[str, Callable[[object], Latency]] = {

@@ -42,8 +42,8 @@ class Wire:
 
     def __post_init__(self, rng: Random) -> None:
         spec = self.spec
-        self.loss, self.plain = spec.loss, spec.plain
-        self.plain_per_copy = spec.plain_per_copy
+        self.loss, self.plain = spec.loss, spec.is_plain
+        self.plain_per_copy = spec.is_plain_per_copy
         if type(spec.latency) is Uniform:
             self.low = spec.latency.low_us
             self.width = spec.latency.high_us - self.low + 1
@@ -110,7 +110,7 @@ class FifoClock:
     def __init__(self) -> None:
         self._last_us = 0
 
-    def next(self, now_us: int, delay_us: int) -> int:
+    def ordered_delay(self, now_us: int, delay_us: int) -> int:
         """Return `delay_us`, extended if needed so that the message overtakes no earlier one."""
         due_us = now_us + delay_us
         if due_us < self._last_us:

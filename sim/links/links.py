@@ -89,12 +89,12 @@ class LinkSpec:
             )
 
     @property
-    def plain(self) -> bool:
+    def is_plain(self) -> bool:
         """Whether the link has nothing but latency and independent loss."""
-        return self.plain_per_copy and not self.duplicate
+        return self.is_plain_per_copy and not self.duplicate
 
     @property
-    def plain_per_copy(self) -> bool:
+    def is_plain_per_copy(self) -> bool:
         """Whether the link has nothing but latency, independent loss and duplication."""
         return (
             self.burst is None
@@ -137,9 +137,9 @@ def _parse_reorder(value: object) -> tuple[float, Latency | None]:
     if not isinstance(value, Mapping):
         return parse_probability(value), None
     fields = Fields(value, ("probability", "extra"), "reorder")
-    probability = fields.need("probability", parse_probability, 'a probability such as "1%"')
+    probability = fields.require("probability", parse_probability, 'a probability such as "1%"')
     extra = fields.read("extra", parse_latency, None)
-    fields.done()
+    fields.raise_errors()
     return probability, extra
 
 
@@ -191,13 +191,13 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
         return value
     fields = Fields({"latency": value} if _is_latency(value) else value, LINK_KEYS, "a link")
     if base is None and "latency" not in fields.value and not fields.value.get("recording"):
-        fields.need("latency", parse_latency, 'a latency such as "10ms"')
+        fields.require("latency", parse_latency, 'a latency such as "10ms"')
     given: dict[str, Any] = {
-        name: fields.attempt(key, parse)
+        name: fields.try_read(key, parse)
         for key, (name, parse) in _PARSERS.items()
         if key in fields.value
     }
-    return fields.build(lambda: _build(given, base))
+    return fields.build(lambda: _build_link(given, base))
 
 
 def _is_latency(value: object) -> bool:
@@ -205,7 +205,7 @@ def _is_latency(value: object) -> bool:
     return form or isinstance(value, (str, Latency))
 
 
-def _build(given: dict[str, Any], base: LinkSpec | None) -> LinkSpec:
+def _build_link(given: dict[str, Any], base: LinkSpec | None) -> LinkSpec:
     if given.get("recording"):  # routing and duplicates need a typical delay
         given.setdefault("latency", Constant(given["recording"].median_rtt_us // 2))
     elif "latency" in given:

@@ -60,8 +60,8 @@ def _unpack(data: str) -> tuple[array[int], int]:
 def parse_playback(value: object) -> Playback:
     """Parse ``{data, interval, start}``, which the scenario loader makes from a file name."""
     fields = Fields(value, ("data", "interval", "start"), "a recording")
-    unpacked = fields.need("data", lambda data: _unpack(str(data)), "data, or file: ping.txt")
-    interval_us = fields.need("interval", parse_positive_duration, 'a duration such as "1s"')
+    unpacked = fields.require("data", lambda data: _unpack(str(data)), "data, or file: ping.txt")
+    interval_us = fields.require("interval", parse_positive_duration, 'a duration such as "1s"')
     start_us = fields.read("start", parse_duration, 0)
-    fields.done()
+    fields.raise_errors()
     return Playback(str(fields.value["data"]), interval_us, start_us, *unpacked)

@@ -32,7 +32,7 @@ def trusting_programs(trust: bool = True) -> Iterator[None]:
             os.environ[TRUST_VARIABLE] = before
 
 
-def _approval(command: Sequence[str]) -> Path:
+def _approval_path(command: Sequence[str]) -> Path:
     # The same relative path names another file in another directory.
     words = json.dumps([_absolute(command[0]), *map(_absolute_if_file, command[1:])])
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
@@ -42,14 +42,14 @@ def _approval(command: Sequence[str]) -> Path:
 def approve(command: Sequence[str]) -> None:
     """Remember that the user gave this command. Rebuilding the program keeps it trusted."""
     with suppress(OSError):  # without a writable cache, later commands ask for --trust
-        marker = _approval(command)
+        marker = _approval_path(command)
         marker.parent.mkdir(parents=True, exist_ok=True)
         marker.touch()
 
 
 def is_trusted(command: Sequence[str]) -> bool:
     """Return whether the command may be started."""
-    return os.environ.get(TRUST_VARIABLE) == "1" or os.path.isfile(_approval(command))
+    return os.environ.get(TRUST_VARIABLE) == "1" or os.path.isfile(_approval_path(command))
 
 
 def _absolute(path: str) -> str:
@@ -73,11 +73,13 @@ def program_digest(command: Sequence[str]) -> str:
             content = file.read_bytes()
             digest.update(content)
             for root in dict.fromkeys((file.parent, *roots)):
-                files += [module for module in _modules(file, content, root) if module not in files]
+                files += [
+                    module for module in _imported_files(file, content, root) if module not in files
+                ]
     return digest.hexdigest()
 
 
-def _modules(script: Path, content: bytes, root: Path) -> list[Path]:
+def _imported_files(script: Path, content: bytes, root: Path) -> list[Path]:
     """Guess a script's imports: the files of its type under ``root`` whose paths it names."""
     if not script.suffix or b"\0" in content:
         return []

@@ -31,7 +31,7 @@ class RecordingBuilder:
         self._sequence: int | None = None
         self._latest_us = _UNTIMED
 
-    def restart(self) -> None:
+    def start_segment(self) -> None:
         """Start a new segment."""
         if self._segments[-1].rtt_us:
             self._segments.append(Segment())
@@ -46,40 +46,40 @@ class RecordingBuilder:
         elif sent > size:
             skipped = 0 if self._sequence is None else (self._sequence - size) % _SEQUENCES
             leading = skipped if skipped <= sent - size else 0  # macOS and BusyBox count from 0
-            self.lose(sent - size - leading)
-            self._reserve(leading)
+            self.add_losses(sent - size - leading)
+            self._count_probes(leading)
             segment.sent_us[:0] = array("q", [_UNTIMED]) * leading
             segment.rtt_us[:0] = array("q", [LOST]) * leading
-        self.restart()
+        self.start_segment()
 
     def add(self, rtt_us: int, sequence: int | None = None, sent_us: int | None = None) -> None:
         """Add a reply, or a loss that a late reply may still replace."""
         sent = _UNTIMED if sent_us is None else sent_us
-        step = 1 if sequence is None else self._step(sequence, rtt_us, sent)
+        step = 1 if sequence is None else self._sequence_distance(sequence, rtt_us, sent)
         if step <= 0:
             if rtt_us != LOST:
-                self._add_earlier(step - 1, rtt_us, sent)
+                self._add_late_reply(step - 1, rtt_us, sent)
             return
         if sequence is not None and _UNTIMED < sent < self._latest_us - SECOND:
             self.counts["backward steps of the clock, treated as restarts"] += 1
-            self.restart()
-        self.lose(step)
+            self.start_segment()
+        self.add_losses(step)
         segment = self._segments[-1]
         segment.sent_us[-1], segment.rtt_us[-1] = sent, rtt_us
         self._sequence, self._latest_us = sequence, max(sent, self._latest_us)
 
-    def lose(self, count: int) -> None:
+    def add_losses(self, count: int) -> None:
         """Append ``count`` unanswered probes."""
-        self._reserve(count)
+        self._count_probes(count)
         self._segments[-1].sent_us.extend([_UNTIMED] * count)
         self._segments[-1].rtt_us.extend([LOST] * count)
 
-    def _reserve(self, count: int) -> None:
+    def _count_probes(self, count: int) -> None:
         self.probes += count
         if self.probes > MAX_PROBES:
             raise LineError(self.probes, f"at most {MAX_PROBES:,} probes, lost ones included")
 
-    def _step(self, sequence: int, rtt_us: int, sent_us: int) -> int:
+    def _sequence_distance(self, sequence: int, rtt_us: int, sent_us: int) -> int:
         """Return a probe's distance from the newest one, starting a segment if ping restarted."""
         if self._sequence is None:
             return 1
@@ -99,10 +99,10 @@ class RecordingBuilder:
         else:
             restarted = step < 0 and (sequence < _FIRST_SEQUENCES or rtt_us < rtts[step - 1])
         if restarted:
-            self.restart()
+            self.start_segment()
         return 1 if restarted else step
 
-    def _add_earlier(self, index: int, rtt_us: int, sent_us: int) -> None:
+    def _add_late_reply(self, index: int, rtt_us: int, sent_us: int) -> None:
         segment = self._segments[-1]
         if segment.rtt_us[index] == LOST:
             segment.sent_us[index], segment.rtt_us[index] = sent_us, rtt_us
@@ -118,12 +118,12 @@ class RecordingBuilder:
             raise LineError(replies, "at least 2 replies")
         if self.rows_omit_losses:
             segments = [_sorted_by_time(segment) for segment in segments]
-        interval_us = self._interval(segments)
+        interval_us = self._estimate_interval(segments)
         if self.rows_omit_losses:
             segments = [self._with_losses(segment, interval_us) for segment in segments]
         start_us = 0
         for segment in segments:
-            pauses = sum(gap > 2 * interval_us + SECOND for gap in _spacings(segment))
+            pauses = sum(gap > 2 * interval_us + SECOND for gap in _probe_spacings(segment))
             self.counts["pauses of the recorder, which look like missing heartbeats"] += pauses
             _assign_times(segment, start_us, interval_us)
             start_us = max(start_us, segment.sent_us[-1]) + interval_us
@@ -131,8 +131,8 @@ class RecordingBuilder:
         counted = (f"{what}: {count:,}" for what, count in self.counts.items() if count)
         return Recording(tuple(segments), interval_us, (*self.notes, *counted))
 
-    def _interval(self, segments: list[Segment]) -> int:
-        spacings = [gap for segment in segments for gap in _spacings(segment)]
+    def _estimate_interval(self, segments: list[Segment]) -> int:
+        spacings = [gap for segment in segments for gap in _probe_spacings(segment)]
         measured = median_low(spacings) if spacings else self.summary_interval_us
         if self.interval_us is not None:
             if spacings and measured and not 0.8 < measured / self.interval_us < 1.25:
@@ -152,7 +152,7 @@ class RecordingBuilder:
         for at in reversed(range(len(slots) - 1)):  # delayed arrivals bunch up after their gap
             slots[at] = min(slots[at], slots[at + 1] - 1)
         size = slots[-1] - slots[0] + 1
-        self._reserve(size - len(slots))
+        self._count_probes(size - len(slots))
         full = Segment(array("q", [_UNTIMED]) * size, array("q", [LOST]) * size)
         for slot, sent_us, rtt_us in zip(slots, rows.sent_us, rows.rtt_us, strict=True):
             full.sent_us[slot - slots[0]], full.rtt_us[slot - slots[0]] = sent_us, rtt_us
@@ -167,16 +167,16 @@ def _sorted_by_time(rows: Segment) -> Segment:
     )
 
 
-def _timed(segment: Segment) -> Iterator[tuple[int, int]]:
+def _timed_probes(segment: Segment) -> Iterator[tuple[int, int]]:
     return ((at, sent) for at, sent in enumerate(segment.sent_us) if sent != _UNTIMED)
 
 
-def _spacings(segment: Segment) -> Iterator[int]:
-    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(_timed(segment)))
+def _probe_spacings(segment: Segment) -> Iterator[int]:
+    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(_timed_probes(segment)))
 
 
 def _assign_times(segment: Segment, start_us: int, interval_us: int) -> None:
-    first, first_us = next(_timed(segment), (0, 0))
+    first, first_us = next(_timed_probes(segment), (0, 0))
     shift_us = start_us + first * interval_us - first_us
     now_us = start_us - interval_us
     for at, sent_us in enumerate(segment.sent_us):

@@ -57,7 +57,7 @@ class PingParser:
             self._builder.add(rtt_us, sequence, sent_us)
             self._running, self._numbered = True, bool(numbered)
         elif _HEADER.search(line):
-            self._builder.restart()
+            self._builder.start_segment()
             self._hosts.update(_HOST.findall(line)[:1])
             if len(self._hosts) > 1:
                 self._builder.counts["different hosts, treated as one link"] = len(self._hosts)
@@ -69,13 +69,13 @@ class PingParser:
                 if totals[3] and sent > 1:
                     self._builder.summary_interval_us = int(totals[3]) * MS // (sent - 1)
             self._running = False
-        elif not _CHATTER.search(line) and not self._loss(line, sequence) and self._running:
+        elif not _CHATTER.search(line) and not self._parse_loss(line, sequence) and self._running:
             raise LineError(text, "a reply or a timeout of ping; delete the line if it is neither")
 
-    def _loss(self, line: str, sequence: int | None) -> bool:
+    def _parse_loss(self, line: str, sequence: int | None) -> bool:
         builder = self._builder
         if sequence is None and _TIMEOUT.search(line):
-            builder.lose(max(1, round(self._loss_us / (builder.interval_us or SECOND))))
+            builder.add_losses(max(1, round(self._loss_us / (builder.interval_us or SECOND))))
             each = format_duration(self._loss_us)
             builder.counts[f"Windows timeouts, each {each} of silence (see --loss-time)"] += 1
         elif not (_FAILURE.search(line) or _TIMEOUT.search(line)):

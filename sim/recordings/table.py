@@ -25,11 +25,11 @@ Columns = dict[str, tuple[int, float]]
 """The index and the µs per unit of each column, by role."""
 
 
-def _cells(line: str, separator: str) -> list[str]:
+def _split_cells(line: str, separator: str) -> list[str]:
     return [cell.strip() for cell in next(csv.reader([line.lower()], delimiter=separator))]
 
 
-def _columns(cells: Sequence[str]) -> Columns:
+def _identify_columns(cells: Sequence[str]) -> Columns:
     columns: Columns = {}
     for at, cell in enumerate(cells):
         words = re.findall(r"[a-zµ]+|\d+", cell)
@@ -45,12 +45,14 @@ class TableParser:
 
     def __init__(self, builder: RecordingBuilder, head: Sequence[str]) -> None:
         # Commas come last: in a single column they are decimal marks.
-        headers = [(_columns(_cells(line, s)), s, line) for line in head for s in "\t;,"]
+        headers = [
+            (_identify_columns(_split_cells(line, s)), s, line) for line in head for s in "\t;,"
+        ]
         self._columns, self._separator, self._header = max(headers, key=lambda one: len(one[0]))
         if not self._columns.keys() & {"rtt", "arrival"}:
             raise LineError(head[0], "ping output, or a CSV header with arrival_s or rtt_ms")
         self._builder, self._started = builder, False
-        self._width = len(_cells(self._header, self._separator))
+        self._width = len(_split_cells(self._header, self._separator))
         timed = bool(self._columns.keys() & {"sent", "arrival"})
         builder.rows_omit_losses = timed and "sequence" not in self._columns
         if "rtt" not in self._columns and "sent" not in self._columns:
@@ -60,17 +62,17 @@ class TableParser:
         """Parse a non-empty line, or raise LineError."""
         if text == self._header:
             self._started = True
-            self._builder.restart()
+            self._builder.start_segment()
         elif self._started and not text.startswith("#"):
-            cells = _cells(text, self._separator)
+            cells = _split_cells(text, self._separator)
             if any(cells[self._width :]):
                 raise LineError(text, f"{self._width} columns, as in the header")
             if any(cells) or text == '""':
-                self._row(text, cells + [""] * self._width)
+                self._parse_row(text, cells + [""] * self._width)
 
-    def _row(self, text: str, cells: list[str]) -> None:
+    def _parse_row(self, text: str, cells: list[str]) -> None:
         values = {
-            role: _value(cells[at], role, unit)
+            role: _parse_cell(cells[at], role, unit)
             for role, (at, unit) in self._columns.items()
             if cells[at] not in _NO_REPLY
         }
@@ -87,7 +89,7 @@ class TableParser:
             raise LineError(text, "a time for every reply")
 
 
-def _value(cell: str, role: str, unit: float) -> int:
+def _parse_cell(cell: str, role: str, unit: float) -> int:
     if number := _NUMBER.fullmatch(cell):
         scale = 1 if role == "sequence" else _UNITS.get(number[2], unit)
         value = float(number[1].replace(",", ".")) * scale

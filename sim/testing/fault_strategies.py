@@ -29,11 +29,11 @@ class _TargetStrategies:
 
     def __init__(self, nodes: Sequence[NodeId], roles: Sequence[str]) -> None:
         self.nodes = nodes
-        self.node = st.sampled_from([self.named([node]) for node in nodes])
+        self.node = st.sampled_from([self.as_targets([node]) for node in nodes])
         held = st.sampled_from([(f.Target("role", role),) for role in roles])
         self.one = self.node | held if roles else self.node
 
-    def named(self, chosen: Sequence[NodeId]) -> f.Targets:
+    def as_targets(self, chosen: Sequence[NodeId]) -> f.Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
         return tuple(f.Target("node", node) for node in self.nodes if node in chosen)
 
@@ -41,12 +41,12 @@ class _TargetStrategies:
 Draw = Callable[[_TargetStrategies], AnyStrategy]
 
 
-def _node_fault(**more: AnyStrategy) -> Draw:
+def _node_fault_strategy(**more: AnyStrategy) -> Draw:
     """Return a function that builds a Hypothesis strategy for a fault on one node or role."""
     return lambda targets: st.fixed_dictionaries({"targets": targets.one, **more})
 
 
-def _links(**more: AnyStrategy) -> Draw:
+def _link_fault_strategy(**more: AnyStrategy) -> Draw:
     """Return a function that builds a Hypothesis strategy for a network fault.
 
     The fault affects either all links or the links of one node.
@@ -55,73 +55,81 @@ def _links(**more: AnyStrategy) -> Draw:
     return lambda targets: st.fixed_dictionaries({"src": st.just((ALL,)) | targets.node, **ends})
 
 
-def _escape(targets: _TargetStrategies) -> AnyStrategy:
-    return _node_fault(escape=st.integers(0, len(targets.nodes) - 1))(targets)
+def _mid_step_crash_strategy(targets: _TargetStrategies) -> AnyStrategy:
+    return _node_fault_strategy(escape=st.integers(0, len(targets.nodes) - 1))(targets)
 
 
-def _hold(targets: _TargetStrategies) -> AnyStrategy:
+def _hold_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return st.fixed_dictionaries({"src": targets.one, "dst": st.just((ALL,))})
 
 
-def _partition(targets: _TargetStrategies) -> AnyStrategy:
+def _partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     """Generate partitions that separate one node or a group from all others."""
     isolated = targets.one.map(lambda one: {"shape": "isolate", "groups": (one,)})
     if len(targets.nodes) < 3:
         return isolated
     some = st.lists(st.sampled_from(targets.nodes), min_size=1, max_size=len(targets.nodes) - 1)
-    return isolated | some.map(lambda part: {"shape": "groups", "groups": (targets.named(part),)})
+    return isolated | some.map(
+        lambda part: {"shape": "groups", "groups": (targets.as_targets(part),)}
+    )
 
 
-def _one_way(targets: _TargetStrategies) -> AnyStrategy:
-    ends = [(targets.named([a]), targets.named([b])) for a, b in permutations(targets.nodes, 2)]
+def _one_way_strategy(targets: _TargetStrategies) -> AnyStrategy:
+    ends = [
+        (targets.as_targets([a]), targets.as_targets([b]))
+        for a, b in permutations(targets.nodes, 2)
+    ]
     return st.sampled_from(ends).map(lambda groups: {"shape": "one_way", "groups": groups})
 
 
-def _twin(targets: _TargetStrategies) -> AnyStrategy:
+def _twin_strategy(targets: _TargetStrategies) -> AnyStrategy:
     """Generate Byzantine faults in which a second copy of a node (its twin) talks to one peer.
 
     In some of the faults, the remaining peers talk to both copies.
     """
     sides = []
     for node, peer in permutations(targets.nodes, 2):
-        ends = {"targets": targets.named([node]), "talks_to": targets.named([peer])}
-        others = targets.named([one for one in targets.nodes if one not in (node, peer)])
+        ends = {"targets": targets.as_targets([node]), "talks_to": targets.as_targets([peer])}
+        others = targets.as_targets([one for one in targets.nodes if one not in (node, peer)])
         sides += [ends, {**ends, "both_talk_to": others}]
     return st.sampled_from(sides)
 
 
-def _bridge(targets: _TargetStrategies) -> AnyStrategy:
+def _bridge_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return targets.node.map(lambda one: {"shape": "bridge", "groups": (one,)})
 
 
-def _signed(*sizes: int) -> AnyStrategy:
+def _signed_strategy(*sizes: int) -> AnyStrategy:
     return st.sampled_from([sign * size for size in sizes for sign in (1, -1)])
 
 
 _SHARE = st.sampled_from([1.0, 0.5, 0.1])
 _BEHIND = st.sampled_from([10 * MS, 100 * MS, 500 * MS])
-_CLOCK = _node_fault(by_us=_signed(10 * MS, 100 * MS, 1000 * MS))
+_CLOCK = _node_fault_strategy(by_us=_signed_strategy(10 * MS, 100 * MS, 1000 * MS))
 
 _FAULTS: Mapping[str, tuple[type[f.Fault], Draw]] = {
-    "crash": (f.Crash, _node_fault()),
-    "crash:escape": (f.Crash, _escape),
-    "pause": (f.Pause, _node_fault()),
-    "partition": (f.Partition, _partition),
-    "partition:one-way": (f.Partition, _one_way),
-    "partition:bridge": (f.Partition, _bridge),
-    "link:loss": (f.Link, _links(loss=st.sampled_from([1.0, 0.5, 0.2, 0.1]))),
-    "link:delay": (f.Link, _links(delay_us=st.integers(1, 40).map(lambda n: n * 10 * MS))),
-    "link:duplicate": (f.Link, _links(duplicate=_SHARE, reorder_us=_BEHIND)),
-    "link:reorder": (f.Link, _links(reorder=_SHARE, reorder_us=_BEHIND)),
-    "hold": (f.Hold, _hold),
-    "slow": (f.Slow, _node_fault(factor=st.integers(2, 100))),
+    "crash": (f.Crash, _node_fault_strategy()),
+    "crash:escape": (f.Crash, _mid_step_crash_strategy),
+    "pause": (f.Pause, _node_fault_strategy()),
+    "partition": (f.Partition, _partition_strategy),
+    "partition:one-way": (f.Partition, _one_way_strategy),
+    "partition:bridge": (f.Partition, _bridge_strategy),
+    "link:loss": (f.Link, _link_fault_strategy(loss=st.sampled_from([1.0, 0.5, 0.2, 0.1]))),
+    "link:delay": (
+        f.Link,
+        _link_fault_strategy(delay_us=st.integers(1, 40).map(lambda n: n * 10 * MS)),
+    ),
+    "link:duplicate": (f.Link, _link_fault_strategy(duplicate=_SHARE, reorder_us=_BEHIND)),
+    "link:reorder": (f.Link, _link_fault_strategy(reorder=_SHARE, reorder_us=_BEHIND)),
+    "hold": (f.Hold, _hold_strategy),
+    "slow": (f.Slow, _node_fault_strategy(factor=st.integers(2, 100))),
     "clock_offset": (f.ClockOffset, _CLOCK),
-    "clock_drift": (f.ClockDrift, _node_fault(ppm=_signed(100, 1_000, 10_000))),
+    "clock_drift": (f.ClockDrift, _node_fault_strategy(ppm=_signed_strategy(100, 1_000, 10_000))),
     "clock_step": (f.ClockStep, _CLOCK),
-    "disk:lose-unsynced": (f.Disk, _node_fault(kind=st.just("lose-unsynced"))),
-    "disk:torn": (f.Disk, _node_fault(kind=st.just("torn"))),
-    "disk:slow": (f.Disk, _node_fault(kind=st.just("slow"), delay_us=st.just(20 * MS))),
-    "twin": (f.Twin, _twin),
+    "disk:lose-unsynced": (f.Disk, _node_fault_strategy(kind=st.just("lose-unsynced"))),
+    "disk:torn": (f.Disk, _node_fault_strategy(kind=st.just("torn"))),
+    "disk:slow": (f.Disk, _node_fault_strategy(kind=st.just("slow"), delay_us=st.just(20 * MS))),
+    "twin": (f.Twin, _twin_strategy),
 }
 FAULT_WORDS = tuple(_FAULTS)
 """The fault kinds that `fault_plans` can generate, as ``keyword`` or ``keyword:variant``."""
@@ -157,7 +165,7 @@ def fault_plans(
         FieldError: If an argument is invalid.
     """
     chosen = _expand_kinds(_DEFAULT_KINDS if kinds is None else kinds)
-    first, last = (_us(moment) // GRAIN_US for moment in (start, until))
+    first, last = (_to_us(moment) // GRAIN_US for moment in (start, until))
     if isinstance(nodes, str) or not nodes or len(dict.fromkeys(nodes)) < len(nodes):
         raise FieldError(nodes, 'a list of nodes, such as ["n1", "n2"]', path=("nodes",))
     if last <= first:
@@ -172,12 +180,12 @@ def fault_plans(
     if not needed:
         raise FieldError(nodes, "at least two nodes for partition or twin faults", path=("nodes",))
     targets = _TargetStrategies(nodes, roles)
-    faults = st.one_of([_fault(word, targets, first, last, heal) for word in needed])
+    faults = st.one_of([_fault_strategy(word, targets, first, last, heal) for word in needed])
     plans = st.lists(faults, max_size=max_faults)
-    return with_time_bound(plans.map(_plan), last * GRAIN_US if heal else first * GRAIN_US)
+    return with_time_bound(plans.map(_sorted_plan), last * GRAIN_US if heal else first * GRAIN_US)
 
 
-def _plan(faults: Sequence[f.Fault]) -> Plan:
+def _sorted_plan(faults: Sequence[f.Fault]) -> Plan:
     return Plan(tuple(faults)).sorted()
 
 
@@ -195,7 +203,7 @@ def time_bound_of(strategy: st.SearchStrategy[Any] | None) -> int:
 _ENDS: WeakKeyDictionary[st.SearchStrategy[Any], int] = WeakKeyDictionary()
 
 
-def _us(moment: str | int) -> int:
+def _to_us(moment: str | int) -> int:
     return moment if isinstance(moment, int) else parse_duration(moment)
 
 
@@ -215,7 +223,7 @@ def _expand_kinds(kinds: Sequence[str]) -> list[str]:
     return words
 
 
-def _fault(
+def _fault_strategy(
     word: str, targets: _TargetStrategies, first: int, last: int, heal: bool
 ) -> st.SearchStrategy[f.Fault]:
     cls, draw = _FAULTS[word]

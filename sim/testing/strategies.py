@@ -99,7 +99,7 @@ def workloads(
         raw: Raw = {"clients": clients, "machine": machine}
         if waits := draw(policy):
             raw["client"] = dict(waits)
-        return {**raw, "calls": _lines([draw(one), *filter(None, draw(more))])}
+        return {**raw, "calls": _call_entries([draw(one), *filter(None, draw(more))])}
 
     return with_time_bound(drawn(), last)
 
@@ -136,7 +136,7 @@ _DEFAULT_COMMANDS: Mapping[str, Commands] = {
 """The default commands to generate for each state machine."""
 
 
-def _lines(calls: Sequence[tuple[int, int, str, list[Any]]]) -> list[Raw]:
+def _call_entries(calls: Sequence[tuple[int, int, str, list[Any]]]) -> list[Raw]:
     return [
         {"at": format_duration(at * GRAIN_US), "client": f"c{client}", word: arguments}
         for at, client, word, arguments in sorted(calls, key=lambda call: call[0])

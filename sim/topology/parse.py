@@ -46,23 +46,23 @@ def parse_topology(
     if value is None or isinstance(value, str):
         value = {value or "full": None}
     fields = Fields(value, (*_SHAPES, *_OPTIONS), "a topology (shapes and options)")
-    shape = _shape(fields)
+    shape = _select_shape(fields)
     base = fields.read("link", partial(parse_link, base=link), link)
     if fields.errors:  # the rest is read only to find what else is wrong
         base = link
     none: dict[str, str] = {}
     zones = fields.read("zones", partial(_parse_groups, nodes=nodes), none) or none
     racks = fields.read("racks", partial(_parse_groups, nodes=nodes), none) or none
-    places = _places(zones=zones, racks=racks)
+    places = _domains_by_node(zones=zones, racks=racks)
     if shape == "full":
         return fields.build(lambda: Topology.full_mesh(nodes, base, places))
     if shape == "regions":
         parse = partial(_parse_regions, nodes=nodes, link=base, places=places, clients=clients)
-        return fields.attempt_done("regions", parse)
-    return _graph(fields, shape, nodes, base, places)
+        return fields.read_or_raise("regions", parse)
+    return _build_graph(fields, shape, nodes, base, places)
 
 
-def _shape(fields: Fields) -> str:
+def _select_shape(fields: Fields) -> str:
     """Return the topology's shape, such as ring, recording errors for unsupported options."""
     shapes = [name for name in _SHAPES if name in fields.value]
     if len(shapes) > 1:
@@ -80,7 +80,7 @@ def _shape(fields: Fields) -> str:
     return shape
 
 
-def _graph(
+def _build_graph(
     fields: Fields, shape: str, nodes: tuple[str, ...], base: LinkSpec, places: Places
 ) -> Topology:
     mode = fields.read("mode", _parse_mode, _LINKS)
@@ -90,7 +90,7 @@ def _graph(
         if shape == "edges"
         else partial(_parse_shape, shape=shape, nodes=nodes, base=base)
     )
-    links = fields.attempt_done(shape, parse)
+    links = fields.read_or_raise(shape, parse)
 
     def build() -> Topology:
         weighed = links if by_latency else ()
@@ -187,7 +187,7 @@ def _is_one_of(nodes: Mapping[str, None], node: object) -> bool:
     return isinstance(node, str) and node in nodes
 
 
-def _places(zones: Mapping[str, str], racks: Mapping[str, str]) -> Places:
+def _domains_by_node(zones: Mapping[str, str], racks: Mapping[str, str]) -> Places:
     places: Places = {}
     for kind, group_of in (("zone", zones), ("rack", racks)):
         for node, name in group_of.items():
@@ -204,13 +204,13 @@ def _parse_regions(
     no_matrix: RttMatrix | None = None
     matrix = fields.read("matrix", parse_rtt_matrix, no_matrix) or parse_rtt_matrix(_PRESET)
     jitter = fields.read("jitter", parse_jitter, Jitter())
-    placed = fields.need(
+    placed = fields.require(
         "place",
         partial(_parse_place, nodes=nodes, clients=clients),
         "{n1: Dallas, ...} or [Dallas, Frankfurt]",
     )
     homes = fields.read("clients", partial(_parse_client_regions, matrix=matrix), None)
-    fields.done()
+    fields.raise_errors()
     located = dict(zip(clients, cycle(homes or ())))
     located |= {name: placed.pop(name) for name in clients if name in placed and name not in nodes}
     _check_once(placed, places)

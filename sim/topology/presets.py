@@ -58,30 +58,33 @@ def parse_rtt_matrix(value: object) -> RttMatrix:
             raise unknown_name(value, RTT_PRESETS, "a .csv file, {names, rtt}, or a preset matrix")
         return _ibm_cloud_2024()
     fields = Fields(value, ("names", "rtt", "zone"), "matrix")
-    names = fields.need("names", _parse_names, "a list of region names")
-    rtt_us = fields.need("rtt", _parse_rows, "a list of rows of durations")
+    names = fields.require("names", _parse_names, "a list of region names")
+    rtt_us = fields.require("rtt", _parse_rows, "a list of rows of durations")
     zone_us = fields.read("zone", parse_duration, None)
     return fields.build(lambda: RttMatrix(names, rtt_us, zone_us))
 
 
-def _items(value: object, allowed: str) -> Sequence[object]:
+def _require_list(value: object, allowed: str) -> Sequence[object]:
     if isinstance(value, (list, tuple)):
         return value
     raise FieldError(value, allowed)
 
 
 def _parse_names(value: object) -> tuple[str, ...]:
-    return tuple(map(str, _items(value, "a list of region names")))
+    return tuple(map(str, _require_list(value, "a list of region names")))
 
 
 def _parse_rows(value: object) -> tuple[tuple[int, ...], ...]:
     return tuple(
-        tuple(_cell(cell, i, j) for j, cell in enumerate(_items(row, "a row of durations")))
-        for i, row in enumerate(_items(value, "a list of rows of durations"))
+        tuple(
+            _parse_cell(cell, i, j)
+            for j, cell in enumerate(_require_list(row, "a row of durations"))
+        )
+        for i, row in enumerate(_require_list(value, "a list of rows of durations"))
     )
 
 
-def _cell(value: object, i: int, j: int) -> int:
+def _parse_cell(value: object, i: int, j: int) -> int:
     try:
         return parse_duration(value)
     except FieldError as error:

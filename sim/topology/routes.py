@@ -28,7 +28,7 @@ class Routes:
         costs: Sequence[Sequence[Cost]] | None = None,
     ) -> None:
         self._successors, self._costs = successors, costs
-        self._predecessors = _reversed(successors)
+        self._predecessors = _incoming_edges(successors)
         degree_max = max(map(len, successors), default=0)
         self._code = "B" if degree_max < 255 else "H" if degree_max < 65_535 else "L"
         self._none = (1 << 8 * array(self._code).itemsize) - 1
@@ -52,11 +52,11 @@ class Routes:
         """Compute and cache the next-hop table for `dst`, evicting the oldest if necessary."""
         if len(self._tables) >= self._tables_max:
             del self._tables[next(iter(self._tables))]
-        search = self._by_hops if self._costs is None else self._by_cost
+        search = self._next_hops_by_hop_count if self._costs is None else self._next_hops_by_cost
         table = self._tables[dst] = search(dst)
         return table
 
-    def _by_hops(self, dst: int) -> array[int]:
+    def _next_hops_by_hop_count(self, dst: int) -> array[int]:
         table = array(self._code, [self._none]) * len(self._successors)
         seen = bytearray(len(self._successors))
         seen[dst] = 1
@@ -73,7 +73,7 @@ class Routes:
             frontier = reached
         return table
 
-    def _by_cost(self, dst: int) -> array[int]:
+    def _next_hops_by_cost(self, dst: int) -> array[int]:
         distance = self._distances(dst)
         table = array(self._code, [self._none]) * len(self._successors)
         for node, after in enumerate(self._successors):
@@ -105,7 +105,7 @@ class Routes:
         return self._costs[node]
 
 
-def _reversed(successors: Sequence[Sequence[int]]) -> list[list[tuple[int, int]]]:
+def _incoming_edges(successors: Sequence[Sequence[int]]) -> list[list[tuple[int, int]]]:
     """List each node's incoming edges.
 
     An edge is a pair of its source node and its index in that source's list of outgoing edges.

@@ -46,12 +46,12 @@ class RttMatrix:
 
     def one_way_us(self, src: str, dst: str, *, same_zone: bool = False) -> int:
         """Return half the round-trip time from region `src` to `dst`, rounded half up."""
-        i, j = self._at(src), self._at(dst)
+        i, j = self._index_of(src), self._index_of(dst)
         inside = same_zone and i == j and self.zone_rtt_us is not None
         rtt_us = cast(int, self.zone_rtt_us) if inside else self.rtt_us[i][j]
         return (rtt_us + 1) // 2
 
-    def _at(self, name: str) -> int:
+    def _index_of(self, name: str) -> int:
         if name not in self.names:
             raise unknown_name(name, self.names, "a region of the matrix")
         return self.names.index(name)
@@ -84,7 +84,7 @@ class Jitter:
         if self.form not in _JITTER_FORMS:
             raise unknown_name(self.form, _JITTER_FORMS, "a jitter distribution")
 
-    def around(self, one_way_us: int) -> Latency:
+    def latency_around(self, one_way_us: int) -> Latency:
         """Return the latency distribution for `one_way_us` with this jitter applied."""
         spread_us = round(self.share * one_way_us)
         if spread_us == 0:
@@ -108,16 +108,16 @@ def parse_jitter(value: object) -> Jitter:
     fields = Fields(value, _JITTER_FORMS, "jitter")
     if len(value) != 1:
         fields.errors.append(FieldError(dict(value), "exactly one jitter distribution"))
-    fields.done()
+    fields.raise_errors()
     ((form, share),) = value.items()
     if form == "lognormal" and isinstance(share, Mapping):
-        return fields.attempt_done("lognormal", _parse_lognormal)
-    return Jitter(fields.attempt_done(form, parse_probability), form)
+        return fields.read_or_raise("lognormal", _parse_lognormal)
+    return Jitter(fields.read_or_raise(form, parse_probability), form)
 
 
 def _parse_lognormal(value: object) -> Jitter:
     fields = Fields(value, ("median", "sigma"), "lognormal")
-    share = fields.need("median", parse_probability, 'a percentage such as "5%"')
+    share = fields.require("median", parse_probability, 'a percentage such as "5%"')
     sigma = fields.read("sigma", _parse_sigma, 1.0)
     return fields.build(lambda: Jitter(share, "lognormal", sigma))
 

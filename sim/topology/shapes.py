@@ -58,7 +58,7 @@ MAX_EDGES = 1_000_000
 """Maximum number of edges in a generated graph. Building 100,000 takes about a second."""
 
 
-def _shape(
+def _shape_parser(
     name: str,
     make: Callable[..., list[Edge]],
     needed: RequiredParameters = lambda n: {},
@@ -73,7 +73,7 @@ def _shape(
     def parse(value: object, n: int) -> list[Edge]:
         must, may = needed(n), optional(n)
         fields = Fields({} if value is None and not must else value, (*must, *may), name)
-        given = [fields.need(key, *how) for key, how in must.items()]
+        given = [fields.require(key, *how) for key, how in must.items()]
         given += [fields.read(key, *how) for key, how in may.items()]
         return fields.build(lambda: made(n, *given))
 
@@ -89,7 +89,7 @@ def _shape(
     return parse
 
 
-def _regular(n: int, degree: int, seed: int) -> list[Edge]:
+def _random_regular_edges(n: int, degree: int, seed: int) -> list[Edge]:
     if degree * n % 2:
         hint = f"try {degree - 1} or {degree + 1}"
         raise FieldError(
@@ -103,7 +103,7 @@ def _regular(n: int, degree: int, seed: int) -> list[Edge]:
 
 
 def _parse_near(value: object, n: int) -> int:
-    k = parse_whole(value, least=2, most=n - 1)
+    k = parse_whole(value, minimum=2, maximum=n - 1)
     if k % 2:
         raise FieldError(
             k,
@@ -113,30 +113,32 @@ def _parse_near(value: object, n: int) -> int:
     return k
 
 
-def _seed(n: int) -> Mapping[str, tuple[Parser, int]]:
+def _seed_option(n: int) -> Mapping[str, tuple[Parser, int]]:
     return {"seed": (parse_whole, 0)}
 
 
-_COUNT = partial(parse_whole, least=1)
+_COUNT = partial(parse_whole, minimum=1)
 _P = (parse_probability, 'a probability such as "1%"')
 
 SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
-    "ring": _shape("ring", ring),
-    "line": _shape("line", line),
-    "star": _shape("star", star),
-    "grid": _shape("grid", grid, optional=lambda n: {"width": (_COUNT, isqrt(max(n - 1, 0)) + 1)}),
-    "tree": _shape("tree", tree, optional=lambda n: {"branching": (_COUNT, 2)}),
-    "random_regular": _shape(
+    "ring": _shape_parser("ring", ring),
+    "line": _shape_parser("line", line),
+    "star": _shape_parser("star", star),
+    "grid": _shape_parser(
+        "grid", grid, optional=lambda n: {"width": (_COUNT, isqrt(max(n - 1, 0)) + 1)}
+    ),
+    "tree": _shape_parser("tree", tree, optional=lambda n: {"branching": (_COUNT, 2)}),
+    "random_regular": _shape_parser(
         "random_regular",
-        _regular,
-        lambda n: {"degree": (partial(parse_whole, most=max(n - 1, 0)), "a whole number")},
-        _seed,
+        _random_regular_edges,
+        lambda n: {"degree": (partial(parse_whole, maximum=max(n - 1, 0)), "a whole number")},
+        _seed_option,
         lambda n, degree, seed: degree,
     ),
-    "erdos_renyi": _shape(
-        "erdos_renyi", erdos_renyi, lambda n: {"p": _P}, _seed, lambda n, p, seed: n * p
+    "erdos_renyi": _shape_parser(
+        "erdos_renyi", erdos_renyi, lambda n: {"p": _P}, _seed_option, lambda n, p, seed: n * p
     ),
-    "watts_strogatz": _shape(
+    "watts_strogatz": _shape_parser(
         "watts_strogatz",
         watts_strogatz,
         lambda n: {
@@ -146,16 +148,16 @@ SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
             ),
             "p": _P,
         },
-        _seed,
+        _seed_option,
         lambda n, k, p, seed: k,
     ),
-    "barabasi_albert": _shape(
+    "barabasi_albert": _shape_parser(
         "barabasi_albert",
         barabasi_albert,
         lambda n: {
-            "m": (partial(parse_whole, least=1, most=n - 1), "a number of edges per new node")
+            "m": (partial(parse_whole, minimum=1, maximum=n - 1), "a number of edges per new node")
         },
-        _seed,
+        _seed_option,
         lambda n, m, seed: 2 * m,
     ),
 }

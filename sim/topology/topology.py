@@ -46,10 +46,12 @@ class Topology(ABC):
         if len(self._index) != len(self.nodes):
             twice = next(n for at, n in enumerate(self.nodes) if self._index[n] != at)
             raise FieldError(twice, "a list that names each node once", path=("nodes",))
-        self._attributes = {node: _ordered(domains) for node, domains in (attributes or {}).items()}
+        self._attributes = {
+            node: _ordered_domains(domains) for node, domains in (attributes or {}).items()
+        }
         for node in self._attributes:
-            self._at(node)
-        self._members = self._grouped()
+            self._index_of(node)
+        self._members = self._nodes_by_domain()
 
     @staticmethod
     def full_mesh(
@@ -100,7 +102,7 @@ class Topology(ABC):
         """
         at = {node: str(node) for node in graph.nodes}
         places = _merge_attributes(
-            {at[n]: _places(data) for n, data in graph.nodes(data=True)}, attributes
+            {at[n]: _domain_attributes(data) for n, data in graph.nodes(data=True)}, attributes
         )
         edges: dict[tuple[str, str], tuple[LinkSpec, Mapping[str, Any]]] = {}
         for a, b, data in graph.edges(data=True):
@@ -110,11 +112,11 @@ class Topology(ABC):
                 if pair not in edges or _mean_us(weighed) < _mean_us(edges[pair]):
                     edges[pair] = weighed
         links = ((src, dst, weighed[0]) for (src, dst), weighed in edges.items())
-        costs = _weights(edges, weight)
+        costs = _edge_weights(edges, weight)
         return GraphTopology(at.values(), links, mode, costs=costs, attributes=places)
 
     @property
-    def uniform(self) -> LinkSpec | None:
+    def uniform_link(self) -> LinkSpec | None:
         """The one link that every pair of nodes shares; None where links differ or are missing."""
         return None
 
@@ -124,13 +126,13 @@ class Topology(ABC):
 
     def neighbours(self, node: str) -> tuple[str, ...]:
         """Return the nodes that `node` has a direct link to, in node order."""
-        at = self._at(node)
+        at = self._index_of(node)
         return self.nodes[:at] + self.nodes[at + 1 :]
 
     def path(self, src: str, dst: str) -> tuple[str, ...] | None:
         """Return the nodes on the route from `src` to `dst` inclusive; None if unreachable."""
         if src == dst:
-            self._at(src)
+            self._index_of(src)
             return (src,)
         return None if self.link(src, dst) is None else (src, dst)
 
@@ -146,12 +148,12 @@ class Topology(ABC):
 
     def attributes(self, node: str) -> Mapping[str, str]:
         """Return the region, zone and rack of `node`, omitting those that are not set."""
-        self._at(node)
+        self._index_of(node)
         return MappingProxyType(self._attributes.get(node, {}))
 
-    def names(self, kind: str) -> tuple[str, ...]:
+    def domain_names(self, kind: str) -> tuple[str, ...]:
         """Return the names of all regions, zones or racks, in order of first appearance."""
-        key = self._kind(kind)
+        key = self._domains_of_kind(kind)
         placed = (self._attributes.get(node, {}) for node in self.nodes)
         return tuple(dict.fromkeys(domains[key] for domains in placed if key in domains))
 
@@ -161,21 +163,21 @@ class Topology(ABC):
         Zones of different regions may share a name: "z1" selects the zone z1 in every region, while
         "Dallas/z1" selects it only in Dallas.
         """
-        groups = self._members[self._kind(kind)]
+        groups = self._members[self._domains_of_kind(kind)]
         if name not in groups:
             raise unknown_name(name, groups, f"a {kind} of this topology")
         return tuple(groups[name])
 
-    def _grouped(self) -> dict[str, dict[str, list[str]]]:
+    def _nodes_by_domain(self) -> dict[str, dict[str, list[str]]]:
         groups: dict[str, dict[str, list[str]]] = {kind: {} for kind in DOMAINS}
         for node in self.nodes if self._attributes else ():
             domains = self._attributes.get(node, {})
             for depth, kind in enumerate(DOMAINS):
-                for name in _names_of(domains, depth) if kind in domains else ():
+                for name in _domain_aliases(domains, depth) if kind in domains else ():
                     groups[kind].setdefault(name, []).append(node)
         return groups
 
-    def _kind(self, kind: str) -> str:
+    def _domains_of_kind(self, kind: str) -> str:
         if kind not in DOMAINS:
             raise unknown_name(kind, DOMAINS, "a kind of failure domain")
         return kind
@@ -184,7 +186,7 @@ class Topology(ABC):
         """Return the link to or from a client, or None unless both ends are placed in regions."""
         return None
 
-    def _at(self, node: str) -> int:
+    def _index_of(self, node: str) -> int:
         at = self._index.get(node)
         if at is None:
             raise unknown_name(node, self.nodes, "a node of this topology")
@@ -201,14 +203,14 @@ class MeshTopology(Topology):
         self._link = link
 
     @property
-    def uniform(self) -> LinkSpec | None:
+    def uniform_link(self) -> LinkSpec | None:
         return self._link
 
     def link(self, src: str, dst: str) -> LinkSpec | None:
         if src in self._index and dst in self._index:
             return None if src == dst else self._link
-        self._at(src)
-        self._at(dst)
+        self._index_of(src)
+        self._index_of(dst)
         return None
 
 
@@ -227,27 +229,29 @@ class RegionTopology(Topology):
         attributes: Attributes | None = None,
         clients: Mapping[str, str] | None = None,
     ) -> None:
-        self.clients = {name: _place(name, at, matrix) for name, at in (clients or {}).items()}
-        places = {node: _place(node, place, matrix) for node, place in placement.items()}
+        self.clients = {
+            name: _parse_placement(name, at, matrix) for name, at in (clients or {}).items()
+        }
+        places = {node: _parse_placement(node, place, matrix) for node, place in placement.items()}
         super().__init__(placement, _merge_attributes(places, attributes))
         self._matrix, self._jitter, self._base = matrix, jitter, link
         self._links: dict[tuple[str, str, bool], LinkSpec] = {}
 
     def link(self, src: str, dst: str) -> LinkSpec | None:
-        if self._at(src) == self._at(dst):
+        if self._index_of(src) == self._index_of(dst):
             return None
-        return self._between(self._attributes[src], self._attributes[dst])
+        return self._link_between(self._attributes[src], self._attributes[dst])
 
     def client_link(self, src: str, dst: str) -> LinkSpec | None:
         a, b = (self.clients.get(end) or self._attributes.get(end) for end in (src, dst))
-        return self._between(a, b) if a and b else None
+        return self._link_between(a, b) if a and b else None
 
-    def _between(self, a: Mapping[str, str], b: Mapping[str, str]) -> LinkSpec:
+    def _link_between(self, a: Mapping[str, str], b: Mapping[str, str]) -> LinkSpec:
         same = a["region"] == b["region"] and "zone" in a and a["zone"] == b.get("zone")
         key = (a["region"], b["region"], same)
         if key not in self._links:
             one_way_us = self._matrix.one_way_us(*key[:2], same_zone=same)
-            self._links[key] = replace(self._base, latency=self._jitter.around(one_way_us))
+            self._links[key] = replace(self._base, latency=self._jitter.latency_around(one_way_us))
         return self._links[key]
 
 
@@ -273,8 +277,8 @@ class GraphTopology(Topology):
         self.mode, self._costs = mode, costs
         self._links: dict[str, dict[str, LinkSpec]] = {node: {} for node in self.nodes}
         for src, dst, link in links:
-            self._at(src)
-            self._at(dst)
+            self._index_of(src)
+            self._index_of(dst)
             self._links[src][dst] = link
         rank = self._index.__getitem__
         self._links = {
@@ -287,12 +291,12 @@ class GraphTopology(Topology):
         out = self._links.get(src)
         link = None if out is None else out.get(dst)
         if link is None:
-            self._at(src)
-            self._at(dst)
+            self._index_of(src)
+            self._index_of(dst)
         return link
 
     def neighbours(self, node: str) -> tuple[str, ...]:
-        self._at(node)
+        self._index_of(node)
         return tuple(self._links[node])
 
     def path(self, src: str, dst: str) -> tuple[str, ...] | None:
@@ -305,7 +309,7 @@ class GraphTopology(Topology):
                 weigh = self._costs.__getitem__
                 costs = [[weigh((src, dst)) for dst in out] for src, out in self._links.items()]
             self._routes = Routes(successors, costs)
-        path = self._routes.path(self._at(src), self._at(dst))
+        path = self._routes.path(self._index_of(src), self._index_of(dst))
         return None if path is None else tuple(self.nodes[at] for at in path)
 
 
@@ -318,14 +322,14 @@ def _merge_attributes(places: Attributes, more: Attributes | None) -> Attributes
     )
 
 
-def _ordered(domains: Mapping[str, str]) -> dict[str, str]:
+def _ordered_domains(domains: Mapping[str, str]) -> dict[str, str]:
     for kind in domains:
         if kind not in DOMAINS:
             raise unknown_name(kind, DOMAINS, "an attribute of a node")
     return {kind: domains[kind] for kind in DOMAINS if kind in domains}
 
 
-def _names_of(domains: Mapping[str, str], depth: int) -> list[str]:
+def _domain_aliases(domains: Mapping[str, str], depth: int) -> list[str]:
     """List the names by which a node's region, zone or rack (chosen by `depth`) can be referenced.
 
     For example, one rack may be called "r1", "z1/r1" or "Dallas/z1/r1".
@@ -334,7 +338,7 @@ def _names_of(domains: Mapping[str, str], depth: int) -> list[str]:
     return ["/".join(wider[start:]) for start in range(len(wider) - 1, -1, -1)]
 
 
-def _place(node: str, place: str, matrix: RttMatrix) -> dict[str, str]:
+def _parse_placement(node: str, place: str, matrix: RttMatrix) -> dict[str, str]:
     parts = place.split("/")
     if len(parts) > len(DOMAINS) or not all(parts):
         allowed = '"region", "region/zone" or "region/zone/rack"'
@@ -344,7 +348,7 @@ def _place(node: str, place: str, matrix: RttMatrix) -> dict[str, str]:
     return dict(zip(DOMAINS, parts, strict=False))
 
 
-def _places(data: Mapping[str, object]) -> dict[str, str]:
+def _domain_attributes(data: Mapping[str, object]) -> dict[str, str]:
     return {kind: str(data[kind]) for kind in DOMAINS if data.get(kind) is not None}
 
 
@@ -361,7 +365,7 @@ def _mean_us(made: tuple[LinkSpec, Mapping[str, Any]]) -> float:
     return made[0].latency.expected_us
 
 
-def _weights(
+def _edge_weights(
     edges: Mapping[tuple[str, str], tuple[LinkSpec, Mapping[str, Any]]], weight: str | None
 ) -> dict[tuple[str, str], Cost] | None:
     if weight is None:

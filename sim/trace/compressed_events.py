@@ -53,7 +53,7 @@ class PackedEvents(Sequence[Event]):
         places = range(self._count)[index]
         if isinstance(places, range):
             return [self[place] for place in places]
-        event: Event = _decode(self._lines(places // BLOCK)[places % BLOCK])
+        event: Event = _decode(self._block_lines(places // BLOCK)[places % BLOCK])
         return event
 
     def __iter__(self) -> Iterator[Event]:
@@ -63,10 +63,10 @@ class PackedEvents(Sequence[Event]):
         """Iterate over the events starting at id ``first``."""
         start = first % BLOCK
         for number in range(first // BLOCK, len(self.blocks) + bool(self._rest)):
-            yield from map(_decode, self._lines(number)[start:])
+            yield from map(_decode, self._block_lines(number)[start:])
             start = 0
 
-    def _lines(self, number: int) -> list[bytes]:
+    def _block_lines(self, number: int) -> list[bytes]:
         """Return the lines of a block, decompressing it unless it is cached."""
         if number == len(self.blocks):
             return self._rest
@@ -78,7 +78,7 @@ class PackedEvents(Sequence[Event]):
         self._read[number] = lines
         return lines
 
-    def same_until(self, other: PackedEvents) -> int:
+    def common_prefix_length(self, other: PackedEvents) -> int:
         """Return a lower bound on how many leading events two traces share.
 
         Only whole compressed blocks are compared.

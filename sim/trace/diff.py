@@ -14,9 +14,9 @@ from typing import Any
 import msgspec
 
 from splitbrain.sim.trace.compressed_events import PackedEvents, events_from
-from splitbrain.sim.trace.divergence_cause import reason_of
+from splitbrain.sim.trace.divergence_cause import explain_divergence
 from splitbrain.sim.trace.format_events import format_chain, format_event, format_value
-from splitbrain.sim.trace.query import why
+from splitbrain.sim.trace.query import causal_chain
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import Event
 
@@ -77,7 +77,7 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     Values are compared by their JSON encoding, so ``1``, ``1.0`` and ``true`` differ, and key order
     matters. ``context`` is the number of preceding common events to include.
     """
-    header = (*differences(a.header, b.header), *_ends(a, b))
+    header = (*differences(a.header, b.header), *_end_differences(a, b))
     at = _first_difference(a.events, b.events)
     if at is None:
         same = not header and a.digest == b.digest
@@ -89,12 +89,15 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     one, other = (trace.events[at] if at < len(trace.events) else None for trace in (a, b))
     fields = differences(one, other) if one is not None and other is not None else ()
     before = tuple(a.events[max(0, at - context) : at])
-    reason = reason_of(a, b, at, [difference.path for difference in fields])
-    chains = (() if one is None else tuple(why(a, at)), () if other is None else tuple(why(b, at)))
+    reason = explain_divergence(a, b, at, [difference.path for difference in fields])
+    chains = (
+        () if one is None else tuple(causal_chain(a, at)),
+        () if other is None else tuple(causal_chain(b, at)),
+    )
     return Divergence(header, at, one, other, tuple(fields), before, *chains, reason)
 
 
-def _ends(a: Trace, b: Trace) -> Iterator[Difference]:
+def _end_differences(a: Trace, b: Trace) -> Iterator[Difference]:
     if a.end_us != b.end_us:
         yield Difference("end.t", *(MISSING if t.end_us is None else t.end_us for t in (a, b)))
 
@@ -108,7 +111,7 @@ def _equal_events_reason(header: Sequence[Difference]) -> str:
 def _first_difference(a: Sequence[Event], b: Sequence[Event]) -> int | None:
     same = 0
     if isinstance(a, PackedEvents) and isinstance(b, PackedEvents):
-        same = a.same_until(b)
+        same = a.common_prefix_length(b)
     for number, (one, other) in enumerate(
         zip(events_from(a, same), events_from(b, same), strict=False), same
     ):
@@ -130,7 +133,7 @@ def differences(a: Any, b: Any, path: str = "") -> tuple[Difference, ...]:
 
 def _differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
     if isinstance(a, Mapping) and isinstance(b, Mapping):
-        yield from _of_objects(a, b, path)
+        yield from _object_differences(a, b, path)
     elif isinstance(a, list) and isinstance(b, list):
         for index in range(max(len(a), len(b))):
             one, other = (x[index] if index < len(x) else MISSING for x in (a, b))
@@ -139,7 +142,9 @@ def _differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
         yield Difference(path, a, b)
 
 
-def _of_objects(a: Mapping[str, Any], b: Mapping[str, Any], path: str) -> Iterator[Difference]:
+def _object_differences(
+    a: Mapping[str, Any], b: Mapping[str, Any], path: str
+) -> Iterator[Difference]:
     prefix = f"{path}." if path else ""
     keys = dict.fromkeys((*a, *b))
     parts = [
@@ -204,11 +209,11 @@ def _format_differences(title: str, items: Sequence[Difference]) -> Iterator[str
         return
     yield title
     for item in items[:_MAX_DIFFERENCES]:
-        yield f"  {item.path}: {_short(item.a)} in a, {_short(item.b)} in b"
+        yield f"  {item.path}: {_format_truncated(item.a)} in a, {_format_truncated(item.b)} in b"
     if len(items) > _MAX_DIFFERENCES:
         yield f"  and {len(items) - _MAX_DIFFERENCES} more"
 
 
-def _short(value: Any) -> str:
+def _format_truncated(value: Any) -> str:
     text = ascii(value) if isinstance(value, str) else format_value(value)
     return text if len(text) <= 60 else f"{text[:59]}…"

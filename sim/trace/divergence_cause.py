@@ -20,7 +20,7 @@ from splitbrain.sim.units import format_duration
 _encode = msgspec.json.Encoder(order="sorted").encode
 
 
-def reason_of(a: Trace, b: Trace, at: int, fields: Sequence[str]) -> str:
+def explain_divergence(a: Trace, b: Trace, at: int, fields: Sequence[str]) -> str:
     """Explain in one sentence why traces ``a`` and ``b`` diverge at event ``at``.
 
     ``fields`` names the fields that differ. All earlier events must be equal, and at least one
@@ -29,7 +29,7 @@ def reason_of(a: Trace, b: Trace, at: int, fields: Sequence[str]) -> str:
     one, other = (next(events_from(t.events, at), None) for t in (a, b))
     if one is None or other is None:
         return _explain_early_end(one, other)
-    if _identity(one) == _identity(other):
+    if _event_key(one) == _event_key(other):
         return _explain_same_trigger(a, b, one, other, fields)
     return _explain_different_triggers(a, b, one, other, at)
 
@@ -37,10 +37,11 @@ def reason_of(a: Trace, b: Trace, at: int, fields: Sequence[str]) -> str:
 def _explain_early_end(one: Event | None, other: Event | None) -> str:
     name, goes_on, event = ("a", "b", other) if one is None else ("b", "a", one)
     assert event is not None
-    return f"{name} ends here, {goes_on} continues with {_describe_event(event)} at {_time(event)}"
+    following = f"{_describe_event(event)} at {_format_time(event)}"
+    return f"{name} ends here, {goes_on} continues with {following}"
 
 
-def _identity(event: Event) -> tuple[Any, ...]:
+def _event_key(event: Event) -> tuple[Any, ...]:
     """Return a key for recognizing the same event in two traces.
 
     The key describes what triggered the event and ignores its time.
@@ -63,9 +64,9 @@ def _describe_event(event: Event) -> str:
     if kind in ENVIRONMENT:
         return f"the {'start' if kind == 'fault' else 'end'} of fault {event['fault']}"
     if kind == "message":
-        return f"the arrival of {_message(event)}"
+        return f"the arrival of {_describe_message(event)}"
     if kind in WIRE:
-        return f"the {kind} of {_message(event)}"
+        return f"the {kind} of {_describe_message(event)}"
     if kind == "timer":
         return f"the timer {format_value(event['value'])} of {node}"
     if kind == "operation":
@@ -73,11 +74,11 @@ def _describe_event(event: Event) -> str:
     return f"the {kind} of {node}"
 
 
-def _message(event: Event) -> str:
+def _describe_message(event: Event) -> str:
     return f"{format_value(event['value'])} from {event['src']} to {event['node']}"
 
 
-def _time(event: Event) -> str:
+def _format_time(event: Event) -> str:
     return format_duration(event["t"])
 
 
@@ -105,7 +106,7 @@ def _explain_timing(trace: Trace, one: Event, other: Event, names: tuple[str, st
     """Describe an event that occurs in both traces at different times."""
     what, cause, (here, there) = _describe_event(one), one["cause"], names
     if cause is None:
-        return f"{what} is at {_time(one)} in {here} and at {_time(other)} in {there}"
+        return f"{what} is at {_format_time(one)} in {here} and at {_format_time(other)} in {there}"
     began = trace.events[cause]["t"]
     took = [format_duration(event["t"] - began) for event in (one, other)]
     return f"{what} came {took[0]} after its cause #{cause} in {here} and {took[1]} in {there}"
@@ -121,18 +122,18 @@ def _explain_different_triggers(a: Trace, b: Trace, one: Event, other: Event, at
     of the two events.
     """
     later_one, later_other = _find_counterpart(b, one, at), _find_counterpart(a, other, at)
-    ranks = _rank(one, later_one), _rank(other, later_other)
+    ranks = _explanation_rank(one, later_one), _explanation_rank(other, later_other)
     if ranks[0][2] and ranks[1][2]:
         return (
             f"{_describe_event(one)} and {_describe_event(other)}, "
-            f"both at {_time(one)}, occur in a different order"
+            f"both at {_format_time(one)}, occur in a different order"
         )
     if ranks[0] <= ranks[1]:
         return _explain_outcome(one, later_one, ("a", "b"), a, _find_message_event(b, one, at))
     return _explain_outcome(other, later_other, ("b", "a"), b, _find_message_event(a, other, at))
 
 
-def _rank(event: Event, later: Event | None) -> tuple[bool, int, bool]:
+def _explanation_rank(event: Event, later: Event | None) -> tuple[bool, int, bool]:
     """Return a sort key for choosing which of two diverging events best explains the divergence.
 
     A fault that occurs in only one run sorts first. Other events sort by time. On a tie, an event
@@ -147,19 +148,19 @@ def _find_counterpart(trace: Trace, event: Event, at: int) -> Event | None:
 
     The search starts at event id ``at``.
     """
-    wanted = _identity(event)
-    return next((e for e in events_from(trace.events, at) if _identity(e) == wanted), None)
+    wanted = _event_key(event)
+    return next((e for e in events_from(trace.events, at) if _event_key(e) == wanted), None)
 
 
 def _find_message_event(trace: Trace, event: Event, at: int) -> Event | None:
     """Find the delivery or network event in ``trace`` for the same message as ``event``."""
     if event["kind"] != "message" and event["kind"] not in WIRE:
         return None
-    wanted = _identity(event)[1:]
+    wanted = _event_key(event)[1:]
     on_wire = (
         e for e in events_from(trace.events, at) if e["kind"] == "message" or e["kind"] in WIRE
     )
-    return next((e for e in on_wire if _identity(e)[1:] == wanted), None)
+    return next((e for e in on_wire if _event_key(e)[1:] == wanted), None)
 
 
 def _explain_outcome(
@@ -169,11 +170,11 @@ def _explain_outcome(
     here, there = names
     if later is not None:
         return _explain_timing(trace, event, later, names)
-    happened = f"{_describe_event(event)} is at {_time(event)} in {here}"
+    happened = f"{_describe_event(event)} is at {_format_time(event)} in {here}"
     if wire is not None:
         reason = f" ({wire['reason']})" if "reason" in wire else ""
         became = "arrives" if wire["kind"] == "message" else f"has a {wire['kind']} event{reason}"
-        return f"{happened}; in {there} the message {became} at {_time(wire)}"
+        return f"{happened}; in {there} the message {became} at {_format_time(wire)}"
     if event["kind"] in ENVIRONMENT:
         return f"{happened} and does not occur in {there}: an extra fault ({event['text']})"
     return f"{happened} and does not occur in {there}"

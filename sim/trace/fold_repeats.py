@@ -37,7 +37,7 @@ def fold_chain(chain: Sequence[Event]) -> Iterator[Event | Repetition]:
     names = [_pattern_key(event) for event in chain]
     index = 0
     while index < len(chain):
-        length, times = _pattern(names, index)
+        length, times = _find_repeating_pattern(names, index)
         yield from chain[index : index + length]
         index += length
         if times:
@@ -45,7 +45,7 @@ def fold_chain(chain: Sequence[Event]) -> Iterator[Event | Repetition]:
             yield Repetition(times, length * times, chain[index - 1])
 
 
-def _pattern(names: Sequence[object], start: int) -> tuple[int, int]:
+def _find_repeating_pattern(names: Sequence[object], start: int) -> tuple[int, int]:
     """Detect a repeating sequence of events that begins at index ``start`` of a causal chain.
 
     Return the sequence's length and number of repetitions, or (1, 0) if nothing repeats.

@@ -20,17 +20,17 @@ def format_event(event: Event, width: int | None = None) -> str:
     """Format an event as one line, truncated with "…" to ``width`` characters."""
     node = f" {event['node']}" if event["node"] is not None else ""
     head = _escape_unprintable(f"#{event['id']} {format_duration(event['t'])}{node}")
-    line = f"{head} {format_what(event)}"
+    line = f"{head} {format_event_body(event)}"
     return line if width is None or len(line) <= width else line[: max(width - 1, 0)] + "…"
 
 
-def format_what(event: Event) -> str:
+def format_event_body(event: Event) -> str:
     """Format an event as one line, without its id, time and node."""
-    parts = [" ".join([event["kind"], *_details(event)])]
+    parts = [" ".join([event["kind"], *_format_details(event)])]
     if event.get("delta"):
         parts.append(", ".join(f"{k}={format_value(v)}" for k, v in event["delta"].items()))
     if event.get("effects"):
-        parts.append("; ".join(map(_effect, event["effects"])))
+        parts.append("; ".join(map(_format_effect, event["effects"])))
     return _escape_unprintable(" | ".join(parts))
 
 
@@ -43,7 +43,7 @@ def format_chain(events: Iterable[Event], width: int | None = None) -> str:
     return "\n".join([lines[0].removeprefix("  because "), *lines[1:]]) if lines else ""
 
 
-def _details(event: Event) -> list[str]:
+def _format_details(event: Event) -> list[str]:
     """Format an event's payload and details, excluding state changes and effects."""
     kind = event["kind"]
     if kind in ENVIRONMENT:
@@ -60,22 +60,22 @@ def _network_details(event: Event) -> list[str]:
     words = [f"by {format_duration(event['by'])}"] if "by" in event else []
     if event["kind"] == "duplicate" and words:
         words = [f"{format_duration(event['by'])} later"]
-    return words + ([f"({event['reason']})"] if "reason" in event else _why(event))
+    return words + ([f"({event['reason']})"] if "reason" in event else _format_reason(event))
 
 
 def _node_details(event: Event) -> list[str]:
     extra = [f"{name}={format_value(event[name])}" for name in event if name not in _PLAIN_KEYS]
-    return extra + _why(event)
+    return extra + _format_reason(event)
 
 
 _PLAIN_KEYS = ("id", "t", "node", "kind", "cause", "why", "delta")
 
 
-def _why(event: Event) -> list[str]:
+def _format_reason(event: Event) -> list[str]:
     return [f"({format_value(event['why'])})"] if event.get("why") else []
 
 
-def _effect(effect: dict[str, Any]) -> str:
+def _format_effect(effect: dict[str, Any]) -> str:
     if "send" in effect:
         return f"send {format_value(effect['value'])} to {effect['send']}"
     if "set" in effect:
@@ -101,41 +101,45 @@ def format_value(value: Any, depth: int = _DEPTH) -> str:
         if not depth:
             return "…"
         inner = depth - 1
-        return _object(value, inner) if isinstance(value, dict) else f"[{_list(value, inner)}]"
+        return (
+            _format_object(value, inner)
+            if isinstance(value, dict)
+            else f"[{_format_list(value, inner)}]"
+        )
     return repr(value)
 
 
-def _list(values: Sequence[Any], depth: int) -> str:
+def _format_list(values: Sequence[Any], depth: int) -> str:
     return ", ".join(format_value(value, depth) for value in values)
 
 
-def _pairs(pairs: Iterable[tuple[str, Any]], joint: str, depth: int) -> str:
+def _format_pairs(pairs: Iterable[tuple[str, Any]], joint: str, depth: int) -> str:
     return ", ".join(f"{name}{joint}{format_value(value, depth)}" for name, value in pairs)
 
 
-def _object(value: dict[str, Any], depth: int) -> str:
+def _format_object(value: dict[str, Any], depth: int) -> str:
     name = value.get("$")
     if isinstance(name, str):
         fields = ((k, v) for k, v in value.items() if k != "$")
-        return f"{name}({_pairs(fields, '=', depth)})"
+        return f"{name}({_format_pairs(fields, '=', depth)})"
     if isinstance(value.get("~fields"), dict):
-        return f"({_pairs(value['~fields'].items(), '=', depth)})"
+        return f"({_format_pairs(value['~fields'].items(), '=', depth)})"
     if isinstance(value.get("~set"), dict):
-        return _map_change(value, depth)
+        return _format_map_change(value, depth)
     if isinstance(value.get("~entries"), list):
-        return f"[from {value.get('~from')}: {_list(value['~entries'], depth)}]"
-    return f"{{{_pairs(value.items(), ': ', depth)}}}"
+        return f"[from {value.get('~from')}: {_format_list(value['~entries'], depth)}]"
+    return f"{{{_format_pairs(value.items(), ': ', depth)}}}"
 
 
-def _map_change(value: dict[str, Any], depth: int) -> str:
+def _format_map_change(value: dict[str, Any], depth: int) -> str:
     gone = value.get("~del")
-    parts = [_pairs(((k, _new(v)) for k, v in value["~set"].items()), ": ", depth)]
+    parts = [_format_pairs(((k, _new_value(v)) for k, v in value["~set"].items()), ": ", depth)]
     if isinstance(gone, list):
         parts.extend(f"-{format_value(key, depth)}" for key in gone)
     return f"{{{', '.join(filter(None, parts))}}}"
 
 
-def _new(part: Any) -> Any:
+def _new_value(part: Any) -> Any:
     if isinstance(part, dict) and len(part) == 1:
         return part.get("=", part.get("~", part))
     return part

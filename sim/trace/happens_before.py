@@ -39,7 +39,7 @@ class Order(NamedTuple):
     causes: array[int]
 
 
-def order_of(
+def happens_before_graph(
     trace: Trace,
     *,
     forget_at_crash: bool = False,
@@ -84,7 +84,7 @@ def light_cone(
     the trace length. Raises ValueError if there is no such event.
     """
     trace.event(number)
-    _, before, causes = order_of(trace, forget_at_crash=forget_at_crash)
+    _, before, causes = happens_before_graph(trace, forget_at_crash=forget_at_crash)
     reached = bytearray(len(before) + 1)  # the extra slot absorbs index -1
     reached[number] = 1
     for earlier in range(number, -1, -1):

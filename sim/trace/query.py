@@ -27,7 +27,7 @@ class FilterError(FieldError):
 # -- causes -----------------------------------------------------------------------------------
 
 
-def why(trace: Trace, number: int) -> list[Event]:
+def causal_chain(trace: Trace, number: int) -> list[Event]:
     """Return an event, its cause, that event's cause and so on, back to an event with no cause."""
     chain = [trace.event(number)]
     while (cause := chain[-1]["cause"]) is not None:
@@ -63,8 +63,8 @@ class Filter:
     @classmethod
     def parse(cls, text: str) -> Filter:
         """Parse a filter expression, or raise FilterError naming the invalid term."""
-        terms = tuple(_terms(text))
-        return cls(text, tuple(map(_test, terms)), terms)
+        terms = tuple(_parse_terms(text))
+        return cls(text, tuple(map(_term_predicate, terms)), terms)
 
     def matches(self, event: Event) -> bool:
         """Return whether the event matches all terms."""
@@ -74,7 +74,7 @@ class Filter:
         """Yield the matching events in order."""
         return filter(self.matches, events)
 
-    def unheard(self, events: Iterable[Event]) -> list[str]:
+    def unknown_name_warnings(self, events: Iterable[Event]) -> list[str]:
         """Warn of likely typos: node, type or field names in the filter that occur in no event.
 
         The warnings are returned, not printed.
@@ -109,17 +109,17 @@ _TERM = re.compile(r'(?P<key>[^\s=!"]+)(?P<not>!?)=(?P<value>"[^"]*"|[^\s"]+)(?=
 _FORM = 'space-separated terms such as node=n1,n2 or text="no quorum"'
 
 
-def _terms(text: str) -> Iterator[_Term]:
+def _parse_terms(text: str) -> Iterator[_Term]:
     rest = text.strip()
     while rest:
         match = _TERM.match(rest)
         if match is None:
-            raise FilterError(rest, _FORM, hint=_form_hint(rest))
+            raise FilterError(rest, _FORM, hint=_syntax_hint(rest))
         yield _Term(match["key"], bool(match["not"]), match["value"].strip('"'))
         rest = rest[match.end() :].lstrip()
 
 
-def _form_hint(rest: str) -> str:
+def _syntax_hint(rest: str) -> str:
     word = rest.split()[0]
     if rest.count('"') % 2:
         return 'a " is missing'
@@ -128,7 +128,7 @@ def _form_hint(rest: str) -> str:
     return f"{word} needs a value" if word.endswith("=") else ""
 
 
-def _test(term: _Term) -> Test:
+def _term_predicate(term: _Term) -> Test:
     make = _TESTS.get(term.key)
     if make is None:
         error: FieldError = unknown_name(term.key, _TESTS, "the keys of a filter")
@@ -140,33 +140,33 @@ def _test(term: _Term) -> Test:
     return (lambda event: not test(event)) if term.negative else test
 
 
-def _names(value: str) -> frozenset[str]:
+def _parse_names(value: str) -> frozenset[str]:
     names = value.split(",")
     if not all(names):
         raise FieldError(value, "comma-separated names")
     return frozenset(names)
 
 
-def _node(value: str) -> Test:
-    names = _names(value)
+def _node_predicate(value: str) -> Test:
+    names = _parse_names(value)
     return lambda event: event["node"] in names
 
 
-def _src(value: str) -> Test:
-    names = _names(value)
+def _source_predicate(value: str) -> Test:
+    names = _parse_names(value)
     return lambda event: event.get("src") in names
 
 
-def _kind(value: str) -> Test:
-    names = _names(value)
+def _kind_predicate(value: str) -> Test:
+    names = _parse_names(value)
     for name in value.split(","):
         if name not in KINDS:
             raise unknown_name(name, KINDS, "kinds of events")
     return lambda event: event["kind"] in names
 
 
-def _type(value: str) -> Test:
-    names = _names(value)
+def _type_predicate(value: str) -> Test:
+    names = _parse_names(value)
 
     def matches(event: Event) -> bool:
         value = event.get("value")
@@ -196,27 +196,27 @@ _NAME_GETTERS: dict[str, Callable[[Event], Iterable[str]]] = {
 """For each filter key, a function that extracts the corresponding names from an event."""
 
 
-def _field(value: str) -> Test:
-    names = _names(value)
+def _field_predicate(value: str) -> Test:
+    names = _parse_names(value)
     return lambda event: any(name in names for name in event.get("delta", ()))
 
 
-def _text(value: str) -> Test:
+def _text_predicate(value: str) -> Test:
     wanted = value.casefold()
     return lambda event: wanted in format_event(event).casefold()
 
 
-def _time(value: str) -> Test:
+def _time_predicate(value: str) -> Test:
     allowed = "a time or a range of times with units, such as 150ms, 1s..2s, 1s.. or ..2s"
-    least, most = _range(value, parse_duration, allowed)
-    return lambda event: least <= event["t"] <= most
+    low, high = _parse_range(value, parse_duration, allowed)
+    return lambda event: low <= event["t"] <= high
 
 
-def _id(value: str) -> Test:
-    least, most = _range(
+def _id_predicate(value: str) -> Test:
+    low, high = _parse_range(
         value, _parse_id, "an id or a range of ids, such as 7, 10..20, 10.. or ..20"
     )
-    return lambda event: least <= event["id"] <= most
+    return lambda event: low <= event["id"] <= high
 
 
 def _parse_id(text: object) -> int:
@@ -225,28 +225,28 @@ def _parse_id(text: object) -> int:
     raise FieldError(text, "a whole number")
 
 
-def _range(value: str, read: Callable[[object], int], allowed: str) -> tuple[float, float]:
+def _parse_range(value: str, read: Callable[[object], int], allowed: str) -> tuple[float, float]:
     first, dots, last = value.partition("..")
     try:
         if not dots:
             return read(value), read(value)
-        least = read(first) if first else float("-inf")
-        most = read(last) if last else float("inf")
+        low = read(first) if first else float("-inf")
+        high = read(last) if last else float("inf")
     except FieldError as error:
         raise FieldError(value, allowed, hint=error.hint) from None
-    if least > most or not (first or last):
+    if low > high or not (first or last):
         hint = "the range is empty" if first else "give at least one end"
         raise FieldError(value, allowed, hint=hint)
-    return least, most
+    return low, high
 
 
 _TESTS: dict[str, Callable[[str], Test]] = {
-    "node": _node,
-    "src": _src,
-    "kind": _kind,
-    "type": _type,
-    "field": _field,
-    "t": _time,
-    "id": _id,
-    "text": _text,
+    "node": _node_predicate,
+    "src": _source_predicate,
+    "kind": _kind_predicate,
+    "type": _type_predicate,
+    "field": _field_predicate,
+    "t": _time_predicate,
+    "id": _id_predicate,
+    "text": _text_predicate,
 }

@@ -114,7 +114,7 @@ def _open(path: PathLike) -> BufferedReader:
         return open(path, "rb")
     except (OSError, ValueError) as why:
         hint = "give the path of a .jsonl or .jsonl.gz file"
-        error = TraceError(f"cannot open the trace ({_reason(why)})", hint=hint)
+        error = TraceError(f"cannot open the trace ({_error_reason(why)})", hint=hint)
         raise error.at(0, _printable(path)) from None
 
 
@@ -131,8 +131,8 @@ def _file_lines(file: BufferedReader) -> Iterator[bytes]:
         packed = file.peek(2)[:2] == _GZIP_MAGIC
         limit, given = MAX_PACKED_BYTES if packed else MAX_BYTES, os.fstat(file.fileno()).st_size
         if given > limit:
-            raise _too_long(f"{given:,} bytes", limit)
-        yield from _lines(gzip.GzipFile(fileobj=file, mode="rb") if packed else file)
+            raise _too_long_error(f"{given:,} bytes", limit)
+        yield from _bounded_lines(gzip.GzipFile(fileobj=file, mode="rb") if packed else file)
     except EOFError:
         raise TraceError("the gzip data is truncated", hint="copy or record it again") from None
     except (gzip.BadGzipFile, zlib.error) as why:
@@ -140,14 +140,14 @@ def _file_lines(file: BufferedReader) -> Iterator[bytes]:
             f"the gzip data is damaged ({why})", hint="copy the trace file again from its source"
         ) from None
     except OSError as why:
-        raise TraceError(f"cannot read the trace ({_reason(why)})") from None
+        raise TraceError(f"cannot read the trace ({_error_reason(why)})") from None
 
 
-def _reason(why: Exception) -> str:
+def _error_reason(why: Exception) -> str:
     return (why.strerror if isinstance(why, OSError) else None) or str(why)
 
 
-def _lines(file: BufferedReader | gzip.GzipFile) -> Iterator[bytes]:
+def _bounded_lines(file: BufferedReader | gzip.GzipFile) -> Iterator[bytes]:
     left = MAX_BYTES
     while line := file.readline(MAX_LINE_BYTES + 1):
         yield line
@@ -155,10 +155,10 @@ def _lines(file: BufferedReader | gzip.GzipFile) -> Iterator[bytes]:
             return
         left -= len(line)
         if left < 0:
-            raise _too_long("more", MAX_BYTES)
+            raise _too_long_error("more", MAX_BYTES)
 
 
-def _too_long(given: str, limit: int) -> TraceError:
+def _too_long_error(given: str, limit: int) -> TraceError:
     hint = "record a shorter run, or fewer clients"
     return TraceError("the trace is too long", "", given, f"at most {limit:,} bytes", hint)
 
@@ -183,8 +183,8 @@ class _Reader:
         lines: list[bytes] = []
         packed = PackedEvents()
         try:
-            header = self._header()
-            for event in self._events():
+            header = self._read_header()
+            for event in self._read_events():
                 lines.append(self._at)
                 if not packed:
                     events.append(event)
@@ -200,12 +200,12 @@ class _Reader:
     def events(self) -> Iterator[Event]:
         """Validate the header, then yield each event as it is read."""
         try:
-            self._header()
-            yield from self._events()
+            self._read_header()
+            yield from self._read_events()
         except TraceError as error:
             raise error.at(self._line, self._path) from None
 
-    def _next(self) -> bytes | None:
+    def _next_line(self) -> bytes | None:
         """Return the next raw line, or None at the end of the input."""
         self._line += 1
         line = next(self._lines, None)
@@ -213,8 +213,8 @@ class _Reader:
             self._line -= 1
         return line
 
-    def _header(self) -> dict[str, Any]:
-        line = self._next()
+    def _read_header(self) -> dict[str, Any]:
+        line = self._next_line()
         if line is None:
             allowed = "a header, events and an end line"
             raise TraceError("the trace is empty", "", "no line", allowed)
@@ -223,13 +223,13 @@ class _Reader:
         self._hash.update(line)
         return header
 
-    def _events(self) -> Iterator[Event]:
+    def _read_events(self) -> Iterator[Event]:
         checker = EventChecker()
         update, check = self._hash.update, checker.check
-        while (line := self._next()) is not None:
+        while (line := self._next_line()) is not None:
             value = _decode_line(line)
             if isinstance(value, dict) and "end" in value and "id" not in value:
-                self._end(value["end"], checker)
+                self._check_end(value["end"], checker)
                 return
             _check_terminated(line)
             event = check(value)
@@ -237,10 +237,10 @@ class _Reader:
             self._at = line
             yield event
 
-    def _end(self, end: object, checker: EventChecker) -> None:
+    def _check_end(self, end: object, checker: EventChecker) -> None:
         digest = self._hash.hexdigest()
         self.end_us = check_end(end, events=checker.count, t=checker.t, digest=digest)
-        if self._next() is not None:
+        if self._next_line() is not None:
             hint = "are these two traces in one file?"
             raise TraceError(
                 "there is a line after the end line, which must be the last line of a trace",
@@ -255,10 +255,10 @@ def _check_terminated(line: bytes) -> None:
 
 def _truncation_error(line: bytes) -> TraceError:
     hint = "the file is incomplete; copy or record it again"
-    return TraceError("the last line is truncated", "", _start(line), hint=hint)
+    return TraceError("the last line is truncated", "", _describe_line_start(line), hint=hint)
 
 
-def _start(line: bytes) -> str:
+def _describe_line_start(line: bytes) -> str:
     return f"{len(line)} bytes beginning with {ascii(line[:40])[1:]}"
 
 
@@ -269,18 +269,20 @@ def _decode_line(line: bytes) -> Any:
     try:
         value = _decode(line)
     except RecursionError:
-        raise _too_deep() from None
+        raise _too_deep_error() from None
     except (ValueError, msgspec.MsgspecError) as why:
         if line.startswith(b"{") and not line.endswith(b"\n"):
             raise _truncation_error(line) from None
         what = f"the line is not JSON ({why})"
-        raise TraceError(what, "", _start(line), "one UTF-8 JSON object per line") from None
+        raise TraceError(
+            what, "", _describe_line_start(line), "one UTF-8 JSON object per line"
+        ) from None
     if line.count(b"[") + line.count(b"{") > MAX_DEPTH and _exceeds_depth(value, MAX_DEPTH):
-        raise _too_deep()
+        raise _too_deep_error()
     return value
 
 
-def _too_deep() -> TraceError:
+def _too_deep_error() -> TraceError:
     allowed = f"at most {MAX_DEPTH} levels of lists and objects"
     return TraceError("the line is nested too deep", allowed=allowed)
 
@@ -289,13 +291,13 @@ def _exceeds_depth(value: object, limit: int) -> bool:
     """Return whether ``value`` is nested more than ``limit`` levels deep, without recursing."""
     level: list[Any] = [value]
     for _ in range(limit):
-        level = [part for outer in level for part in _parts(outer)]
+        level = [part for outer in level for part in _children(outer)]
         if not level:
             return False
     return any(isinstance(part, (dict, list)) for part in level)
 
 
-def _parts(value: object) -> Iterable[Any]:
+def _children(value: object) -> Iterable[Any]:
     if isinstance(value, dict):
         return value.values()
     return value if isinstance(value, list) else ()

@@ -19,8 +19,8 @@ from urllib.parse import quote
 
 import msgspec
 
-from splitbrain.sim.trace.format_events import format_what
-from splitbrain.sim.trace.happens_before import order_of, vector_clocks
+from splitbrain.sim.trace.format_events import format_event_body
+from splitbrain.sim.trace.happens_before import happens_before_graph, vector_clocks
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import ENVIRONMENT, WIRE
 
@@ -43,17 +43,17 @@ def shiviz_log(trace: Trace, *, environment: bool = False) -> Iterator[str]:
     If ``environment`` is true, network events and faults are included under the hosts ``(network)``
     and ``(nemesis)``. Characters that are invalid in host names are percent-encoded.
     """
-    order = order_of(trace, elsewhere=_LANES if environment else dict.fromkeys(_LANES))
-    hosts = {name: _host(name) for name in dict.fromkeys(order.processes)}
+    order = happens_before_graph(trace, elsewhere=_LANES if environment else dict.fromkeys(_LANES))
+    hosts = {name: _host_name(name) for name in dict.fromkeys(order.processes)}
     order = order._replace(processes=[hosts[name] for name in order.processes])
     clocks = vector_clocks(order)
     for event, host, clock in zip(trace.events, order.processes, clocks, strict=True):
         if host is not None:
             yield f"{event['t']} {host} {msgspec.json.encode(clock).decode()}"
-            yield format_what(event)
+            yield format_event_body(event)
 
 
-def _host(process: str | None) -> str | None:
+def _host_name(process: str | None) -> str | None:
     if process is None or process in _LANES.values():
         return process
     return quote(process, safe="#:/@.,+~!*'")

@@ -158,7 +158,9 @@ _EFFECTS: dict[str, dict[str, Rule]] = {
 _END = {"t": COUNT, "events": COUNT, "digest": TEXT}
 
 
-def _check(value: Mapping[str, Any], rules: Mapping[str, Rule], what: str, at: str = "") -> None:
+def _check_fields(
+    value: Mapping[str, Any], rules: Mapping[str, Rule], what: str, at: str = ""
+) -> None:
     for name, (kind, allowed, holds, optional) in rules.items():
         given = value.get(name, _NOTHING)
         if given is _NOTHING and optional:
@@ -188,7 +190,7 @@ def check_header(value: object) -> dict[str, Any]:
         hint = "read it with a newer splitbrain" if newer else "record the run again"
         what = "unknown version of the trace format"
         raise TraceError(what, "splitbrain_trace", summarize_json(version), str(FORMAT), hint)
-    _check(value, _HEADER, "bad header")
+    _check_fields(value, _HEADER, "bad header")
     return value
 
 
@@ -201,7 +203,7 @@ def check_end(end: object, *, events: int, t: int, digest: str) -> int:
         raise TraceError(
             "the trace's final summary line is invalid", "end", summarize_json(end), OBJECT.allowed
         )
-    _check(end, _END, "the trace's final summary line is invalid", "end.")
+    _check_fields(end, _END, "the trace's final summary line is invalid", "end.")
     wrong = "the end line does not match the trace"
     if end["events"] != events:
         allowed, hint = f"{events}, the number of events in the file", "lines were lost or added"
@@ -240,7 +242,7 @@ class EventChecker:
         if (node is not None) if kind in ENVIRONMENT else (type(node) is not str or not node):
             allowed = "null" if kind in ENVIRONMENT else "the name of a node"
             raise TraceError(what, "node", summarize_json(node), allowed)
-        _check(event, _FIELDS[kind], what)
+        _check_fields(event, _FIELDS[kind], what)
         for number, effect in enumerate(event.get("effects", ())):
             _check_effect(effect, number)
         self._check_cause(event, kind, what)
@@ -303,4 +305,4 @@ def _check_effect(effect: Event, number: int) -> None:
         given = " and ".join(names) or "none of them"
         allowed = "exactly one of " + ", ".join(_EFFECTS)
         raise TraceError("bad effect", field, given, allowed)
-    _check(effect, _EFFECTS[names[0]], "bad effect", field + ".")
+    _check_fields(effect, _EFFECTS[names[0]], "bad effect", field + ".")

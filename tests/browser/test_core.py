@@ -99,13 +99,13 @@ def test_state_is_independent_of_seek_order(page: Any) -> None:
 
 
 def test_vector_clocks_match_the_cli(page: Any, run: RunResult) -> None:
-    from splitbrain.sim.trace.happens_before import order_of, vector_clocks
+    from splitbrain.sim.trace.happens_before import happens_before_graph, vector_clocks
     from splitbrain.sim.trace.read import Trace
 
     recorder = run.cluster.recorder
     assert recorder is not None
     events = recorder.events()
-    expected = vector_clocks(order_of(Trace(recorder.header, events, "", run.end_us)))
+    expected = vector_clocks(happens_before_graph(Trace(recorder.header, events, "", run.end_us)))
     found = page.evaluate("Array.from(splitbrain.t, (_, i) => splitbrain.clock(i))")
     assert found == [dict(clock) for clock in expected]
 

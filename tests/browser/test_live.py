@@ -266,7 +266,7 @@ def lesson_server() -> Iterator[Server]:
     one = lesson("raft-figure-8")
     session = Session(scenario_of(one), one.seed)
     session.run_to(session.branch.scenario.duration_us)
-    guiding = LiveLesson(one, session.course.result(judged=True), 15)
+    guiding = LiveLesson(one, session.course.result(checked=True), 15)
     yield from serving(Room(session, guiding=guiding))
 
 

@@ -150,7 +150,7 @@ def test_stored_class_resumes_with_its_edition_of_the_lesson(
     texts = []
 
     def serve(session: Session, *_: object, guiding: Any, **__: object) -> None:
-        guide, _finding = guiding(session.branch, session.course.result(judged=True))
+        guide, _finding = guiding(session.branch, session.course.result(checked=True))
         texts.append(guide.chapters[0].text)
         assert SessionStore(folder / "class", print).take_up(session) == stored
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.sim.trace.happens_before import light_cone
-from splitbrain.sim.trace.query import why
+from splitbrain.sim.trace.query import causal_chain
 from splitbrain.sim.trace.read import Trace, read_trace
 from splitbrain.sim.trace.shiviz import shiviz_text
 from tests.cli.conftest import Splitbrain
@@ -77,7 +77,7 @@ def test_an_empty_result_is_noted_on_stderr(splitbrain: Splitbrain, run: Path) -
 def test_why_shows_the_causes(splitbrain: Splitbrain, run: Path, trace: Trace) -> None:
     last = max(e["id"] for e in trace.events if e["kind"] == "message")
     done = splitbrain("trace", run, "--why", last, "--limit", 0)
-    chain = [event["id"] for event in why(trace, last)]
+    chain = [event["id"] for event in causal_chain(trace, last)]
     assert ids(done.stdout) == chain
     folded = splitbrain("trace", run, "--why", last)
     assert "times before, back to #" in folded.stdout and ids(folded.stdout)[-1] == chain[-1]

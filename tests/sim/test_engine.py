@@ -119,9 +119,9 @@ def test_exchange_keeps_the_time_and_order_of_an_entry(ties: random.Random | Non
     engine, log = Engine(tie_break=ties), []
     for delay, name in [(3, "a"), (1, "b"), (2, "c")]:
         engine.call_later(delay, log.append, name)
-    waiting = engine.waiting()
+    waiting = engine.pending_entries()
     assert [entry[3] for entry in waiting] == ["a", "b", "c"]
-    engine.exchange(waiting[1], log.extend, ["x", "y"])
+    engine.replace_callback(waiting[1], log.extend, ["x", "y"])
     engine.run()
     assert log == ["x", "y", "c", "a"]
 

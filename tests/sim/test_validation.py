@@ -26,11 +26,11 @@ def test_field_error_names_path_given_allowed_and_survives_pickling() -> None:
 
 def test_fields_collects_every_error() -> None:
     fields = Fields({"mean": 10, "sdd": "1ms", "n": -1}, ("mean", "sd", "n"), "normal")
-    fields.need("mean", parse_duration, "a duration")
-    fields.need("sd", parse_duration, "a duration")
+    fields.require("mean", parse_duration, "a duration")
+    fields.require("sd", parse_duration, "a duration")
     fields.read("n", parse_whole, 3)
     with pytest.raises(FieldErrors) as caught:
-        fields.done()
+        fields.raise_errors()
     assert [e.path for e in caught.value.errors] == [("sdd",), ("mean",), ("sd",), ("n",)]
     assert "did you mean 'sd'?" in str(caught.value)
 

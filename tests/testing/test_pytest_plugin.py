@@ -25,7 +25,7 @@ def test_fails(simulate):
 
 @pytest.mark.splitbrain("mistake-never-trusts-again")
 def test_judged_by_itself(simulate):
-    assert simulate(judge=False).verdict.verdict == "violated"
+    assert simulate(must_pass=False).verdict.verdict == "violated"
 
 def test_changes(simulate):
     run = simulate("heartbeat-lossy", nodes=6, link__loss="1%", trace=False)

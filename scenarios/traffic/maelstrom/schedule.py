@@ -34,7 +34,7 @@ def schedule_maelstrom(
         )
         cluster.add(name, client)
         cluster.network.connect(name, servers, _CLIENT_LINK)
-    service_link = LinkSpec((cluster.topology.uniform or DEFAULT_LINK).latency)
+    service_link = LinkSpec((cluster.topology.uniform_link or DEFAULT_LINK).latency)
     for name, service in SERVICES.items():
         cluster.add(name, service(me=name))
         cluster.network.connect(name, servers, service_link)

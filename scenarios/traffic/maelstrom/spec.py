@@ -64,12 +64,12 @@ def request_parsers(workload: str) -> dict[str, Callable[[object], Any]]:
 def _parse_request(cls: type, rpc: Rpc, body: object) -> Any:
     fields = Fields({} if body is None else body, tuple(rpc.request), f"a {rpc.name} request")
     arguments = [
-        fields.need(
+        fields.require(
             key, partial(_parse_argument, expected), f"a value, as in Maelstrom's {rpc.name}"
         )
         for key, expected in rpc.request.items()
     ]
-    fields.done()
+    fields.raise_errors()
     return cls(*arguments)
 
 

@@ -1,13 +1,14 @@
 """Consistency models weaker than linearizability: sequential, causal, eventual.
 
     from splitbrain.sim.check.consistency import judge
-    verdicts = judge(read_history("history.jsonl"), "kv")  # {"linearizable": Violated(...), ...}
+    verdicts = check_consistency(read_history("history.jsonl"), "kv")
+    # {"linearizable": Violated(...), ...}
 
 See ``docs/consistency.md``.
 """
 
 from __future__ import annotations
 
-from splitbrain.sim.check.consistency.checker import CONSISTENCIES, judge
+from splitbrain.sim.check.consistency.checker import CONSISTENCIES, check_consistency
 
-__all__ = ["CONSISTENCIES", "judge"]
+__all__ = ["CONSISTENCIES", "check_consistency"]

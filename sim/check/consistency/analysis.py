@@ -55,7 +55,7 @@ class ConsistencyAnalysis:
         self.within = WITHIN[self.unit] if within is None else within
         self._verdicts: dict[str, Result] = {}
 
-    def know(self, name: str, verdict: Result) -> None:
+    def record_verdict(self, name: str, verdict: Result) -> None:
         """Record a known verdict for a consistency model, so that its checker is skipped."""
         self._verdicts[name] = verdict
 
@@ -72,7 +72,7 @@ class ConsistencyAnalysis:
             self._verdicts[name] = checker_for(name)(self) if follows is None else follows
         return self._verdicts[name]
 
-    def settled(self, name: str) -> Result:
+    def verdict_or_implied(self, name: str) -> Result:
         """Return the verdict for a consistency model, falling back on stronger models.
 
         If the direct check is inconclusive, stronger models are checked, because a history that
@@ -82,7 +82,7 @@ class ConsistencyAnalysis:
         if isinstance(verdict, Unknown) and not MODELS[name].shown:
             for one in reversed([*stronger(name)]):
                 self.verdict(one)
-                if (proof := self._proof(name)) is not None:
+                if (proof := self._implied_by_stronger_model(name)) is not None:
                     return proof
         return verdict
 
@@ -91,7 +91,7 @@ class ConsistencyAnalysis:
 
         Return None if they do not determine it.
         """
-        if not MODELS[name].shown and (proof := self._proof(name)) is not None:
+        if not MODELS[name].shown and (proof := self._implied_by_stronger_model(name)) is not None:
             return proof
         for one in weaker(name):
             breach = self._verdicts.get(one)
@@ -99,7 +99,7 @@ class ConsistencyAnalysis:
                 return Violated(f"not {MODELS[name].title}: {breach.why}", breach.counterexample)
         return None
 
-    def _proof(self, name: str) -> Ok | None:
+    def _implied_by_stronger_model(self, name: str) -> Ok | None:
         """Return Ok if a stronger consistency model is already known to hold, else None."""
         for one in stronger(name):
             verdict = self._verdicts.get(one)
@@ -110,7 +110,7 @@ class ConsistencyAnalysis:
                 return Ok(why, verdict.evidence)
         return None
 
-    def meter(self) -> BudgetMeter:
+    def new_budget_meter(self) -> BudgetMeter:
         """Create a meter that tracks the steps and time spent checking one consistency model."""
         return BudgetMeter(self.budget)
 
@@ -131,7 +131,7 @@ class ConsistencyAnalysis:
             programs = programs_of(self.tasks, self.model)
         except UncheckableHistory as why:
             return Unknown(str(why))
-        if not programs.returned:
+        if not programs.completed_count:
             return Unknown("no operation completed successfully: there is nothing to check")
         return programs
 
@@ -154,7 +154,7 @@ class ConsistencyAnalysis:
                 f"values: {why}"
             )
 
-    def by_reads(
+    def check_registers(
         self, name: str, breach: Callable[[Registers, BudgetMeter], Violated | None]
     ) -> Result:
         """Check a register history with the function ``breach``, which searches for a violation.
@@ -164,7 +164,7 @@ class ConsistencyAnalysis:
         registers = self._registers
         if isinstance(registers, Unknown):
             return registers
-        meter = self.meter()
+        meter = self.new_budget_meter()
         try:
             found = breach(registers, meter)
         except BudgetExhausted as spent:
@@ -172,7 +172,11 @@ class ConsistencyAnalysis:
         if found is not None:
             return found
         clients = len(clients_of(registers))
-        facts = {"returned": registers.programs.returned, "clients": clients, "steps": meter.steps}
+        facts = {
+            "returned": registers.programs.completed_count,
+            "clients": clients,
+            "steps": meter.steps,
+        }
         return Ok(f"{MODELS[name].title}: {MODELS[name].promise}", facts)
 
     @cached_property
@@ -180,13 +184,13 @@ class ConsistencyAnalysis:
         return has_back_to_back_operations(self.tasks, self.model)
 
 
-def linearizable(judgement: ConsistencyAnalysis) -> Result:
+def linearizable(analysis: ConsistencyAnalysis) -> Result:
     """Check linearizability, one object at a time."""
-    return analyse_linearizability(judgement.history, judgement.model, judgement.budget).result
+    return analyse_linearizability(analysis.history, analysis.model, analysis.budget).result
 
 
 def checker_for(name: str) -> Callable[[ConsistencyAnalysis], Result]:
     """Import and return the checker function of a consistency model."""
-    module, function = MODELS[name].judge.split(":")
-    judge: Callable[[ConsistencyAnalysis], Result] = getattr(import_module(module), function)
-    return judge
+    module, function = MODELS[name].checker.split(":")
+    checker: Callable[[ConsistencyAnalysis], Result] = getattr(import_module(module), function)
+    return checker

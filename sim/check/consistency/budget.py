@@ -20,19 +20,19 @@ class BudgetMeter:
         self.steps = 0
 
     @property
-    def left(self) -> int:
+    def steps_left(self) -> int:
         """The number of steps left in the budget; 0 once the deadline has passed."""
         if self._until is not None and monotonic() >= self._until:
             return 0
         return max(0, self._budget.steps - self.steps)
 
-    def take(self, steps: int, progress: str) -> None:
+    def spend(self, steps: int, progress: str) -> None:
         """Deduct ``steps`` from the search budget.
 
         If too few steps were left, raise ``BudgetExhausted`` with the text ``progress`` in its
         message.
         """
-        enough = steps <= self.left
+        enough = steps <= self.steps_left
         self.steps += steps
         if not enough:
             raise BudgetExhausted(f"{self}: {progress}")

@@ -26,12 +26,12 @@ from splitbrain.sim.check.result import Result, Violated
 _WHY = "not causal memory ({})"
 
 
-def judge(judgement: ConsistencyAnalysis) -> Result:
+def check_causal(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history satisfies causal memory."""
-    return judgement.by_reads("causal", _bad_pattern)
+    return analysis.check_registers("causal", _find_bad_pattern)
 
 
-def _bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | None:
+def _find_bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | None:
     breach = find_thin_air_read(registers, _WHY.format("ThinAirRead"))
     if breach is not None:
         return breach
@@ -43,13 +43,13 @@ def _bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | None:
 def _causal_order_violation(registers: Registers, order: Order) -> Violated | None:
     """Find a cycle in the causal order, or a read of a causally overwritten value."""
     if order.cycle:
-        return order.violation(_WHY.format("CyclicCO"))
+        return order.cycle_violation(_WHY.format("CyclicCO"))
     for read in order.reads():
-        newer = order.newer(read)
+        newer = order.find_newer_write(read)
         if newer is not None:
             initial = registers.tasks[registers.source[read] or 0] is None
             name = "WriteCOInitRead" if initial else "WriteCORead"
-            return order.outdated(_WHY.format(name), read, newer)
+            return order.stale_read_violation(_WHY.format(name), read, newer)
     return None
 
 
@@ -60,10 +60,10 @@ def _client_view_violation(
     clients = clients_of(registers)
     for number, own in enumerate(clients.values()):
         progress = f"{number} of {len(clients)} clients checked"
-        if not ClientView(order, own).exists(meter, progress):
+        if not ClientView(order, own).is_serializable(meter, progress):
             seen = Order(registers, order.clocks, meter)
             reads = [n for n in own if not registers.is_write(n)]
-            seen.grow(reads, total=False, progress=progress)
+            seen.add_read_constraints(reads, total=False, progress=progress)
             initial = any(registers.tasks[n] is None for n in seen.cycle)
-            return seen.violation(_WHY.format("WriteHBInitRead" if initial else "CyclicHB"))
+            return seen.cycle_violation(_WHY.format("WriteHBInitRead" if initial else "CyclicHB"))
     return None

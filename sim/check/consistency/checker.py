@@ -16,7 +16,7 @@ CONSISTENCIES = tuple(MODELS)
 """The names of all consistency models, each before the weaker models that it implies."""
 
 
-def judge(
+def check_consistency(
     history: History | Iterable[Operation],
     model: Model | str | None = None,
     consistencies: Sequence[str] | None = None,
@@ -44,16 +44,18 @@ def judge(
     if not isinstance(history, History):
         history = History.of(history)
     chosen = model_for(history, model)
-    names = models_of(kind_of(chosen)) if consistencies is None else consistencies
+    names = models_of(history_kind(chosen)) if consistencies is None else consistencies
     unknown = [name for name in names if name not in MODELS]
     if unknown:
         allowed = ", ".join(MODELS)
         raise ValueError(f"unknown consistency model {unknown[0]!r}; expected one of: {allowed}")
     limit = budget or Budget()
-    judgement = ConsistencyAnalysis(history, chosen, limit, within, within_us)
+    analysis = ConsistencyAnalysis(history, chosen, limit, within, within_us)
     if linearizable is not None:
-        judgement.know("linearizable", linearizable)
-    verdicts = _reconcile_linearizability({name: judgement.settled(name) for name in names})
+        analysis.record_verdict("linearizable", linearizable)
+    verdicts = _reconcile_linearizability(
+        {name: analysis.verdict_or_implied(name) for name in names}
+    )
 
     def doubt(name: str, verdict: Result) -> Result:
         """Downgrade a violation to Unknown if it may stem from an ambiguous history file.
@@ -62,14 +64,16 @@ def judge(
         """
 
         def again(meant: History, model: Model) -> Result:
-            return ConsistencyAnalysis(meant, model, limit, within, within_us).settled(name)
+            return ConsistencyAnalysis(meant, model, limit, within, within_us).verdict_or_implied(
+                name
+            )
 
         return downgrade_if_ambiguous(verdict, history, chosen, again)
 
     return {name: doubt(name, verdict) for name, verdict in verdicts.items()}
 
 
-def kind_of(model: Model) -> Kind:
+def history_kind(model: Model) -> Kind:
     """Return whether histories of this data type consist of single operations or transactions."""
     return "transactions" if model.name == TXN.name else "operations"
 

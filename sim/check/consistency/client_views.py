@@ -42,16 +42,16 @@ class ClientView:
         # Per writer, the first write that gained predecessors in the last and in this round.
         self._last = self._new = 0
 
-    def exists(self, meter: BudgetMeter, progress: str) -> bool:
+    def is_serializable(self, meter: BudgetMeter, progress: str) -> bool:
         """Return whether the client's reads can be serialized; may raise `BudgetExhausted`."""
         while self._new != self._clocks.beyond:
-            meter.take(1 + len(self._own) // _OPERATIONS_PER_STEP, progress)
+            meter.spend(1 + len(self._own) // _OPERATIONS_PER_STEP, progress)
             self._last, self._new = self._new, self._clocks.beyond
-            if not self._propagate():
+            if not self._infer_write_order():
                 return False
         return True
 
-    def _propagate(self) -> bool:
+    def _infer_write_order(self) -> bool:
         """Infer the order of writes from the values that this client read, in a single pass.
 
         Return False if the inferred ordering constraints form a cycle.
@@ -61,7 +61,9 @@ class ClientView:
         for place, number in enumerate(self._own, 1):
             write, past = source[number], self._before.get(number, 0)
             if write != number:
-                found = self._past(write, place, clock, self._given.registers.objects[number])
+                found = self._causal_past(
+                    write, place, clock, self._given.registers.objects[number]
+                )
                 if found is None:
                     return False
                 past = found
@@ -70,7 +72,7 @@ class ClientView:
             self._until[place] = clock
         return True
 
-    def _past(self, write: int | None, at: int, clock: int, which: int) -> int | None:
+    def _causal_past(self, write: int | None, at: int, clock: int, which: int) -> int | None:
         """Return the vector clock of the operations that must precede ``write``.
 
         This includes the constraints that follow from this client having read the written value.
@@ -81,23 +83,25 @@ class ClientView:
         if write is None:
             return None
         if not clocks.place[write]:  # the initial value
-            return None if any(clocks.latest(clock, which)) else 0
+            return None if any(clocks.latest_writes(clock, which)) else 0
         past = known = self._before[write]
-        if clocks.reaches(past, self._last) or clocks.reaches(past, self._new):
-            past = self._closure(past)
-        whole = clocks.merged(past, clocks.unit(write))
-        others = [*clocks.latest(clocks.merged(clock, whole), which, whole)]
+        if clocks.any_at_least(past, self._last) or clocks.any_at_least(past, self._new):
+            past = self._transitive_closure(past)
+        whole = clocks.merged(past, clocks.program_order_clock(write))
+        others = [*clocks.latest_writes(clocks.merged(clock, whole), which, whole)]
         if others:
-            past = self._closure(clocks.union([past, *(self._given.past[n] for n in others)]))
-        if clocks.holds(past, write) or past >> self._lane & clocks.mask >= at:
+            past = self._transitive_closure(
+                clocks.union([past, *(self._given.past[n] for n in others)])
+            )
+        if clocks.contains(past, write) or past >> self._lane & clocks.mask >= at:
             return None
         if past != known:
             self._before[write] = past
             shift, place = clocks.shift[write], clocks.place[write]
             self._new -= max(0, (self._new >> shift & clocks.mask) - place) << shift
-        return clocks.merged(past, clocks.unit(write))
+        return clocks.merged(past, clocks.program_order_clock(write))
 
-    def _closure(self, clock: int) -> int:
+    def _transitive_closure(self, clock: int) -> int:
         """Extend a vector clock with the ordering constraints inferred so far.
 
         If the clock includes a write whose value this client read, the result also includes all

@@ -26,10 +26,10 @@ from splitbrain.sim.units import format_duration
 _MAX_LISTED = 3
 
 
-def judge(judgement: ConsistencyAnalysis) -> Result:
+def check_eventual(analysis: ConsistencyAnalysis) -> Result:
     """Check that the final reads of each object agree."""
     return eventual(
-        judgement.tasks, judgement.model, judgement.within, judgement.unit, judgement.event_times_ns
+        analysis.tasks, analysis.model, analysis.within, analysis.unit, analysis.event_times_ns
     )
 
 
@@ -117,14 +117,14 @@ class _ObjectHistory:
                 f"{self._long_after} the last update"
             )
         if differ:
-            return self._differ(distinct)
-        strange = self._never_written()
+            return self._divergence_verdict(distinct)
+        strange = self._find_thin_air_read()
         if strange is not None:
             why = f"the last reads{self._of_key} agree on a value that was never written"
             return Violated(why, _counterexample([strange]))
         return Ok("the final reads agree", {"reads": len(self._reads)})
 
-    def _differ(self, reads: list[Task]) -> Result:
+    def _divergence_verdict(self, reads: list[Task]) -> Result:
         """Return the verdict for an object whose final reads returned different values.
 
         This is a violation, unless an update with an unknown outcome could have taken effect
@@ -140,7 +140,7 @@ class _ObjectHistory:
         why = f"the last reads{self._of_key} differ, {self._long_after} the last update"
         return Violated(why, _counterexample(reads))
 
-    def _never_written(self) -> Task | None:
+    def _find_thin_air_read(self) -> Task | None:
         """Find a read after the convergence deadline that returned a value nobody wrote.
 
         Return None if there is no such read.

@@ -34,9 +34,9 @@ def analyse_linearizability(history: History, model: Model, budget: Budget) -> A
     The per-object results in ``parts`` are present only if the verdict came from the general search
     rather than from a specialized checker.
     """
-    result = _without_search(history, model, budget)
+    result = _decide_without_search(history, model, budget)
     if result is None:
-        return analyse(history, model, _within_memory(history, model, budget))
+        return analyse(history, model, _limit_budget_to_memory(history, model, budget))
     analysis = Analysis(result, model.name, ())
     if len(history) <= _BRIEF_STEPS:
         brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS))
@@ -50,7 +50,7 @@ def analyse_linearizability(history: History, model: Model, budget: Budget) -> A
     return replace(analysis, result=downgrade_if_ambiguous(analysis.result, history, model, again))
 
 
-def _within_memory(history: History, model: Model, budget: Budget) -> Budget:
+def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> Budget:
     """Lower the default search budget if the linearizability search could run out of memory.
 
     This applies to a set or counter with thousands of updates whose outcome is unknown.
@@ -62,13 +62,13 @@ def _within_memory(history: History, model: Model, budget: Budget) -> Budget:
     return replace(budget, steps=min(budget.steps, steps))
 
 
-def _without_search(history: History, model: Model, budget: Budget) -> Result | None:
+def _decide_without_search(history: History, model: Model, budget: Budget) -> Result | None:
     name = builtin_name(model)
     result: Result | None
     if name == "txn":
         result = IsolationChecker(history, model, budget).linearizability()
     else:
-        result = _by_workload(history, model) if name in _WORKLOADS else None
+        result = _check_as_workload(history, model) if name in _WORKLOADS else None
     title = f"linearizable by model {name!r}"
     if isinstance(result, Violated):
         return replace(result, why=f"not {title}: {result.why.removeprefix(f'{name}: ')}")
@@ -77,7 +77,7 @@ def _without_search(history: History, model: Model, budget: Budget) -> Result | 
     return result if isinstance(result, Unknown) and "invocations" in history.missing else None
 
 
-def _by_workload(history: History, model: Model) -> Result | None:
+def _check_as_workload(history: History, model: Model) -> Result | None:
     tasks = tasks_of(sorted(history, key=lambda o: o.start), model)
     if any(o.op in ("remove", "contains") for o in history) or all(t.end is None for t in tasks):
         return None

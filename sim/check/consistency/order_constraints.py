@@ -47,16 +47,17 @@ class Order:
         """
         self.registers, self.clocks, self._meter = registers, clocks, meter
         self.before = [
-            [*self._causes(n, readers is None or n in readers)] for n in range(len(registers.tasks))
+            [*self._direct_predecessors(n, readers is None or n in readers)]
+            for n in range(len(registers.tasks))
         ]
         self.past = [0] * len(self.before)
         self._new = bytearray(len(self.before))  # flags operations whose clock just changed
         self.cycle: tuple[int, ...] = ()
         self._sorted: list[int] = []  # all operations, in topological order
         self._shown_by: dict[tuple[int, int], int] = {}  # two writes → the read that orders them
-        self._close("the causal order is not known")
+        self._recompute_clocks("the causal order is not known")
 
-    def _causes(self, number: int, reads: bool) -> Iterator[int]:
+    def _direct_predecessors(self, number: int, reads: bool) -> Iterator[int]:
         """Yield an operation's direct causal predecessors.
 
         A register's initial value counts as a predecessor of writes to that register.
@@ -70,24 +71,24 @@ class Order:
         elif source == number and registers.tasks[number] is not None:
             yield registers.objects[number]
 
-    def grow(self, reads: Sequence[int], *, total: bool, progress: str) -> None:
+    def add_read_constraints(self, reads: Sequence[int], *, total: bool, progress: str) -> None:
         """Add all ordering constraints implied by the results of ``reads``.
 
         If ``total`` is true, each read is also ordered before the writes that overwrite its value.
         Raises ``BudgetExhausted``, with ``progress`` in its message, if the budget runs out.
         """
-        readers, writes = self._readers(reads), self._writes() if total else []
+        readers, writes = self._readers_by_write(reads), self._writes() if total else []
         source, new = self.registers.source, self._new
         new[:] = b"\1" * len(new)
         while not self.cycle:
             asked = [read for read in reads if new[read] or new[source[read] or 0]]
-            more = [edge for read in asked for edge in self._overwritten(read)]
-            more += [edge for n in writes if new[n] for edge in self._unseen(n, readers)]
+            more = [edge for read in asked for edge in self._write_write_edges(read)]
+            more += [edge for n in writes if new[n] for edge in self._read_write_edges(n, readers)]
             if not more:
                 return
             for earlier, later in more:
                 self.before[later].append(earlier)
-            self._close(progress)
+            self._recompute_clocks(progress)
 
     def reads(self) -> list[int]:
         """Return the operation numbers of all reads."""
@@ -98,7 +99,7 @@ class Order:
         registers = self.registers
         return [n for n, task in enumerate(registers.tasks) if task and registers.is_write(n)]
 
-    def _readers(self, reads: Iterable[int]) -> dict[int, list[int]]:
+    def _readers_by_write(self, reads: Iterable[int]) -> dict[int, list[int]]:
         """Map each write to the reads that returned its value, keeping each client's last read."""
         last: dict[int, dict[str, int]] = {}
         for read in reads:
@@ -107,7 +108,7 @@ class Order:
                 last.setdefault(source, {})[task.operation.client] = read
         return {write: list(of.values()) for write, of in last.items()}
 
-    def _overwritten(self, read: int) -> Iterator[tuple[int, int]]:
+    def _write_write_edges(self, read: int) -> Iterator[tuple[int, int]]:
         """Yield the ordering edges between writes that ``read`` implies.
 
         Any other write to the register that precedes ``read`` must also precede the write whose
@@ -116,70 +117,72 @@ class Order:
         source = self.registers.source[read]
         if source is not None:
             which = self.registers.objects[read]
-            for write in self.clocks.latest(self.past[read], which, self.past[source]):
+            for write in self.clocks.latest_writes(self.past[read], which, self.past[source]):
                 self._shown_by[write, source] = read
                 yield write, source
 
-    def _unseen(self, write: int, readers: dict[int, list[int]]) -> Iterator[tuple[int, int]]:
+    def _read_write_edges(
+        self, write: int, readers: dict[int, list[int]]
+    ) -> Iterator[tuple[int, int]]:
         """Yield edges that order a read before ``write`` if the read returned an older value."""
         past, which = self.past[write], self.registers.objects[write]
-        earlier = [*self.clocks.latest(past - (1 << self.clocks.shift[write]), which)]
+        earlier = [*self.clocks.latest_writes(past - (1 << self.clocks.shift[write]), which)]
         for source in earlier or [which]:
             for read in readers.get(source, ()):
-                if not self.clocks.holds(past, read):
+                if not self.clocks.contains(past, read):
                     yield read, write
 
-    def newer(self, read: int) -> int | None:
+    def find_newer_write(self, read: int) -> int | None:
         """Find a write that makes ``read`` stale, or return None.
 
         Such a write is ordered before ``read``, but after the write whose value ``read`` returned.
         """
         source, which = self.registers.source[read], self.registers.objects[read]
         assert source is not None
-        for write in self.clocks.latest(self.past[read], which):
-            if write != source and self.clocks.holds(self.past[write], source):
+        for write in self.clocks.latest_writes(self.past[read], which):
+            if write != source and self.clocks.contains(self.past[write], source):
                 return write
         return None
 
-    def outdated(self, why: str, read: int, newer: int) -> Violated:
+    def stale_read_violation(self, why: str, read: int, newer: int) -> Violated:
         """Build the violation for a stale read that missed the ``newer`` write."""
         registers, source = self.registers, self.registers.source[read]
         assert source is not None
         text = (
-            f"{registers.named(read)}, though its client must have observed "
-            f"{registers.named(newer)}"
+            f"{registers.describe(read)}, though its client must have observed "
+            f"{registers.describe(newer)}"
         )
         if registers.tasks[source] is not None:
-            text += f", which came after {registers.named(source)}"
+            text += f", which came after {registers.describe(source)}"
         return Violated(why, registers.counterexample([source, newer, read], text))
 
-    def violation(self, why: str) -> Violated:
+    def cycle_violation(self, why: str) -> Violated:
         """Build a violation that describes the ordering cycle, abbreviating a long cycle."""
-        steps = [self._step(at) for at in range(len(self.cycle))]
+        steps = [self._describe_cycle_step(at) for at in range(len(self.cycle))]
         if len(steps) > _MAX_LISTED:
             steps[_MAX_LISTED - 1 : -1] = [f"{len(steps) - _MAX_LISTED:,} more"]
         text = f"ordering cycle (each operation must precede the next): {'; '.join(steps)}"
         return Violated(why, self.registers.counterexample(self.cycle, text))
 
-    def _step(self, at: int) -> str:
+    def _describe_cycle_step(self, at: int) -> str:
         """Describe one operation in a cycle of ordering constraints.
 
         The text names the read that forces this operation to precede the next operation in the
         cycle.
         """
         number, following = self.cycle[at], self.cycle[(at + 1) % len(self.cycle)]
-        name, read = self.registers.named(number), self._shown_by.get((number, following))
-        return name if read is None else f"{name} (or {self.registers.named(read)} would see it)"
+        name, read = self.registers.describe(number), self._shown_by.get((number, following))
+        return name if read is None else f"{name} (or {self.registers.describe(read)} would see it)"
 
-    def _close(self, progress: str) -> None:
+    def _recompute_clocks(self, progress: str) -> None:
         """Recompute every operation's vector clock in topological order."""
         before, past, clocks = self.before, self.past, self.clocks
-        self._meter.take(1 + len(before) // _OPERATIONS_PER_STEP, progress)
+        self._meter.spend(1 + len(before) // _OPERATIONS_PER_STEP, progress)
         if not self._sort_topologically():
             return
         merged, new = clocks.merged, self._new
         for number in self._sorted:
-            clock = clocks.unit(number)
+            clock = clocks.program_order_clock(number)
             for one in before[number]:
                 clock = merged(clock, past[one])
             new[number] = clock != past[number]
@@ -201,10 +204,10 @@ class Order:
                     ready.append(one)
         self._sorted = ready
         if len(ready) < len(before):
-            self.cycle = self._shortest([n for n, count in enumerate(waits) if count])
+            self.cycle = self._find_short_cycle([n for n, count in enumerate(waits) if count])
         return not self.cycle
 
-    def _shortest(self, left: Sequence[int]) -> tuple[int, ...]:
+    def _find_short_cycle(self, left: Sequence[int]) -> tuple[int, ...]:
         """Find a short cycle of ordering constraints after the topological sort has failed."""
         among, number = set(left), left[0]
         walked: dict[int, int] = {}

@@ -19,9 +19,9 @@ from splitbrain.sim.check.result import Result, Violated
 _WHY = "not PRAM"
 
 
-def judge(judgement: ConsistencyAnalysis) -> Result:
+def check_pram(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history is PRAM consistent."""
-    return judgement.by_reads("pram", _find_violation)
+    return analysis.check_registers("pram", _find_violation)
 
 
 def _find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
@@ -32,7 +32,7 @@ def _find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None
     programs = Order(registers, Clocks(registers), meter, readers=())
     for number, own in enumerate(clients.values()):
         progress = f"{number} of {len(clients)} clients checked"
-        if not ClientView(programs, own).exists(meter, progress):
+        if not ClientView(programs, own).is_serializable(meter, progress):
             reads = [n for n in own if not registers.is_write(n)]
             return _explain_violation(
                 Order(registers, programs.clocks, meter, frozenset(reads)), reads
@@ -47,8 +47,8 @@ def _explain_violation(seen: Order, reads: list[int]) -> Violated:
     constraints.
     """
     for read in reads if not seen.cycle else ():
-        newer = seen.newer(read)
+        newer = seen.find_newer_write(read)
         if newer is not None:
-            return seen.outdated(_WHY, read, newer)
-    seen.grow(reads, total=False, progress="no counterexample found yet")
-    return seen.violation(_WHY)
+            return seen.stale_read_violation(_WHY, read, newer)
+    seen.add_read_constraints(reads, total=False, progress="no counterexample found yet")
+    return seen.cycle_violation(_WHY)

@@ -34,7 +34,7 @@ class Programs:
     keys: Sequence[Hashable]
 
     @property
-    def returned(self) -> int:
+    def completed_count(self) -> int:
         """The number of operations that completed."""
         return sum(task.end is not None for task in self.tasks)
 
@@ -43,10 +43,10 @@ def programs_of(tasks: Sequence[Task], model: Model) -> Programs:
     """Compute program order; raise `UncheckableHistory` if one client's operations overlap."""
     keys: dict[Hashable, int] = {}
     objects = [keys.setdefault(model.object_of(task.call), len(keys)) for task in tasks]
-    return Programs(tasks, _previous(tasks), objects, tuple(keys))
+    return Programs(tasks, _program_order_predecessors(tasks), objects, tuple(keys))
 
 
-def _previous(tasks: Sequence[Task]) -> list[int]:
+def _program_order_predecessors(tasks: Sequence[Task]) -> list[int]:
     last: dict[str, int] = {}
     previous = []
     for number, task in enumerate(tasks):
@@ -54,8 +54,8 @@ def _previous(tasks: Sequence[Task]) -> list[int]:
         before = last.get(client, -1)
         if before >= 0 and not _completed_before(tasks[before], task):
             raise UncheckableHistory(
-                f"client {client} has overlapping operations ({short(tasks[before])} and "
-                f"{short(task)}), so its program order is undefined"
+                f"client {client} has overlapping operations ({format_task(tasks[before])} and "
+                f"{format_task(task)}), so its program order is undefined"
             )
         previous.append(before)
         if task.end is not None:
@@ -85,7 +85,7 @@ def has_back_to_back_operations(tasks: Sequence[Task], model: Model) -> bool:
     return any(split(tasks[a].call) != split(tasks[b].call) for a, b in pairs)
 
 
-def short(task: Task) -> str:
+def format_task(task: Task) -> str:
     """Format an operation for a message, truncated if it is long."""
     text = str(task.operation).removeprefix("client ")
     return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."

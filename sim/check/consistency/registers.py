@@ -10,7 +10,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from splitbrain.sim.check.consistency.program_order import Programs, UncheckableHistory, short
+from splitbrain.sim.check.consistency.program_order import (
+    Programs,
+    UncheckableHistory,
+    format_task,
+)
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Counterexample, Violated
@@ -38,11 +42,11 @@ class Registers:
         """Return whether the operation is a write; initial values count as writes."""
         return self.source[number] == number
 
-    def named(self, number: int) -> str:
+    def describe(self, number: int) -> str:
         """Format an operation or initial value for a message."""
         task = self.tasks[number]
         if task is not None:
-            return short(task)
+            return format_task(task)
         key = self.programs.keys[number]
         return f"{'the register' if key is None else repr(key)} initially holding {self.initial!r}"
 
@@ -64,12 +68,12 @@ def registers_of(programs: Programs, model: Model) -> Registers:
     Raises:
         UncheckableHistory: If this is not a register history, or a value is written twice.
     """
-    written = _written(programs, model)
+    written = _writes_by_value(programs, model)
     objects, count = programs.objects, len(programs.keys)
     seen = {
         (objects[n], task.result)
         for n, task in enumerate(programs.tasks)
-        if task.end is not None and not _writes(task, model)
+        if task.end is not None and not _is_write(task, model)
     }
     kept = [
         n
@@ -80,7 +84,7 @@ def registers_of(programs: Programs, model: Model) -> Registers:
     source: list[int | None] = [*range(count)]
     for old in kept:
         task = programs.tasks[old]
-        if _writes(task, model):
+        if _is_write(task, model):
             source.append(new[old])
         elif task.result == model.initial:
             source.append(objects[old])
@@ -113,16 +117,16 @@ def find_thin_air_read(registers: Registers, why: str) -> Violated | None:
     """Return a violation if a read returned a value that was never written."""
     for number, source in enumerate(registers.source):
         if source is None:
-            text = f"{registers.named(number)}, a value that was never written"
+            text = f"{registers.describe(number)}, a value that was never written"
             return Violated(why, registers.counterexample([number], text))
     return None
 
 
-def _writes(task: Task, model: Model) -> bool:
+def _is_write(task: Task, model: Model) -> bool:
     return model.register is not None and task.call.op == model.register[1]
 
 
-def _written(programs: Programs, model: Model) -> dict[tuple[int, Any], int]:
+def _writes_by_value(programs: Programs, model: Model) -> dict[tuple[int, Any], int]:
     """Map each (object, value) pair to the unique write of that value."""
     if model.register is None:
         raise UncheckableHistory(f"model {model.name!r} is not a read/write register")
@@ -130,20 +134,21 @@ def _written(programs: Programs, model: Model) -> dict[tuple[int, Any], int]:
     for number, task in enumerate(programs.tasks):
         if task.call.op not in model.register:
             raise UncheckableHistory(
-                f"{short(task)} is neither a read nor a write, and this checker supports no "
+                f"{format_task(task)} is neither a read nor a write, and this checker supports no "
                 "other operations"
             )
-        if not _writes(task, model):
+        if not _is_write(task, model):
             continue
         if task.call.value == model.initial:
             raise UncheckableHistory(
-                f"{short(task)} writes the initial value, so reads of that value are ambiguous"
+                f"{format_task(task)} writes the initial value, so reads of that value are "
+                "ambiguous"
             )
         key = (programs.objects[number], task.call.value)
         other = programs.tasks[writes.setdefault(key, number)]
         if other is not task:
             raise UncheckableHistory(
-                f"{short(other)} and {short(task)} write the same value, but this checker "
-                f"needs unique written values"
+                f"{format_task(other)} and {format_task(task)} write the same value, but this "
+                "checker needs unique written values"
             )
     return writes

@@ -22,7 +22,11 @@ from dataclasses import dataclass
 from splitbrain.sim.check.consistency.order_constraints import Order
 from splitbrain.sim.check.consistency.program_order import Programs
 from splitbrain.sim.check.linearizable.model import Model
-from splitbrain.sim.check.linearizable.search_input import StateTable, TransitionTable, rows_of
+from splitbrain.sim.check.linearizable.search_input import (
+    StateTable,
+    TransitionTable,
+    transition_caches,
+)
 
 _STATES = 32  # bits for the number of an object's state
 
@@ -44,7 +48,7 @@ class Hints:
     useless: frozenset[int] = frozenset()
 
 
-def hints_of(order: Order) -> Hints:
+def pruning_hints(order: Order) -> Hints:
     """Derive pruning hints from the partial order inferred for a register history."""
     registers = order.registers
     tasks = registers.programs.tasks
@@ -77,19 +81,19 @@ class Search:
     def __init__(self, programs: Programs, model: Model, hints: Hints | None = None) -> None:
         self._tasks, self._objects = programs.tasks, programs.objects
         self._hints = hints or _no_hints(programs)
-        self._rows = _rows(programs, model)
-        self._lanes = _lanes(programs, self._hints.useless)
-        self._lay_out(len(programs.keys))
+        self._rows = _transition_tables(programs, model)
+        self._lanes = _sequences_to_interleave(programs, self._hints.useless)
+        self._define_state_encoding(len(programs.keys))
         self._placed = bytearray(len(programs.tasks))
         self._owed = list(self._hints.at_first)
-        self._returned = self._left = programs.returned
+        self._returned = self._left = programs.completed_count
         self._stack: list[tuple[Iterator[int], int, int]] = []
-        self._tries = iter(self._choices())
+        self._tries = iter(self._next_candidates())
         self.steps = 0
         self.found: bool | None = None
-        self.best: tuple[int, tuple[int, ...]] = (0, self._next())
+        self.best: tuple[int, tuple[int, ...]] = (0, self._first_unordered_per_client())
 
-    def _lay_out(self, objects: int) -> None:
+    def _define_state_encoding(self, objects: int) -> None:
         """Define the bit layout that packs a search state into one integer.
 
         The integer holds each client's position in its program, followed by each object's state.
@@ -117,28 +121,28 @@ class Search:
             self.steps += 1
             if not self._left:
                 self.found = True
-            elif not any(self._enter(number) for number in self._tries):
-                self._leave()
+            elif not any(self._push_operation(number) for number in self._tries):
+                self._backtrack()
         return self.found
 
     def order(self) -> list[int]:
         """Return the sequence of operations ordered so far."""
         return [number for _, number, _ in self._stack]
 
-    def _choices(self) -> list[int]:
+    def _next_candidates(self) -> list[int]:
         """Return the operations that may come next in the total order, sorted by start time.
 
         If a read is legal now, return only that read, since ordering it first rules nothing out.
         """
         choices = []
         for lane, at in zip(self._lanes, self._heads, strict=True):
-            if at < len(lane) and self._fits(lane[at]):
+            if at < len(lane) and self._is_legal_next(lane[at]):
                 if self._rows[lane[at]].eager:
                     return [lane[at]]
                 choices.append(lane[at])
         return sorted(choices)
 
-    def _fits(self, number: int) -> bool:
+    def _is_legal_next(self, number: int) -> bool:
         which, hints = self._objects[number], self._hints
         if self._owed[which] and hints.owes[number] >= 0:
             return False
@@ -146,7 +150,7 @@ class Search:
             return False
         return self._rows[number][self._holds[which]] >= 0
 
-    def _enter(self, number: int) -> bool:
+    def _push_operation(self, number: int) -> bool:
         """Append an operation to the order being built, unless that revisits a search state."""
         which, lane = self._objects[number], self._lane_of[number]
         held = self._holds[which]
@@ -156,14 +160,14 @@ class Search:
             return False
         self._seen.add(at)
         self._stack.append((self._tries, number, held))
-        self._move(number, 1, after)
+        self._update_encoded_state(number, 1, after)
         self._at = at
         if self._returned - self._left > self.best[0]:
-            self.best = (self._returned - self._left, self._next())
-        self._tries = iter(self._choices())
+            self.best = (self._returned - self._left, self._first_unordered_per_client())
+        self._tries = iter(self._next_candidates())
         return True
 
-    def _leave(self) -> None:
+    def _backtrack(self) -> None:
         """Backtrack by removing the last operation from the order being built.
 
         If the order is already empty, conclude that the history is not sequentially consistent.
@@ -175,9 +179,9 @@ class Search:
         which, lane = self._objects[number], self._lane_of[number]
         self._at -= self._lane_unit[lane]
         self._at -= (self._holds[which] - held) * self._object_unit[which]
-        self._move(number, -1, held)
+        self._update_encoded_state(number, -1, held)
 
-    def _move(self, number: int, direction: int, state: int) -> None:
+    def _update_encoded_state(self, number: int, direction: int, state: int) -> None:
         which = self._objects[number]
         self._holds[which] = state
         self._owed[which] += direction * self._hints.owes[number]
@@ -185,7 +189,7 @@ class Search:
         self._placed[number] = direction > 0
         self._left -= direction * (self._tasks[number].end is not None)
 
-    def _next(self) -> tuple[int, ...]:
+    def _first_unordered_per_client(self) -> tuple[int, ...]:
         """Return each client's first completed operation that the search has yet to order."""
         heads = [
             lane[at] for lane, at in zip(self._lanes, self._heads, strict=True) if at < len(lane)
@@ -198,19 +202,19 @@ def _no_hints(programs: Programs) -> Hints:
     return Hints(before, [0] * len(before), [0] * len(programs.keys))
 
 
-def _rows(programs: Programs, model: Model) -> list[TransitionTable]:
+def _transition_tables(programs: Programs, model: Model) -> list[TransitionTable]:
     """Return, for each operation, a table that maps an object's state to its next state."""
     members: dict[int, list[int]] = {}
     for number, which in enumerate(programs.objects):
         members.setdefault(which, []).append(number)
     rows: dict[int, TransitionTable] = {}
     for numbers in members.values():
-        own = rows_of([programs.tasks[n] for n in numbers], StateTable(model))
+        own = transition_caches([programs.tasks[n] for n in numbers], StateTable(model))
         rows.update(zip(numbers, own, strict=True))
     return [rows[number] for number in range(len(programs.tasks))]
 
 
-def _lanes(programs: Programs, useless: frozenset[int]) -> list[list[int]]:
+def _sequences_to_interleave(programs: Programs, useless: frozenset[int]) -> list[list[int]]:
     """Split the operations into sequences that the search interleaves.
 
     Each client has one sequence, and each operation with an unknown outcome forms a sequence of its

@@ -15,15 +15,15 @@ from splitbrain.sim.check.consistency.order_constraints import Order
 from splitbrain.sim.check.consistency.program_order import (
     Programs,
     UncheckableHistory,
+    format_task,
     programs_of,
-    short,
 )
 from splitbrain.sim.check.consistency.registers import (
     Registers,
     find_thin_air_read,
     registers_of,
 )
-from splitbrain.sim.check.consistency.search import Hints, Search, hints_of
+from splitbrain.sim.check.consistency.search import Hints, Search, pruning_hints
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
@@ -34,12 +34,12 @@ _MAX_LISTED = 4
 _WHY = "not sequentially consistent"
 
 
-def judge(judgement: ConsistencyAnalysis) -> Result:
+def check_sequential(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history is sequentially consistent."""
-    programs = judgement.programs
+    programs = analysis.programs
     if isinstance(programs, Unknown):
         return programs
-    return sequential(programs, judgement.model, judgement.meter())
+    return sequential(programs, analysis.model, analysis.new_budget_meter())
 
 
 def sequential(programs: Programs, model: Model, meter: BudgetMeter) -> Result:
@@ -49,7 +49,7 @@ def sequential(programs: Programs, model: Model, meter: BudgetMeter) -> Result:
         order = _infer_order(registers_of(programs, model), meter)
         if isinstance(order, Violated):
             return order
-        hints = hints_of(order)
+        hints = pruning_hints(order)
     except UncheckableHistory:
         pass  # not a register with unique values: search without hints
     except BudgetExhausted as why:
@@ -64,8 +64,10 @@ def _infer_order(registers: Registers, meter: BudgetMeter) -> Order | Violated:
     if breach is not None:
         return breach
     order = Order(registers, Clocks(registers), meter)
-    order.grow(order.reads(), total=True, progress="ordering constraints are incomplete")
-    return order.violation(_WHY) if order.cycle else order
+    order.add_read_constraints(
+        order.reads(), total=True, progress="ordering constraints are incomplete"
+    )
+    return order.cycle_violation(_WHY) if order.cycle else order
 
 
 def _single_object_violation(
@@ -73,12 +75,12 @@ def _single_object_violation(
 ) -> Violated | None:
     """Search briefly for an object that violates sequential consistency on its own."""
     objects = range(len(programs.keys))
-    share = min(_STEPS_PER_OBJECT, meter.left // (2 * len(objects)))
+    share = min(_STEPS_PER_OBJECT, meter.steps_left // (2 * len(objects)))
     for which in objects if len(objects) > 1 else ():
         pairs = zip(programs.tasks, programs.objects, strict=True)
         own = programs_of([task for task, about in pairs if about == which], model)
         search = Search(own, model)
-        _run(search, meter, share)
+        _run_within_budget(search, meter, share)
         if search.found is False:
             return _violated(search, own, f" of {programs.keys[which]!r}")
     return None
@@ -88,25 +90,25 @@ def _search_all_objects(
     programs: Programs, model: Model, hints: Hints | None, meter: BudgetMeter
 ) -> Result:
     search = Search(programs, model, hints)
-    _run(search, meter, meter.left)
+    _run_within_budget(search, meter, meter.steps_left)
     if search.found is None:
         return Unknown(f"{meter}: {_format_progress(search, programs)} were ordered")
     if not search.found:
         return _violated(search, programs)
-    facts = {"model": model.name, "returned": programs.returned, "steps": meter.steps}
+    facts = {"model": model.name, "returned": programs.completed_count, "steps": meter.steps}
     return Ok(f"sequentially consistent by model {model.name!r}", facts)
 
 
-def _run(search: Search, meter: BudgetMeter, steps: int) -> None:
+def _run_within_budget(search: Search, meter: BudgetMeter, steps: int) -> None:
     """Run the search for at most ``steps`` steps, and deduct the steps used from the budget."""
-    while search.found is None and search.steps < steps and meter.left:
+    while search.found is None and search.steps < steps and meter.steps_left:
         before = search.steps
-        search.run(min(_STEPS_PER_TIME_CHECK, steps - before, meter.left))
+        search.run(min(_STEPS_PER_TIME_CHECK, steps - before, meter.steps_left))
         meter.steps += search.steps - before
 
 
 def _format_progress(search: Search, programs: Programs, of: str = "") -> str:
-    return f"{search.best[0]:,} of the {programs.returned:,} completed operations{of}"
+    return f"{search.best[0]:,} of the {programs.completed_count:,} completed operations{of}"
 
 
 def _violated(search: Search, programs: Programs, of: str = "") -> Violated:
@@ -117,7 +119,7 @@ def _violated(search: Search, programs: Programs, of: str = "") -> Violated:
 
 def _counterexample(programs: Programs, numbers: tuple[int, ...], text: str) -> Counterexample:
     tasks = [programs.tasks[number] for number in numbers]
-    named = [short(task) for task in tasks[:_MAX_LISTED]]
+    named = [format_task(task) for task in tasks[:_MAX_LISTED]]
     named += [f"{len(tasks) - _MAX_LISTED} more"] if len(tasks) > _MAX_LISTED else []
     clients = tuple(dict.fromkeys(task.operation.client for task in tasks))
     time = min(task.end or 0 for task in tasks)

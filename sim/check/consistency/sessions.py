@@ -49,35 +49,35 @@ VisibilityRule: TypeAlias = Callable[[Registers, list[int]], Iterable[RequiredWr
 """Yields the writes that must be visible to each read of a client; each writer's last suffices."""
 
 
-def read_your_writes(judgement: ConsistencyAnalysis) -> Result:
+def read_your_writes(analysis: ConsistencyAnalysis) -> Result:
     """Check that every read reflects its client's earlier writes."""
     text = "{read}, though its client had done {write} before"
-    return _check_guarantee(judgement, "read-your-writes", _own_writes, text)
+    return _check_guarantee(analysis, "read-your-writes", _own_writes, text)
 
 
-def monotonic_reads(judgement: ConsistencyAnalysis) -> Result:
+def monotonic_reads(analysis: ConsistencyAnalysis) -> Result:
     """Check that no client reads an older value than it has read before."""
     return _check_guarantee(
-        judgement, "monotonic-reads", _previously_read_writes, "{read}, after {by}"
+        analysis, "monotonic-reads", _previously_read_writes, "{read}, after {by}"
     )
 
 
-def monotonic_writes(judgement: ConsistencyAnalysis) -> Result:
+def monotonic_writes(analysis: ConsistencyAnalysis) -> Result:
     """Check that a client that sees a write also sees its writer's earlier writes."""
     text = "{read}, though its client had seen {by}, whose client had done {write} before"
     return _check_guarantee(
-        judgement, "monotonic-writes", partial(_dependencies_of_observed_writes, reads=False), text
+        analysis, "monotonic-writes", partial(_dependencies_of_observed_writes, reads=False), text
     )
 
 
-def writes_follow_reads(judgement: ConsistencyAnalysis) -> Result:
+def writes_follow_reads(analysis: ConsistencyAnalysis) -> Result:
     """Check the writes-follow-reads session guarantee.
 
     A client that sees a write W must also see every write that W's author had read before W.
     """
     text = "{read}, though its client had seen {by}, whose client had seen {write} before"
     return _check_guarantee(
-        judgement,
+        analysis,
         "writes-follow-reads",
         partial(_dependencies_of_observed_writes, reads=True),
         text,
@@ -85,29 +85,29 @@ def writes_follow_reads(judgement: ConsistencyAnalysis) -> Result:
 
 
 def _check_guarantee(
-    judgement: ConsistencyAnalysis, name: str, knowledge: VisibilityRule, text: str
+    analysis: ConsistencyAnalysis, name: str, knowledge: VisibilityRule, text: str
 ) -> Result:
     def breach(registers: Registers, meter: BudgetMeter) -> Violated | None:
         why, clients = f"not {MODELS[name].title}", clients_of(registers, lost=True)
         if (strange := find_thin_air_read(registers, why)) is not None:
             return strange
         for number, own in enumerate(clients.values()):
-            meter.take(
+            meter.spend(
                 1 + len(own) // _OPERATIONS_PER_STEP, f"{number} of {len(clients)} clients checked"
             )
-            bad = _contradiction(registers, own, knowledge(registers, own))
+            bad = _find_contradiction(registers, own, knowledge(registers, own))
             if bad is not None:
-                reasons = [text.format(**_named(registers, known)) for known in bad]
+                reasons = [text.format(**_describe_operations(registers, known)) for known in bad]
                 reasons = reasons or ["a client read a value before writing it"]
                 shown = [known.read for known in bad] or own
                 return Violated(why, registers.counterexample(shown, "; ".join(reasons)))
         return None
 
-    return judgement.by_reads(name, breach)
+    return analysis.check_registers(name, breach)
 
 
-def _named(registers: Registers, known: RequiredWrite) -> dict[str, str]:
-    return {name: registers.named(number) for name, number in known._asdict().items()}
+def _describe_operations(registers: Registers, known: RequiredWrite) -> dict[str, str]:
+    return {name: registers.describe(number) for name, number in known._asdict().items()}
 
 
 # -- writes that must be visible ----------------------------------------------------------------
@@ -118,7 +118,7 @@ def _own_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]
     for number in own:
         which = registers.objects[number]
         if registers.is_write(number):
-            if _returned(registers, number):
+            if _describe_read_result(registers, number):
                 last[which] = number
         elif which in last:
             yield RequiredWrite(number, last[which], last[which])
@@ -168,7 +168,7 @@ def _dependencies_of_observed_writes(
 # -- existence of a version order ---------------------------------------------------------------
 
 
-def _contradiction(
+def _find_contradiction(
     registers: Registers, own: list[int], knowledge: Iterable[RequiredWrite]
 ) -> list[RequiredWrite] | None:
     """Check whether some order of writes lets a client's reads see every write they must see.
@@ -205,13 +205,13 @@ def _overwrite_edges(registers: Registers, own: list[int]) -> Iterator[tuple[int
         which, source = registers.objects[number], registers.source[number]
         if source == number:
             yield from ((earlier, number) for earlier in read.get(which, ()))
-            if _returned(registers, number):
+            if _describe_read_result(registers, number):
                 read[which] = []
         elif source is not None:
             read.setdefault(which, []).append(source)
 
 
-def _returned(registers: Registers, number: int) -> bool:
+def _describe_read_result(registers: Registers, number: int) -> bool:
     task = registers.tasks[number]
     return task is not None and task.end is not None
 

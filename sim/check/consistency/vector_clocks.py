@@ -66,7 +66,7 @@ class Clocks:
         self._width = width
         self._spare = sum(1 << at * width + width - 1 for at in range(len(length)))
         self.beyond = self._spare - (self._spare >> width - 1)  # above every real clock
-        self.writes = _writes(registers, self.shift, self.place)
+        self.writes = _writes_by_object(registers, self.shift, self.place)
 
     def merged(self, one: int, other: int) -> int:
         """Return the element-wise maximum of two vector clocks."""
@@ -82,19 +82,19 @@ class Clocks:
             found = clock ^ (found ^ clock) & (greater - (greater >> width))
         return found
 
-    def unit(self, number: int) -> int:
+    def program_order_clock(self, number: int) -> int:
         """Return the vector clock of an operation, considering only its client's program order."""
         return self.place[number] << self.shift[number]
 
-    def holds(self, clock: int, number: int) -> bool:
+    def contains(self, clock: int, number: int) -> bool:
         """Return whether operation ``number`` is in the causal past of a vector clock."""
         return clock >> self.shift[number] & self.mask >= self.place[number]
 
-    def reaches(self, clock: int, other: int) -> bool:
+    def any_at_least(self, clock: int, other: int) -> bool:
         """Return whether any field of ``clock`` is at least the same field of ``other``."""
         return (clock | self._spare) - other & self._spare != 0
 
-    def latest(self, clock: int, which: int, beyond: int = 0) -> Iterator[int]:
+    def latest_writes(self, clock: int, which: int, beyond: int = 0) -> Iterator[int]:
         """Yield each client's latest write to one object in the causal past of ``clock``.
 
         ``which`` identifies the object. Writes that are also in the causal past of the vector clock
@@ -109,7 +109,9 @@ class Clocks:
                     yield numbers[last - 1]
 
 
-def _writes(registers: Registers, shift: list[int], place: list[int]) -> list[list[Writes]]:
+def _writes_by_object(
+    registers: Registers, shift: list[int], place: list[int]
+) -> list[list[Writes]]:
     found: list[dict[int, Writes]] = [{} for _ in registers.programs.keys]
     for number, task in enumerate(registers.tasks):
         if task is not None and registers.is_write(number):

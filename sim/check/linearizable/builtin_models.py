@@ -17,11 +17,11 @@ from splitbrain.sim.check.linearizable.key_value import KV, check_cas, compare_a
 from splitbrain.sim.check.linearizable.lock import LOCK
 from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError, key_of
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.check.linearizable.transactions import TXN, is_txn_model, txn_model
 
 
-def _register(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
+def _register_step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "write":
         return True, call.value
     if call.op == "cas":
@@ -44,7 +44,7 @@ def _register_answer(state: Any, call: Call) -> Any:
 REGISTER = Model(
     "register",
     None,
-    _register,
+    _register_step,
     _register_answer,
     ops=("read", "write"),
     reads=("read",),
@@ -97,7 +97,7 @@ def with_initial(model: Model, initial: Any) -> Model:
         raise ModelError(f"the initial value {initial!r} is mutable; use a tuple") from None
     if model.succeeds is None:
         return replace(model, initial=initial)
-    value = exact(initial)
+    value = to_strict(initial)
     if model.name == KV.name:
         return kv_model(value)
     if model.name == TXN.name:

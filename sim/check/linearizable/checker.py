@@ -14,8 +14,8 @@ from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.model_selection import model_for
 from splitbrain.sim.check.linearizable.search import Search
 from splitbrain.sim.check.linearizable.search_input import SearchInput, Task, tasks_of
-from splitbrain.sim.check.linearizable.strict_booleans import plain
-from splitbrain.sim.check.linearizable.unique_write_registers import Zones, fits_zones
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain
+from splitbrain.sim.check.linearizable.unique_write_registers import Zones, zone_check_applies
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
 from splitbrain.sim.history.operations import History, Operation
 
@@ -160,25 +160,25 @@ class _ObjectCheck:
 
     def run(self, steps: int) -> None:
         """Continue checking this object for at most ``steps`` steps."""
-        if self.method == "" and fits_zones(self.tasks, self._model):
+        if self.method == "" and zone_check_applies(self.tasks, self._model):
             self.method = "zones"
             zones = Zones(self.tasks, self._model)
             self.verdict = zones.linearizable
-            self.ordered = self.returned if self.verdict else self._furthest()
-            self._remember(zones.order)
+            self.ordered = self.returned if self.verdict else self._longest_linearizable_prefix()
+            self._keep_linearization(zones.order)
             return
         if self._search is None:
             self.method = "search"
             self._search = Search(SearchInput(self.tasks, self._model))
         self.verdict = self._search.run(steps)
         self.steps, self.ordered = self._search.steps, self._search.furthest
-        self._remember(self._search.order)
+        self._keep_linearization(self._search.order)
 
-    def _remember(self, order: Callable[[], list[int]]) -> None:
+    def _keep_linearization(self, order: Callable[[], list[int]]) -> None:
         if self._keep and self.verdict:
             self._order = tuple(self.tasks[number].operation for number in order())
 
-    def _furthest(self) -> int:
+    def _longest_linearizable_prefix(self) -> int:
         """Count the completed operations in the history's longest linearizable prefix."""
 
         def broken(returns: int) -> bool:
@@ -186,18 +186,18 @@ class _ObjectCheck:
 
         return bisect_left(range(self.returned), True, key=broken)
 
-    def forget(self) -> None:
+    def free_search(self) -> None:
         """Free the search's memory."""
         self._search = None
 
-    def part(self) -> Part:
+    def summary(self) -> Part:
         """Return this object's current verdict and statistics."""
         words: dict[bool | None, Literal["ok", "violated", "unknown"]]
         words = {True: "ok", False: "violated", None: "unknown"}
         verdict = words[self.verdict]
         counts = len(self.tasks), self.returned
         return Part(
-            plain(self.key), *counts, verdict, self.ordered, self.steps, self.method, self._order
+            to_plain(self.key), *counts, verdict, self.ordered, self.steps, self.method, self._order
         )
 
 
@@ -211,14 +211,14 @@ class _Checker:
         self._history, self._model, self._budget = history, model, budget
         self._orders = orders
         operations = sorted(history.operations, key=lambda o: o.start)
-        self._objects = _split(tasks_of(operations, model), model, orders)
+        self._objects = _partition_by_object(tasks_of(operations, model), model, orders)
         self._left = budget.steps
         self._until = None if budget.seconds is None else monotonic() + budget.seconds
 
     def analysis(self) -> Analysis:
         """Check the objects, explain any violations and return the analysis."""
         failures = tuple(map(self._explain, self._run()))
-        parts = tuple(each.part() for each in self._objects)
+        parts = tuple(each.summary() for each in self._objects)
         result = self._result(failures[0] if failures else None, parts)
         return Analysis(result, self._model.name, parts, failures)
 
@@ -232,7 +232,7 @@ class _Checker:
         bad: list[_ObjectCheck] = []
         while undecided:
             for each in undecided:
-                if self._exhausted():
+                if self._budget_exhausted():
                     return bad
                 before = each.steps
                 each.run(min(turn, self._left))
@@ -242,12 +242,12 @@ class _Checker:
                     if not self._orders:
                         return bad
                 if each.verdict:
-                    each.forget()
+                    each.free_search()
             undecided = [each for each in undecided if each.verdict is None]
             turn = min(2 * turn, _LONGEST_TURN if self._until is None else _TIMED_TURN)
         return bad
 
-    def _exhausted(self) -> bool:
+    def _budget_exhausted(self) -> bool:
         return self._left <= 0 or (self._until is not None and monotonic() >= self._until)
 
     def _explain(self, bad: _ObjectCheck) -> Failure:
@@ -258,7 +258,7 @@ class _Checker:
         steps = self._budget.explain
         if steps is None:
             steps = max(_EXPLAIN_AT_LEAST, min(2 * bad.steps, self._budget.steps))
-        bad.forget()
+        bad.free_search()
         return explain(bad.key, bad.tasks, self._model, bad.ordered, steps)
 
     def _result(self, failure: Failure | None, parts: tuple[Part, ...]) -> Result:
@@ -267,7 +267,7 @@ class _Checker:
             last = failure.operation
             of = "" if failure.key is None else f" of {failure.key!r}"
             why = f"not linearizable by model {self._model.name!r}: the operations{of}"
-            sentence = failure.sentence()
+            sentence = failure.summary_sentence()
             shown = Counterexample((last.client,), last.end or 0, (), sentence, (last,))
             return Violated(f"{why} have no order that explains their results", shown)
         if not returned:
@@ -297,7 +297,7 @@ class _Checker:
         )
 
 
-def _split(tasks: Iterable[Task], model: Model, keep: bool) -> list[_ObjectCheck]:
+def _partition_by_object(tasks: Iterable[Task], model: Model, keep: bool) -> list[_ObjectCheck]:
     """Partition operations by object, skipping objects with no completed operation."""
     members: dict[Any, list[Task]] = {}
     for task in tasks:

@@ -9,7 +9,7 @@ from splitbrain.sim.check.linearizable.persistent_collections import Items, Tabl
 from splitbrain.sim.check.linearizable.strict_booleans import StrictBool
 
 
-def _append(state: Items, call: Call, result: Any) -> tuple[bool, Any]:
+def _append_step(state: Items, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "append":
         return True, state.append(call.value)
     return result is PENDING or state.reads_as(result), state
@@ -19,7 +19,7 @@ def _append_answer(state: Items, call: Call) -> Any:
     return tuple(state) if call.op == "read" else None
 
 
-def _queue(state: Items, call: Call) -> tuple[Items, Any]:
+def _queue_apply(state: Items, call: Call) -> tuple[Items, Any]:
     if call.op == "enqueue":
         return state.append(call.value), None
     return (state.rest(), state.first()) if state else (state, None)
@@ -30,9 +30,9 @@ def _check_queue(call: Call, result: Any) -> None:
         raise ValueError("cannot enqueue None, which dequeue returns when the queue is empty")
 
 
-def _set(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
+def _set_step(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "read":
-        return result is PENDING or _holds(state, result), state
+        return result is PENDING or _lists_each_member_once(state, result), state
     held = call.value in state
     if call.op == "add":
         after, answer = state.set(call.value), not held
@@ -44,7 +44,7 @@ def _set(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
     return silent or bool(result == answer), after
 
 
-def _holds(state: Table, result: Any) -> bool:
+def _lists_each_member_once(state: Table, result: Any) -> bool:
     """Return whether a read's ``result`` lists each member of the set exactly once.
 
     A result of None counts as the empty set.
@@ -73,7 +73,7 @@ def _counter_apply(state: int, call: Call) -> tuple[int, Any]:
     return state + by, state + by
 
 
-def _counter(state: int, call: Call, result: Any) -> tuple[bool, Any]:
+def _counter_step(state: int, call: Call, result: Any) -> tuple[bool, Any]:
     after, answer = _counter_apply(state, call)
     silent = result is PENDING or (result is None and call.op == "add")
     return silent or bool(result == answer), after
@@ -94,7 +94,7 @@ def _check_counter(call: Call, result: Any) -> None:
 APPEND = Model(
     "append",
     Items(),
-    _append,
+    _append_step,
     _append_answer,
     ops=("read", "append"),
     reads=("read",),
@@ -105,7 +105,7 @@ APPEND = Model(
 QUEUE = Model.machine(
     "queue",
     Items(),
-    _queue,
+    _queue_apply,
     silent=("enqueue",),
     ops=("enqueue", "dequeue"),
     partition=key_of,
@@ -116,7 +116,7 @@ QUEUE = Model.machine(
 SET = Model(
     "set",
     Table(),
-    _set,
+    _set_step,
     _set_answer,
     ops=("add", "remove", "contains", "read"),
     reads=("contains", "read"),
@@ -128,7 +128,7 @@ SET = Model(
 COUNTER = Model(
     "counter",
     0,
-    _counter,
+    _counter_step,
     _counter_answer,
     ops=("add", "read"),
     reads=("read",),

@@ -14,7 +14,7 @@ from typing import Any
 from splitbrain.sim.check.linearizable.model import PENDING, Model
 from splitbrain.sim.check.linearizable.search import Search
 from splitbrain.sim.check.linearizable.search_input import SearchInput, Task, events_of
-from splitbrain.sim.check.linearizable.strict_booleans import plain
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain
 from splitbrain.sim.history.operations import Operation, stable_repr
 
 _MAX_CANDIDATE_RESULTS = 8  # alternative results to test
@@ -52,17 +52,18 @@ class Failure:
     returned: int
     count: int
 
-    def sentence(self) -> str:
+    def summary_sentence(self) -> str:
         """Describe the violation in one sentence."""
         cannot = "cannot be linearized" if self.certain else "or a later one cannot be linearized"
-        return f"{self.operation} {cannot} after {self._before()}; {self._format_legal_results()}"
+        earlier = self._earlier_operations()
+        return f"{self.operation} {cannot} after {earlier}; {self._format_legal_results()}"
 
-    def _before(self) -> str:
+    def _earlier_operations(self) -> str:
         return f"the {self.returned:,} of {self.count:,} operations that completed earlier"
 
     def _format_legal_results(self) -> str:
         if self.possible:
-            answers = " or ".join(_short(answer) for answer in self.possible)
+            answers = " or ".join(_short_repr(answer) for answer in self.possible)
             return (
                 "it could have returned "
                 f"{answers}{'' if self.complete else ', and possibly other values'}"
@@ -73,8 +74,8 @@ class Failure:
 
     def text(self, unit: str = "us") -> str:
         """Format the violation as a multi-line history excerpt, without a trailing newline."""
-        lines = [f"{'object ' + _short(self.key) + ': ' if self.key is not None else ''}"]
-        lines[0] += f"linearized: {self._before()}"
+        lines = [f"{'object ' + _short_repr(self.key) + ': ' if self.key is not None else ''}"]
+        lines[0] += f"linearized: {self._earlier_operations()}"
         if self.prefix is not None:
             more = len(self.prefix) - _MAX_LISTED
             lines += [f"  ... {more:,} before"] if more > 0 else []
@@ -82,7 +83,7 @@ class Failure:
                 f"  {_format_operation(operation, unit)}"
                 for operation in self.prefix[-_MAX_LISTED:]
             ]
-            lines.append(f"  resulting state: {_short(self.state)}")
+            lines.append(f"  resulting state: {_short_repr(self.state)}")
         cannot = (
             "cannot be linearized:"
             if self.certain
@@ -114,7 +115,7 @@ def _format_operation(operation: Operation, unit: str) -> str:
     return f"{text}   [{operation.start:,}{unit}, {end}]{line}"
 
 
-def _short(value: Any) -> str:
+def _short_repr(value: Any) -> str:
     text = stable_repr(value)
     return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."
 
@@ -127,17 +128,17 @@ def explain(key: Any, tasks: Sequence[Task], model: Model, least: int, steps: in
     past = _HistoryPrefixes(tasks, model)
     question = _first_failing_prefix(past, model, least, steps)
     at = question.at
-    prefix, state = _prefix(past.before(at), model, steps)
+    prefix, state = _linearize_prefix(past.before(at), model, steps)
     possible, complete = _legal_results(question, model, steps)
     then, count = tasks[past.returns[at]], len(past.returns)
     others = [tasks[n] for n in past.invoked_before(at) if n != past.returns[at]]
     concurrent = tuple(task.operation for task in others if _overlaps(task, then))
     return Failure(
-        plain(key),
+        to_plain(key),
         then.operation,
         prefix,
-        plain(state),
-        tuple(map(plain, possible)),
+        to_plain(state),
+        tuple(map(to_plain, possible)),
         complete,
         question.answer is False,
         concurrent,
@@ -229,7 +230,7 @@ def _overlaps(task: Task, other: Task) -> bool:
     return task.end is None or task.end >= other.start
 
 
-def _prefix(
+def _linearize_prefix(
     tasks: list[Task], model: Model, steps: int
 ) -> tuple[tuple[Operation, ...] | None, Any]:
     """Return a linearization of a history prefix, and the model's state after it."""

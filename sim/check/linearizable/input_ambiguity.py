@@ -15,14 +15,14 @@ from typing import Any, NamedTuple, TypeAlias
 from splitbrain.sim.check.linearizable.builtin_models import with_initial
 from splitbrain.sim.check.linearizable.collection_models import COUNTER, QUEUE
 from splitbrain.sim.check.linearizable.model import Model, ModelError
-from splitbrain.sim.check.linearizable.strict_booleans import exact, plain
-from splitbrain.sim.check.linearizable.transactions import TXN, read_unwritten
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain, to_strict
+from splitbrain.sim.check.linearizable.transactions import TXN, values_read_but_never_written
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.history.alternative_parses import (
-    by_key,
+    ignore_nil_reads,
     is_nil_read,
-    untyped,
-    without_nil,
+    normalize_types,
+    split_keys,
 )
 from splitbrain.sim.history.csv_format import shell_literal
 from splitbrain.sim.history.errors import HistoryError
@@ -49,7 +49,7 @@ _UNTYPED = _Ambiguity('strings are untyped ("3" is 3, :a is "a")', "--untyped", 
 
 
 def downgrade_if_ambiguous(
-    result: Result, history: History, model: Model, judge: HistoryChecker
+    result: Result, history: History, model: Model, checker: HistoryChecker
 ) -> Result:
     """Downgrade a violation to Unknown if another interpretation of the history file passes.
 
@@ -58,7 +58,7 @@ def downgrade_if_ambiguous(
     if not isinstance(result, Violated) or not history.unclear:
         return result
     for doubts, reinterpreted, candidate_model in _interpretations(history, model):
-        if _passes(reinterpreted, candidate_model, judge):
+        if _passes_check(reinterpreted, candidate_model, checker):
             meaning = " and ".join(doubt.meaning for doubt in doubts)
             confirming_options = " ".join(doubt.option for doubt in doubts)
             rejecting_options = " ".join(doubt.denial for doubt in doubts)
@@ -78,14 +78,14 @@ def failed_write_read_by(history: History, read: Operation) -> Operation | None:
     """
     if read.op not in READS or read.result is None:
         return None
-    observed = read.key, exact(read.result)
-    writers = [o for o in history if o.op not in READS and _written(o) == observed]
+    observed = read.key, to_strict(read.result)
+    writers = [o for o in history if o.op not in READS and _written_key_and_value(o) == observed]
     return writers[0] if writers and all(o.kind == "fail" for o in writers) else None
 
 
-def _passes(history: History, model: Model, judge: HistoryChecker) -> bool:
+def _passes_check(history: History, model: Model, checker: HistoryChecker) -> bool:
     try:
-        return judge(replace(history, unclear=()), model).verdict == "ok"
+        return checker(replace(history, unclear=()), model).verdict == "ok"
     except ModelError:  # this interpretation does not fit the model
         return False
 
@@ -94,7 +94,7 @@ def _interpretations(
     history: History, model: Model
 ) -> Iterator[tuple[list[_Ambiguity], History, Model]]:
     """Yield alternative interpretations of the history, simplest first."""
-    changes = list(_changes(history))
+    changes = list(_single_reinterpretations(history))
     several = [changes] if len(changes) > 1 else []
     for chosen in ([], *([change] for change in changes), *several):
         reinterpreted = history
@@ -112,27 +112,29 @@ def _interpretations(
                 )
 
 
-def _changes(history: History) -> Iterator[tuple[_Ambiguity, Callable[[History], History]]]:
+def _single_reinterpretations(
+    history: History,
+) -> Iterator[tuple[_Ambiguity, Callable[[History], History]]]:
     if "keyed" in history.unclear and _can_be_keyed(history):
-        yield _KEYED, by_key
+        yield _KEYED, split_keys
     if "nil" in history.unclear and any(map(is_nil_read, history)):
-        yield _NIL, without_nil
-    if "untyped" in history.unclear and untyped(history) != history:
-        yield _UNTYPED, untyped
+        yield _NIL, ignore_nil_reads
+    if "untyped" in history.unclear and normalize_types(history) != history:
+        yield _UNTYPED, normalize_types
 
 
 def _can_be_keyed(history: History) -> bool:
     if TRANSACTION in history.names():  # two steps look like a key and its value
         return False
     try:
-        by_key(history)
+        split_keys(history)
     except HistoryError:
         return False
     return True
 
 
 def _initial_value_ambiguity(value: Any, model: Model) -> _Ambiguity:
-    usual = shell_literal(None if model.name == TXN.name else plain(model.initial))
+    usual = shell_literal(None if model.name == TXN.name else to_plain(model.initial))
     denial = f"--initial {usual}"
     if value is _OTHER:
         return _Ambiguity(f"the initial value is not {usual}", "--initial VALUE", denial)
@@ -147,7 +149,7 @@ def _candidate_initial_values(history: History, model: Model) -> list[Any]:
     but never written.
     """
     if model.name == TXN.name:
-        return read_unwritten(history)[:_MAX_INITIAL_VALUES]
+        return values_read_but_never_written(history)[:_MAX_INITIAL_VALUES]
     reads = [o for o in history if o.kind == "ok" and o.op in READS and o.op in model.reads]
     swaps = [o for o in history if o.kind != "fail" and o.result is not False and _cas_arguments(o)]
     observed = [*((o, o.result) for o in reads), *((o, _cas_arguments(o)[0]) for o in swaps)]
@@ -159,11 +161,11 @@ def _candidate_initial_values(history: History, model: Model) -> list[Any]:
         if o.kind == "ok" and o.end is not None and not idle:
             over[o.key] = min(o.end, over.get(o.key, o.end))
     # Reading a failed write is a real anomaly; only 0 and "" are more likely initial values.
-    failed = {_written(o): o.start for o in reversed(updates) if o.kind == "fail"}
-    written = {_written(o) for o in updates}
+    failed = {_written_key_and_value(o): o.start for o in reversed(updates) if o.kind == "fail"}
+    written = {_written_key_and_value(o) for o in updates}
     found: Counter[Any] = Counter()
     for o, value in observed:
-        wrote = o.key, exact(value)
+        wrote = o.key, to_strict(value)
         aborted = bool(value) and wrote in failed and failed[wrote] <= (o.end or 0)
         early = o.start <= over.get(o.key, o.start) and not aborted
         unwritten = model.register is not None and wrote not in written
@@ -174,7 +176,7 @@ def _candidate_initial_values(history: History, model: Model) -> list[Any]:
         values += _infer_initial_contents(history, model, updates)
     if any(o.kind == "ok" and o.result is False and _cas_arguments(o) for o in history):
         values.append(_OTHER)  # a failed cas shows that the value differed, but not what it was
-    return [value for value in values if _fits(value, model)]
+    return [value for value in values if _is_valid_initial_value(value, model)]
 
 
 def _infer_initial_contents(history: History, model: Model, updates: list[Operation]) -> list[Any]:
@@ -190,15 +192,15 @@ def _infer_initial_contents(history: History, model: Model, updates: list[Operat
         observed = [o.result for o in answers if o.op == "dequeue"]
     else:
         observed = next((list(o.result) for o in answers if isinstance(o.result, tuple)), [])
-    put = {exact(o.value) for o in updates}
-    unwritten = tuple(value for value in observed if exact(value) not in put)
+    put = {to_strict(o.value) for o in updates}
+    unwritten = tuple(value for value in observed if to_strict(value) not in put)
     return [unwritten] if unwritten else []
 
 
-def _written(operation: Operation) -> tuple[Any, Any]:
+def _written_key_and_value(operation: Operation) -> tuple[Any, Any]:
     """Return the key and value that an update writes."""
     swap = _cas_arguments(operation)
-    return operation.key, exact(swap[-1] if swap else operation.value)
+    return operation.key, to_strict(swap[-1] if swap else operation.value)
 
 
 def _cas_arguments(operation: Operation) -> tuple[Any, ...]:
@@ -207,7 +209,7 @@ def _cas_arguments(operation: Operation) -> tuple[Any, ...]:
     return swap if operation.op == "cas" and isinstance(swap, tuple) else ()
 
 
-def _fits(value: Any, model: Model) -> bool:
+def _is_valid_initial_value(value: Any, model: Model) -> bool:
     try:
         with_initial(model, value)
     except ModelError:

@@ -19,11 +19,13 @@ def compare_and_set(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
 def check_cas(call: Call, result: Any) -> None:
     """Raise ValueError if the argument of a cas is not an ``(expected, new)`` pair."""
     if call.op == "cas" and not (isinstance(call.value, tuple) and len(call.value) == 2):
-        hint = "; --keyed reads [key, expected, new]" if len(_tuple(call.value)) == 3 else ""
+        hint = (
+            "; --keyed reads [key, expected, new]" if len(_tuple_or_empty(call.value)) == 3 else ""
+        )
         raise ValueError(f"cas takes [expected, new], got {call.value!r}{hint}")
 
 
-def _tuple(value: Any) -> tuple[Any, ...]:
+def _tuple_or_empty(value: Any) -> tuple[Any, ...]:
     return value if isinstance(value, tuple) else ()
 
 
@@ -40,7 +42,7 @@ class _KeyValueSemantics:
         """Return whether ``call`` may return ``result`` in ``state``, and the next state."""
         if call.op == "cas":
             possible, after = compare_and_set(state, call, result)
-            return possible, self._held(after)
+            return possible, self._stored_form(after)
         after, answer = self._apply(state, call)
         if result is PENDING or call.op == "put" or (result is None and call.op != "get"):
             return True, after
@@ -53,14 +55,14 @@ class _KeyValueSemantics:
         answer = self._apply(state, call)[1]
         return str(answer) if isinstance(answer, Text) else answer
 
-    def _held(self, value: Any) -> Any:
+    def _stored_form(self, value: Any) -> Any:
         return Text(value) if isinstance(value, str) and value != self._absent else value
 
     def _apply(self, state: Any, call: Call) -> tuple[Any, Any]:
         if call.op == "get":
             return state, state
         if call.op == "put":
-            return self._held(call.value), None
+            return self._stored_form(call.value), None
         if call.op == "delete":
             return self._absent, bool(state != self._absent)
         held = Text("") if state == self._absent else state

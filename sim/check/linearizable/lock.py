@@ -93,7 +93,7 @@ def _release(state: LockState, call: Call, result: Any) -> tuple[bool, Any]:
     return result is PENDING or right, after
 
 
-def _answer(state: LockState, call: Call) -> Any:
+def _expected_result(state: LockState, call: Call) -> Any:
     if call.op == "acquire":
         if state.owner is None:
             return True
@@ -103,7 +103,7 @@ def _answer(state: LockState, call: Call) -> Any:
     return None if state.owner is None else (state.owner, state.token)
 
 
-def _check(call: Call, result: Any) -> None:
+def _validate_call(call: Call, result: Any) -> None:
     value = call.value
     if call.op == "acquire" and isinstance(value, tuple) and any(value[1:]):
         raise ValueError(f"locks with leases are not modelled, got {value!r}")
@@ -130,11 +130,11 @@ LOCK = Model(
     "lock",
     LockState(),
     _step,
-    _answer,
+    _expected_result,
     ops=("acquire", "release", "holder"),
     partition=key_of,
     by_client=True,
-    check=_check,
+    check=_validate_call,
     about="a lock: acquire, release, holder; with or without fencing tokens",
     succeeds=("acquire", "release"),
 )

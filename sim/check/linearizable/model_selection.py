@@ -15,16 +15,16 @@ def model_for(history: History, model: Model | str | None = None) -> Model:
     if isinstance(model, Model):
         return model
     if model is None and not history.model:
-        chosen = guess_model(history.names(), partial(_accepts, history))
+        chosen = guess_model(history.names(), partial(_fits_model, history))
         if chosen.register is not None:
-            _refuse_collections(history, *chosen.register)
+            _reject_collection_reads(history, *chosen.register)
     else:
         chosen = model_named(model or history.model)
     given, initial = history.initial
     return with_initial(chosen, initial) if given else chosen
 
 
-def _accepts(history: History, model: Model) -> bool:
+def _fits_model(history: History, model: Model) -> bool:
     """Return whether the history's operations and results are well-formed for the model."""
     try:
         tasks_of(history.operations, model)
@@ -33,7 +33,7 @@ def _accepts(history: History, model: Model) -> bool:
     return True
 
 
-def _refuse_collections(history: History, read: str, write: str) -> None:
+def _reject_collection_reads(history: History, read: str, write: str) -> None:
     """Raise ModelError if the history writes scalars but its reads return collections.
 
     Such a history cannot come from a register.

@@ -44,9 +44,9 @@ class Search:
         self.furthest = self.steps = 0
         self._mask = self._state = 0
         self._stack: list[tuple[Iterator[Entry], int, int, int]] = []
-        self._tries = self._from(0)
+        self._tries = self._next_candidates(0)
 
-    def _from(self, at: int) -> Iterator[Entry]:
+    def _next_candidates(self, at: int) -> Iterator[Entry]:
         """Return the operations that may be linearized next.
 
         ``at`` is the search's position in the history, as an index into the completion events.

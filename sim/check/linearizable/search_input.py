@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.history.operations import Operation
 
 
@@ -45,7 +45,7 @@ class StateTable:
         self.ids: dict[Any, int] = {model.initial: 0}
         self.places: list[set[int]] = [set()]
 
-    def number(self, state: Any) -> int:
+    def intern(self, state: Any) -> int:
         """Return a state's id, assigning one if the state is new."""
         found = self.ids.setdefault(state, len(self.states))
         if found == len(self.states):
@@ -73,7 +73,7 @@ class TransitionTable(dict[int, int]):
     def __missing__(self, state: int) -> int:
         space = self.space
         possible, after = space.model.step(space.states[state], self.call, self.result)
-        number = space.number(after) if possible else -1
+        number = space.intern(after) if possible else -1
         if number == state and self.result is PENDING:
             number = -1
         elif self.eager and number not in (state, -1):
@@ -113,21 +113,21 @@ def tasks_of(operations: Sequence[Operation], model: Model) -> list[Task]:
         pending = operation.kind == "info"
         if operation.kind == "fail":
             continue
-        call = _call(operation, model)
+        call = _to_model_call(operation, model)
         if pending and operation.op in model.reads:
             continue
         result, end = (PENDING, None) if pending else (operation.result, operation.end)
         if model.succeeds is not None and operation.op not in model.succeeds:
-            result = exact(result)
+            result = to_strict(result)
         client = None if operation.client in several else operation.client
         task = Task(operation, call, result, operation.start, end, client)
         if model.check is not None:
-            _check(task, model)
+            _validate_task(task, model)
         tasks.append(task)
     return tasks
 
 
-def _call(operation: Operation, model: Model) -> Call:
+def _to_model_call(operation: Operation, model: Model) -> Call:
     if model.ops and operation.op not in model.ops:
         raise ModelError(
             f"{_operation_label(operation)} is a {operation.op!r}, "
@@ -145,11 +145,11 @@ def _call(operation: Operation, model: Model) -> Call:
             "frozensets"
         ) from None
     if model.succeeds is not None:
-        key, value = exact(key), exact(value)
+        key, value = to_strict(key), to_strict(value)
     return Call(operation.op, key, value, client)
 
 
-def _check(task: Task, model: Model) -> None:
+def _validate_task(task: Task, model: Model) -> None:
     assert model.check is not None
     try:
         model.check(task.call, task.result)
@@ -208,16 +208,16 @@ class SearchInput:
         self.open: list[tuple[Entry, ...]] = []
         self.available: list[int] = []
         self.waiting: list[Entry] = []
-        rows = rows_of(tasks, self.space)
+        rows = transition_caches(tasks, self.space)
         if alone is not None:
             rows[alone] = TransitionTable(self.space, tasks[alone].call, tasks[alone].result)
         self.rows = rows
-        slots, width = _slots(tasks)
+        slots, width = _assign_mask_bits(tasks)
         self.shift = width + sum(task.end is None for task in tasks)
-        self._lay_out(slots, width)
+        self._index_pending_operations(slots, width)
         self.due.append(0)
 
-    def _lay_out(self, slots: list[int], width: int) -> None:
+    def _index_pending_operations(self, slots: list[int], width: int) -> None:
         """Sweep over the events, recording the operations pending at each completion."""
         before = same_time_predecessors(self.tasks)
         in_progress: dict[int, Entry] = {}
@@ -231,21 +231,23 @@ class SearchInput:
                 self.open.append((*reads, *[e for e in entries if not e.row.eager]))
                 self.available.append(len(self.waiting))
                 del in_progress[number]
-                self._release(number, before, in_progress)
+                self._release_successors(number, before, in_progress)
                 continue
-            need = self._needed(before.get(number), in_progress, slots)
+            need = self._predecessor_mask(before.get(number), in_progress, slots)
             if self.tasks[number].end is not None:
                 entry = self._entry(number, slots[number], need)
             else:
                 slots[number] = bit = 1 << width
                 width += 1
-                entry = self._pending(number, bit, need, latest)
+                entry = self._indeterminate_entry(number, bit, need, latest)
             if need or self.tasks[number].end is not None:
                 in_progress[number] = entry
             else:
                 self.waiting.append(entry)
 
-    def _needed(self, first: int | None, in_progress: dict[int, Entry], slots: list[int]) -> int:
+    def _predecessor_mask(
+        self, first: int | None, in_progress: dict[int, Entry], slots: list[int]
+    ) -> int:
         """Return the bit mask that makes a client's next operation wait for operation ``first``.
 
         The search tracks the linearized operations in a bit set, and the mask selects the bit of
@@ -258,7 +260,9 @@ class SearchInput:
     def _entry(self, number: int, bit: int, need: int) -> Entry:
         return Entry(bit | need, need, bit, self.rows[number], number)
 
-    def _pending(self, number: int, bit: int, need: int, latest: dict[int, int]) -> Entry:
+    def _indeterminate_entry(
+        self, number: int, bit: int, need: int, latest: dict[int, int]
+    ) -> Entry:
         """Build the search entry that says when an operation of unknown outcome can be linearized.
 
         Identical calls are interchangeable, so the search tries them in invocation order only.
@@ -272,7 +276,9 @@ class SearchInput:
             latest[row] = bit
         return entry
 
-    def _release(self, number: int, before: dict[int, int], in_progress: dict[int, Entry]) -> None:
+    def _release_successors(
+        self, number: int, before: dict[int, int], in_progress: dict[int, Entry]
+    ) -> None:
         """Lift the ordering constraint on operations that had to wait for operation ``number``.
 
         These were invoked by the same client at the exact time that operation ``number`` completed.
@@ -288,7 +294,7 @@ class SearchInput:
                 in_progress[later] = entry
 
 
-def rows_of(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
+def transition_caches(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
     """Return a cache of model state transitions for each operation.
 
     Operations with the same call and the same result share a cache.
@@ -296,7 +302,7 @@ def rows_of(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
     rows: dict[tuple[Any, ...], TransitionTable] = {}
     each = []
     for task in tasks:
-        key = (task.call, task.result, _types(task.call.value), _types(task.result))
+        key = (task.call, task.result, _type_key(task.call.value), _type_key(task.result))
         row = rows.get(key)
         if row is None:
             row = rows[key] = TransitionTable(space, task.call, task.result)
@@ -304,9 +310,9 @@ def rows_of(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
     return each
 
 
-def _types(value: Any) -> Any:
+def _type_key(value: Any) -> Any:
     """Return a type signature that distinguishes 1, True and 1.0, which compare equal."""
-    return tuple(map(_types, value)) if isinstance(value, tuple) else type(value)
+    return tuple(map(_type_key, value)) if isinstance(value, tuple) else type(value)
 
 
 def events_of(tasks: Sequence[Task]) -> list[tuple[bool, int]]:
@@ -321,7 +327,7 @@ def events_of(tasks: Sequence[Task]) -> list[tuple[bool, int]]:
     return [(is_return, number) for _, is_return, number in events]
 
 
-def _slots(tasks: Sequence[Task]) -> tuple[list[int], int]:
+def _assign_mask_bits(tasks: Sequence[Task]) -> tuple[list[int], int]:
     """Assign each completed operation a bit in the search's mask of linearized operations.
 
     Operations that do not overlap may share a bit. Return each operation's bit and the number of

@@ -24,17 +24,17 @@ class _Store:
     def __init__(self, absent: Any) -> None:
         self.absent = absent
 
-    def held(self, state: Table, key: Any) -> Any:
+    def value_of(self, state: Table, key: Any) -> Any:
         return state.get(key) if key in state else self.absent
 
     def step(self, state: Table, call: Call, result: Any) -> tuple[bool, Any]:
         after = state
         for name, key, value in call.value if result is PENDING else result:
-            held = self.held(after, key)
+            held = self.value_of(after, key)
             if name.lstrip(":") == "w":
                 after = after.set(key, value)
             elif name.lstrip(":") == "append":
-                after = after.set(key, _list(held).append(value))
+                after = after.set(key, _as_items(held).append(value))
             elif result is not PENDING and not _reads_as(held, value):
                 return False, state
         return True, after
@@ -43,14 +43,14 @@ class _Store:
         steps = []
         for name, key, value in call.value:
             reads = name.lstrip(":") == "r"
-            held = self.held(state, key)
+            held = self.value_of(state, key)
             held = tuple(held) if isinstance(held, Items) else held
             steps.append((name, key, held if reads else value))
             state = self.step(state, call._replace(value=((name, key, value),)), PENDING)[1]
         return tuple(steps)
 
 
-def _list(held: Any) -> Items:
+def _as_items(held: Any) -> Items:
     if isinstance(held, Items):
         return held
     return Items.of(held) if isinstance(held, tuple) else Items()
@@ -62,7 +62,7 @@ def _reads_as(held: Any, answer: Any) -> bool:
     return held.reads_as(answer) if isinstance(held, Items) else bool(held == answer)
 
 
-def _check(call: Call, result: Any) -> None:
+def _validate_transaction(call: Call, result: Any) -> None:
     _check_steps(call.value)
     if result is not PENDING:
         _check_steps(result)
@@ -89,7 +89,7 @@ def txn_model(absent: Any) -> Model:
         store.step,
         store.answer,
         ops=(TRANSACTION,),
-        check=_check,
+        check=_validate_transaction,
         about="transactions of [:r key value], [:w key value], [:append key item]",
         succeeds=(),
     )
@@ -104,7 +104,7 @@ def is_txn_model(model: Model) -> bool:
     return stock and isinstance(getattr(model.step, "__self__", None), _Store)
 
 
-def read_unwritten(transactions: Iterable[Operation]) -> list[Any]:
+def values_read_but_never_written(transactions: Iterable[Operation]) -> list[Any]:
     """Return the values that were read but never written, most frequent first."""
     steps = [(o, *step) for o in transactions for step in o.result or o.value]
     written = {(key, value) for _, name, key, value in steps if name.lstrip(":") == "w"}

@@ -29,7 +29,7 @@ from splitbrain.sim.check.linearizable.search_input import Task, events_of, same
 _NEVER = 1 << 62
 
 
-def fits_zones(tasks: Sequence[Task], model: Model) -> bool:
+def zone_check_applies(tasks: Sequence[Task], model: Model) -> bool:
     """Return whether the O(n log n) linearizability check can be used for these operations.
 
     It requires that all operations are register reads or writes, and that written values are
@@ -78,11 +78,11 @@ class Zones:
         self._write = model.register[1]
         self._start: dict[int, int] = {}
         self._end: dict[int, int] = {}
-        self._position(before)
-        self._clusters = self._cluster(model.initial)
+        self._index_events(before)
+        self._clusters = self._cluster_by_value(model.initial)
         self.linearizable = self._reads_have_writes() and self._zones_compatible()
 
-    def _position(self, before: int | None) -> None:
+    def _index_events(self, before: int | None) -> None:
         """Record the index of each invocation and completion in the event order."""
         returns = 0
         for place, (is_return, number) in enumerate(events_of(self._tasks)):
@@ -95,7 +95,7 @@ class Zones:
             returns += 1
             self._end[number] = place
 
-    def _cluster(self, initial: Any) -> dict[Any, _Cluster]:
+    def _cluster_by_value(self, initial: Any) -> dict[Any, _Cluster]:
         first = _Cluster()
         first.add(-1, -1)
         clusters = {initial: first}
@@ -110,9 +110,9 @@ class Zones:
                 cluster.write = number
             else:
                 cluster.reads.append(number)
-        return {value: c for value, c in clusters.items() if c is first or self._needed(c)}
+        return {value: c for value, c in clusters.items() if c is first or self._took_effect(c)}
 
-    def _needed(self, cluster: _Cluster) -> bool:
+    def _took_effect(self, cluster: _Cluster) -> bool:
         """Return whether a write certainly took effect: it completed, or its value was read."""
         return bool(cluster.reads) or (
             cluster.write is not None and self._end[cluster.write] < _NEVER

@@ -141,13 +141,13 @@ class RaftAdapter:
         self._source: Any = ()
         self._log: Log[_Entry] = Log()
         self._configuration = _FixedConfiguration(tuple(servers))
-        self._skip("bundled")
+        self._skip_rules_needing("bundled")
         if "last_applied" in spec.durable and "commit_index" not in spec.durable:
-            self._skip("durability")
+            self._skip_rules_needing("durability")
         if any(map(_MEMBERSHIP_FIELD.search, spec.fields)) or any(
             getattr(process, name, None) for name in ("voters", "learners")
         ):
-            self._skip("members")
+            self._skip_rules_needing("members")
 
     def read(self, process: Any) -> State:
         """Return the process's state; raise UnreadableStateError for a bad required field."""
@@ -156,47 +156,52 @@ class RaftAdapter:
             raise UnreadableStateError("voted_for", vote)
         if role is None and process.role is not None:
             raise UnreadableStateError("role", process.role)
-        commit = _integer("commit_index", process.commit_index) + self._shift
+        commit = _require_integer("commit_index", process.commit_index) + self._shift
         if commit < 0:
             raise UnreadableStateError("commit_index", commit)
         fields: dict[str, Any] = dict.fromkeys(State._fields)
         fields.update(
             process=process,
             commit_index=commit,
-            term=_integer("current_term", process.current_term),
+            term=_require_integer("current_term", process.current_term),
             voted_for=vote or None,
             role=_ROLES.get(role, _Role.FOLLOWER),
             log=self._read_log(process, commit),
-            applied=self._optional(process, "last_applied", self._applied) or 0,
-            snapshot=self._optional(process, "snapshot", self._snapshot),
-            match=self._optional(process, "match_index", _match_indexes),
-            machine=self._optional(process, "machine", _machine),
+            applied=self._read_optional_field(process, "last_applied", self._convert_last_applied)
+            or 0,
+            snapshot=self._read_optional_field(process, "snapshot", self._convert_snapshot),
+            match=self._read_optional_field(process, "match_index", _match_indexes),
+            machine=self._read_optional_field(process, "machine", _comparable_machine),
             configuration=self._configuration,
         )
         return State(**fields)
 
-    def _skip(self, requirement: str) -> None:
+    def _skip_rules_needing(self, requirement: str) -> None:
         for rule in _DEPENDENT_RULES[requirement]:
             self.skipped.setdefault(rule, _NEEDS[requirement])
 
-    def _optional(self, process: Any, field: str, convert: Callable[[Any], Any]) -> Any:
+    def _read_optional_field(self, process: Any, field: str, convert: Callable[[Any], Any]) -> Any:
         if hasattr(process, field) and field not in self._spec.params:
             try:
                 return convert(getattr(process, field))
             except UnreadableStateError:
                 pass
-        self._skip(field)
+        self._skip_rules_needing(field)
         return None
 
-    def _applied(self, value: Any) -> int:
-        return _integer("last_applied", value) + int(self._spec.defaults.get("last_applied") == -1)
+    def _convert_last_applied(self, value: Any) -> int:
+        return _require_integer("last_applied", value) + int(
+            self._spec.defaults.get("last_applied") == -1
+        )
 
-    def _snapshot(self, value: Any) -> _Snapshot | None:
+    def _convert_snapshot(self, value: Any) -> _Snapshot | None:
         if value is None:
             return None
         index = getattr(value, "last_index", getattr(value, "last_included_index", None))
         term = getattr(value, "last_term", getattr(value, "last_included_term", None))
-        return _Snapshot(_integer("snapshot", index) + self._shift, _integer("snapshot", term))
+        return _Snapshot(
+            _require_integer("snapshot", index) + self._shift, _require_integer("snapshot", term)
+        )
 
     def _read_log(self, process: Any, commit: int) -> Log[_Entry]:
         old = log = self._log
@@ -224,20 +229,20 @@ class RaftAdapter:
                 raise UnreadableStateError("entries", entry.source)
 
     def _convert_log(self, source: Any) -> Log[_Entry]:
-        if self._source and (added := _appended(self._source, source)) is not None:
-            return self._log.extend(map(_entry, added))
+        if self._source and (added := _appended_entries(self._source, source)) is not None:
+            return self._log.extend(map(_convert_entry, added))
         if isinstance(source, Log):
             entries, first = tuple(source), source.first + self._shift
         elif type(source) is tuple:
             entries = source
-            sentinel = bool(source) and (source[0] is None or _entry(source[0]).term <= 0)
+            sentinel = bool(source) and (source[0] is None or _convert_entry(source[0]).term <= 0)
             first = 0 if sentinel and not self._shift else 1
         else:
             raise UnreadableStateError("log", source)
-        return Log(map(_entry, entries[max(0, 1 - first) :]), first=max(first, 1))
+        return Log(map(_convert_entry, entries[max(0, 1 - first) :]), first=max(first, 1))
 
 
-def _appended(old: Any, new: Any) -> tuple[Any, ...] | None:
+def _appended_entries(old: Any, new: Any) -> tuple[Any, ...] | None:
     if type(old) is not type(new):
         return None
     if isinstance(new, Log):
@@ -245,7 +250,7 @@ def _appended(old: Any, new: Any) -> tuple[Any, ...] | None:
     return tuple(new[len(old) :]) if new[: len(old)] == old else None
 
 
-def _entry(value: Any) -> _Entry:
+def _convert_entry(value: Any) -> _Entry:
     if type(value) is tuple and len(value) == 2:
         term, command = value
     elif isinstance(value, Mapping):
@@ -257,7 +262,7 @@ def _entry(value: Any) -> _Entry:
     return _Entry(term, command, value)
 
 
-def _integer(field: str, value: Any) -> int:
+def _require_integer(field: str, value: Any) -> int:
     if type(value) is not int:
         raise UnreadableStateError(field, value)
     return value
@@ -273,7 +278,7 @@ def _match_indexes(value: Any) -> Any:
     return value
 
 
-def _machine(value: Any) -> Any:
+def _comparable_machine(value: Any) -> Any:
     equality: object = type(value).__eq__
     if value is not None and equality is object.__eq__:
         raise UnreadableStateError("machine", value)

@@ -12,7 +12,7 @@ from typing import Any
 from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, Rule, Step
 
 
-def majorities(configuration: Any, nodes: set[str]) -> bool:
+def has_quorum(configuration: Any, nodes: set[str]) -> bool:
     """Return whether ``nodes`` include a majority of the voters.
 
     A joint configuration needs majorities of both the old and the new voters (Ongaro's Raft
@@ -22,7 +22,7 @@ def majorities(configuration: Any, nodes: set[str]) -> bool:
     return all(not half or 2 * sum(n in nodes for n in half) > len(half) for half in halves)
 
 
-def _note_vote(s: Step) -> str | None:
+def _record_vote(s: Step) -> str | None:
     """Record the node's vote, for checking later that each leader won a majority.
 
     This rule never reports a violation itself.
@@ -32,28 +32,28 @@ def _note_vote(s: Step) -> str | None:
     return None
 
 
-def _election(s: Step) -> str | None:
-    if not s.begins_to_lead():
+def _check_election_safety(s: Step) -> str | None:
+    if not s.became_leader():
         return None
     other = s.known.leaders.setdefault(s.now.term, s.node.id)
     return None if other == s.node.id else f"leads term {s.now.term}, as {other} did"
 
 
-def _elected(s: Step) -> str | None:
-    if not s.begins_to_lead():
+def _check_elected_by_majority(s: Step) -> str | None:
+    if not s.became_leader():
         return None
     me, term, watched = s.node.id, s.now.term, s.known.states
     votes = s.known.votes.get(term, {})
     voters = {n for n, candidate in votes.items() if candidate == me}
     unmonitored = {n for n in s.now.configuration.members() if n not in watched}
-    if majorities(s.now.configuration, voters | unmonitored):
+    if has_quorum(s.now.configuration, voters | unmonitored):
         return None
     return f"leads term {term} with the votes of {', '.join(sorted(voters)) or 'nobody'}"
 
 
-def _follows(s: Step) -> str | None:
+def _check_follows_elected_leader(s: Step) -> str | None:
     now, leaders = s.now, s.known.leaders
-    if now.leader is None or now.leads or now.leader not in s.known.states:
+    if now.leader is None or now.is_leader or now.leader not in s.known.states:
         return None
     elected = leaders.get(now.term)
     if elected != now.leader:
@@ -61,9 +61,9 @@ def _follows(s: Step) -> str | None:
     return None
 
 
-def _completeness(s: Step) -> str | None:
+def _check_leader_completeness(s: Step) -> str | None:
     known, log = s.known, s.now.log
-    if not s.begins_to_lead():
+    if not s.became_leader():
         return None
     earlier = (last for term, last in known.committed_in.items() if term < s.now.term)
     index = max(earlier, default=0)
@@ -79,15 +79,17 @@ def _completeness(s: Step) -> str | None:
     return None
 
 
-def _matching(s: Step) -> str | None:
+def _check_log_matching(s: Step) -> str | None:
     log, places = s.now.log, s.known.places
-    if log.first <= s.kept:
-        before = log[s.kept].term
+    if log.first <= s.last_unchanged_index:
+        before = log[s.last_unchanged_index].term
     else:
         snapshot = s.now.snapshot
-        whole = snapshot is not None and snapshot.last_index == s.kept
-        before = snapshot.last_term if whole else 0 if s.kept == 0 else -1  # -1: not known
-    for index, entry in s.fresh():
+        whole = snapshot is not None and snapshot.last_index == s.last_unchanged_index
+        before = (
+            snapshot.last_term if whole else 0 if s.last_unchanged_index == 0 else -1
+        )  # -1: not known
+    for index, entry in s.new_entries():
         here = places.get(index)
         if here is None:
             here = places[index] = {}
@@ -108,10 +110,10 @@ def _matching(s: Step) -> str | None:
     return None
 
 
-def _machine_safety(s: Step) -> str | None:
+def _check_state_machine_safety(s: Step) -> str | None:
     known, log, node = s.known, s.now.log, s.node.id
     commit = s.now.commit_index
-    start = 1 if s.before is None else min(known.compared.get(node, 0), s.kept) + 1
+    start = 1 if s.before is None else min(known.compared.get(node, 0), s.last_unchanged_index) + 1
     known.compared[node] = commit
     s.index = index = known.commit(log, max(start, log.first), min(commit, log.last_index))
     if index is not None:
@@ -125,9 +127,9 @@ def _machine_safety(s: Step) -> str | None:
     return None
 
 
-def _commits_own_term(s: Step) -> str | None:
+def _check_commits_current_term(s: Step) -> str | None:
     before, now = s.before, s.now
-    if before is None or not now.leads or now.commit_index <= before.commit_index:
+    if before is None or not now.is_leader or now.commit_index <= before.commit_index:
         return None
     index, log = now.commit_index, now.log
     if log.first <= index <= log.last_index and log[index].term != now.term:
@@ -139,9 +141,9 @@ def _commits_own_term(s: Step) -> str | None:
     return None
 
 
-def _commits_held(s: Step) -> str | None:
+def _check_committed_on_majority(s: Step) -> str | None:
     before, now, known = s.before, s.now, s.known
-    if before is None or not now.leads or now.commit_index <= before.commit_index:
+    if before is None or not now.is_leader or now.commit_index <= before.commit_index:
         return None
     index = now.commit_index
     entry = now.log[index] if now.log.first <= index <= now.log.last_index else None
@@ -149,15 +151,15 @@ def _commits_held(s: Step) -> str | None:
     holders = {
         node
         for node in now.configuration.members()
-        if node == s.node.id or node in known.lossy or _holds(states.get(node), index, entry)
+        if node == s.node.id or node in known.lossy or _has_entry(states.get(node), index, entry)
     }
-    if majorities(now.configuration, holders):
+    if has_quorum(now.configuration, holders):
         return None
     s.index = index
     return f"committed index {index}, which only {', '.join(sorted(holders))} hold"
 
 
-def _holds(state: Any, index: int, entry: Any) -> bool:
+def _has_entry(state: Any, index: int, entry: Any) -> bool:
     if state is None:
         return True  # an unmonitored node is assumed to have the entry
     log = state.log
@@ -166,7 +168,7 @@ def _holds(state: Any, index: int, entry: Any) -> bool:
     return index < log.first or (state.snapshot is not None and state.snapshot.last_index >= index)
 
 
-def _note_loss(s: Step) -> str | None:
+def _record_lost_entries(s: Step) -> str | None:
     """Record that the node recovered from a crash with a shorter log.
 
     This rule never reports a violation itself.
@@ -177,24 +179,24 @@ def _note_loss(s: Step) -> str | None:
     return None
 
 
-def _machines(s: Step) -> str | None:
+def _check_equal_machines(s: Step) -> str | None:
     if s.now.applied % SAMPLE_INTERVAL:
         return None
-    return _compare(s, s.now.applied, s.now.machine, s.now.sessions)
+    return _compare_applied_state(s, s.now.applied, s.now.machine, s.now.sessions)
 
 
-def _snapshots(s: Step) -> str | None:
+def _check_equal_snapshots(s: Step) -> str | None:
     snapshot = s.now.snapshot
     if snapshot is None:
         return None
-    difference = _compare(s, snapshot.last_index, snapshot.machine, snapshot.sessions)
+    difference = _compare_applied_state(s, snapshot.last_index, snapshot.machine, snapshot.sessions)
     entry = s.known.committed.get(snapshot.last_index)
     if difference is None and entry is not None and entry.term != snapshot.last_term:
         return f"has a snapshot up to {snapshot.last_index} with a wrong last term"
     return difference
 
 
-def _compare(s: Step, index: int, machine: Any, sessions: Any) -> str | None:
+def _compare_applied_state(s: Step, index: int, machine: Any, sessions: Any) -> str | None:
     first = s.known.machines.setdefault(index, (machine, sessions))
     if first[0] is not machine and first[0] != machine:
         s.index = index
@@ -209,25 +211,40 @@ _ROLE = ("current_term", "role")
 _MACHINE = ("machine", "sessions")
 
 CLUSTER_RULES = (
-    Rule("record votes", "", ("current_term", "voted_for"), _note_vote),
-    Rule("record lost entries", "", (), _note_loss),
-    Rule("election safety", "§5.2", _ROLE, _election),
-    Rule("leaders are elected by majorities", "§5.2", _ROLE, _elected, ("configuration",)),
-    Rule("followers follow the elected leader", "§5.2", (*_ROLE, "leader"), _follows, ("leader",)),
-    Rule("log matching", "§5.3", ("log",), _matching),
-    Rule("leader completeness", "§5.4", _ROLE, _completeness),
-    Rule("state machine safety", "§5.4.3", ("commit_index", "log"), _machine_safety),
+    Rule("record votes", "", ("current_term", "voted_for"), _record_vote),
+    Rule("record lost entries", "", (), _record_lost_entries),
+    Rule("election safety", "§5.2", _ROLE, _check_election_safety),
     Rule(
-        "only current-term entries commit directly", "§5.4.2", ("commit_index",), _commits_own_term
+        "leaders are elected by majorities",
+        "§5.2",
+        _ROLE,
+        _check_elected_by_majority,
+        ("configuration",),
+    ),
+    Rule(
+        "followers follow the elected leader",
+        "§5.2",
+        (*_ROLE, "leader"),
+        _check_follows_elected_leader,
+        ("leader",),
+    ),
+    Rule("log matching", "§5.3", ("log",), _check_log_matching),
+    Rule("leader completeness", "§5.4", _ROLE, _check_leader_completeness),
+    Rule("state machine safety", "§5.4.3", ("commit_index", "log"), _check_state_machine_safety),
+    Rule(
+        "only current-term entries commit directly",
+        "§5.4.2",
+        ("commit_index",),
+        _check_commits_current_term,
     ),
     Rule(
         "committed entries are on a majority",
         "§5.3",
         ("commit_index",),
-        _commits_held,
+        _check_committed_on_majority,
         ("configuration",),
     ),
-    Rule("equal logs give equal states", "§2", ("last_applied",), _machines, _MACHINE),
-    Rule("equal snapshots", "§7", ("snapshot",), _snapshots, ("snapshot", *_MACHINE)),
+    Rule("equal logs give equal states", "§2", ("last_applied",), _check_equal_machines, _MACHINE),
+    Rule("equal snapshots", "§7", ("snapshot",), _check_equal_snapshots, ("snapshot", *_MACHINE)),
 )
 """The Raft invariants that relate the states of several servers."""

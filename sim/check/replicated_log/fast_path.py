@@ -52,18 +52,18 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
         known.compared[node] = commit
         if commit > known.highest:
             known.highest = known.committed_in[term] = commit
-    known.note_step()
+    known.count_step()
     return True
 
 
-def _valid_append(known: ClusterRecord, old: Any, log: Any, kind: type, most: int) -> bool:
+def _valid_append(known: ClusterRecord, old: Any, log: Any, kind: type, max_term: int) -> bool:
     """Return whether the log only gained entries that are in order and match other nodes' logs.
 
     The result is also False if a new entry is a configuration change (an instance of ``kind``) or
-    has a term above ``most``.
+    has a term above ``max_term``.
     """
     fresh, index = log.added_since(old), old.last_index
-    if fresh is None or index < old.first or (fresh and fresh[-1].term > most):
+    if fresh is None or index < old.first or (fresh and fresh[-1].term > max_term):
         return False
     places, previous = known.places, old[index]
     term, time_us = previous.term, getattr(previous, "time_us", 0)

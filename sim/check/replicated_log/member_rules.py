@@ -7,13 +7,13 @@ from typing import Any
 from splitbrain.sim.check.replicated_log.state import Rule, State, Step
 
 
-def _latest(s: Step) -> str | None:
+def _check_latest_configuration(s: Step) -> str | None:
     now = s.now
     index, latest = now.configurations[-1]
     if latest is not now.configuration and latest != now.configuration:
         return f"uses {now.configuration}, but the latest configuration in its log is {latest}"
     kind = type(latest)
-    for place, entry in s.fresh():
+    for place, entry in s.new_entries():
         if type(entry.command) is kind and place > index:
             s.index = place
             return f"uses the configuration at index {index} instead of the newer one at {place}"
@@ -27,9 +27,9 @@ def _latest(s: Step) -> str | None:
     return None
 
 
-def _one_change(s: Step) -> str | None:
+def _check_one_pending_change(s: Step) -> str | None:
     now = s.now
-    if not now.leads:
+    if not now.is_leader:
         return None
     pending = [index for index, _ in now.configurations if index > s.known.highest]
     if len(pending) > 1:
@@ -38,13 +38,13 @@ def _one_change(s: Step) -> str | None:
     return None
 
 
-def _voter(s: Step) -> str | None:
+def _check_leader_is_voter(s: Step) -> str | None:
     """Check that a newly elected leader is a voting member of the cluster.
 
     A removed server may still be elected, as long as it does not know that its removal is
     committed.
     """
-    if not s.begins_to_lead():
+    if not s.became_leader():
         return None
     for index, configuration in reversed(s.now.configurations):
         if configuration.is_voter(s.node.id):
@@ -54,7 +54,7 @@ def _voter(s: Step) -> str | None:
     return None
 
 
-def _drift_bound_declared(s: Step) -> str | None:
+def _check_drift_bound_declared(s: Step) -> str | None:
     options = s.now.process.options
     if s.now.lease_from_us is None:
         return None
@@ -63,11 +63,11 @@ def _drift_bound_declared(s: Step) -> str | None:
     return None
 
 
-def _exclusive(s: Step) -> str | None:
-    if not s.begins_to_lead():
+def _check_leases_exclusive(s: Step) -> str | None:
+    if not s.became_leader():
         return None
     for name, state in s.known.states.items():
-        if state.leads and state.term < s.now.term and _lease_valid(s, name, state):
+        if state.is_leader and state.term < s.now.term and _lease_valid(s, name, state):
             return f"leads term {s.now.term} while the lease of {name} is valid (term {state.term})"
     return None
 
@@ -90,18 +90,26 @@ MEMBER_RULES = (
         "servers use the latest configuration",
         "diss. §4.1",
         (*_CONFIGURATIONS, "log"),
-        _latest,
+        _check_latest_configuration,
         _CONFIGURATIONS,
     ),
-    Rule("one change at a time", "diss. §4.1", _CONFIGURATIONS, _one_change, _CONFIGURATIONS),
-    Rule("only voters lead", "diss. §4.2.2", _ROLE, _voter, _CONFIGURATIONS),
+    Rule(
+        "one change at a time",
+        "diss. §4.1",
+        _CONFIGURATIONS,
+        _check_one_pending_change,
+        _CONFIGURATIONS,
+    ),
+    Rule("only voters lead", "diss. §4.2.2", _ROLE, _check_leader_is_voter, _CONFIGURATIONS),
     Rule(
         "leases need a clock drift bound",
         "diss. §6.4.1",
         ("lease_from_us",),
-        _drift_bound_declared,
+        _check_drift_bound_declared,
         ("lease_from_us",),
     ),
-    Rule("leases are exclusive", "diss. §6.4.1", _ROLE, _exclusive, ("lease_from_us",)),
+    Rule(
+        "leases are exclusive", "diss. §6.4.1", _ROLE, _check_leases_exclusive, ("lease_from_us",)
+    ),
 )
 """The invariants of membership and leases."""

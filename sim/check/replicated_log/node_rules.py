@@ -8,75 +8,75 @@ from __future__ import annotations
 from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, Rule, Step
 
 
-def _term(s: Step) -> str | None:
+def _check_term_monotone(s: Step) -> str | None:
     old = s.earlier
-    if old is not None and s.now.term < old.term and s.stored_as_before:
+    if old is not None and s.now.term < old.term and s.disk_intact:
         return f"went back from term {old.term} to {s.now.term}"
     return None
 
 
-def _vote(s: Step) -> str | None:
+def _check_one_vote_per_term(s: Step) -> str | None:
     old, now = s.earlier, s.now
-    if old is None or now.term != old.term or old.voted_for is None or not s.stored_as_before:
+    if old is None or now.term != old.term or old.voted_for is None or not s.disk_intact:
         return None
     if now.voted_for != old.voted_for:
         return f"changed its vote in term {now.term} from {old.voted_for} to {now.voted_for}"
     return None
 
 
-def _own_vote(s: Step) -> str | None:
+def _check_voted_for_self(s: Step) -> str | None:
     now = s.now
     if now.role.name in ("CANDIDATE", "LEADER") and now.voted_for != s.node.id:
         return f"is {now.role.name.lower()} in term {now.term}, but voted for {now.voted_for}"
     return None
 
 
-def _own_leader(s: Step) -> str | None:
+def _check_leader_id(s: Step) -> str | None:
     now = s.now
-    if now.leads and now.leader != s.node.id:
+    if now.is_leader and now.leader != s.node.id:
         return f"leads term {now.term} but considers {now.leader} the leader"
-    if not now.leads and now.leader == s.node.id:
+    if not now.is_leader and now.leader == s.node.id:
         return f"considers itself the leader of term {now.term} as a {now.role.name.lower()}"
     return None
 
 
-def _commit(s: Step) -> str | None:
+def _check_commit_monotone(s: Step) -> str | None:
     if s.before is not None and s.now.commit_index < s.before.commit_index:
         return f"decreased its commit index, {s.before.commit_index} → {s.now.commit_index}"
     return None
 
 
-def _applied(s: Step) -> str | None:
+def _check_applied_monotone(s: Step) -> str | None:
     if s.before is not None and s.now.applied < s.before.applied:
         return f"decreased its last applied index, {s.before.applied} → {s.now.applied}"
     return None
 
 
-def _applied_committed(s: Step) -> str | None:
+def _check_applied_within_commit(s: Step) -> str | None:
     if s.now.applied > s.now.commit_index:
         return f"applied index {s.now.applied}, but its commit index is {s.now.commit_index}"
     return None
 
 
-def _commit_last(s: Step) -> str | None:
+def _check_commit_within_log(s: Step) -> str | None:
     if s.now.commit_index > s.now.log.last_index:
         return f"committed index {s.now.commit_index}, but its log ends at {s.now.log.last_index}"
     return None
 
 
-def _append_only(s: Step) -> str | None:
+def _check_leader_append_only(s: Step) -> str | None:
     before, now = s.before, s.now
-    if before is None or not (before.leads and now.leads and before.term == now.term):
+    if before is None or not (before.is_leader and now.is_leader and before.term == now.term):
         return None
-    if s.kept < before.log.last_index:
+    if s.last_unchanged_index < before.log.last_index:
         return "overwrote or deleted its own log entries as leader"
     return None
 
 
-def _terms_in_log(s: Step) -> str | None:
+def _check_log_terms_monotone(s: Step) -> str | None:
     log = s.now.log
-    last = log[s.kept].term if log.first <= s.kept else 0
-    for index, entry in s.fresh():
+    last = log[s.last_unchanged_index].term if log.first <= s.last_unchanged_index else 0
+    for index, entry in s.new_entries():
         if entry.term < last:
             s.index = index
             return f"has log terms that decrease at index {index}, {last} → {entry.term}"
@@ -84,17 +84,21 @@ def _terms_in_log(s: Step) -> str | None:
     return None
 
 
-def _future(s: Step) -> str | None:
+def _check_no_future_term(s: Step) -> str | None:
     log, term = s.now.log, s.now.term
     if len(log) and log[log.last_index].term > term:
         return f"holds an entry of term {log[log.last_index].term} in term {term}"
     return None
 
 
-def _times_in_log(s: Step) -> str | None:
+def _check_log_times_monotone(s: Step) -> str | None:
     log = s.now.log
-    last = getattr(log[s.kept], "time_us", 0) if log.first <= s.kept else 0
-    for index, entry in s.fresh():
+    last = (
+        getattr(log[s.last_unchanged_index], "time_us", 0)
+        if log.first <= s.last_unchanged_index
+        else 0
+    )
+    for index, entry in s.new_entries():
         time_us = getattr(entry, "time_us", last)
         if time_us < last:
             s.index = index
@@ -103,9 +107,9 @@ def _times_in_log(s: Step) -> str | None:
     return None
 
 
-def _snapshot_monotone(s: Step) -> str | None:
+def _check_snapshot_monotone(s: Step) -> str | None:
     old, now = s.earlier, s.now
-    if old is None or old.snapshot is None or not s.stored_as_before:
+    if old is None or old.snapshot is None or not s.disk_intact:
         return None
     upto = 0 if now.snapshot is None else now.snapshot.last_index
     if upto < old.snapshot.last_index:
@@ -113,7 +117,7 @@ def _snapshot_monotone(s: Step) -> str | None:
     return None
 
 
-def _snapshot_committed(s: Step) -> str | None:
+def _check_snapshot_committed(s: Step) -> str | None:
     snapshot = s.now.snapshot
     if snapshot is not None and snapshot.last_index > s.now.commit_index:
         return (
@@ -123,7 +127,7 @@ def _snapshot_committed(s: Step) -> str | None:
     return None
 
 
-def _gap(s: Step) -> str | None:
+def _check_no_gap_after_snapshot(s: Step) -> str | None:
     snapshot, first = s.now.snapshot, s.now.log.first
     upto = 0 if snapshot is None else snapshot.last_index
     if first > upto + 1:
@@ -131,8 +135,8 @@ def _gap(s: Step) -> str | None:
     return None
 
 
-def _match_last(s: Step) -> str | None:
-    if not s.now.leads:
+def _check_match_within_log(s: Step) -> str | None:
+    if not s.now.is_leader:
         return None
     last = s.now.log.last_index
     for peer, index in s.now.match.raw_items():
@@ -141,7 +145,7 @@ def _match_last(s: Step) -> str | None:
     return None
 
 
-def _next_match(s: Step) -> str | None:
+def _check_next_above_match(s: Step) -> str | None:
     match = s.now.match
     for peer, index in s.now.following.raw_items():
         if index <= match.get(peer, 0):
@@ -149,9 +153,9 @@ def _next_match(s: Step) -> str | None:
     return None
 
 
-def _match_monotone(s: Step) -> str | None:
+def _check_match_monotone(s: Step) -> str | None:
     old, now = s.before, s.now
-    if old is None or not (old.leads and now.leads) or old.term != now.term:
+    if old is None or not (old.is_leader and now.is_leader) or old.term != now.term:
         return None
     for peer, index in old.match.raw_items() if old.match is not now.match else ():
         if now.match.get(peer, index) < index:
@@ -159,9 +163,9 @@ def _match_monotone(s: Step) -> str | None:
     return None
 
 
-def _own_match(s: Step) -> str | None:
+def _check_own_match(s: Step) -> str | None:
     now, me = s.now, s.node.id
-    if now.leads and now.match.get(me) != now.log.last_index:
+    if now.is_leader and now.match.get(me) != now.log.last_index:
         return (
             f"has match index {now.match.get(me)} for itself, but its log ends at "
             f"{now.log.last_index}"
@@ -169,9 +173,9 @@ def _own_match(s: Step) -> str | None:
     return None
 
 
-def _rounds(s: Step) -> str | None:
+def _check_acked_rounds(s: Step) -> str | None:
     now = s.now
-    if not now.leads:
+    if not now.is_leader:
         return None
     for peer, number in now.acked.raw_items():
         if number > now.round:
@@ -179,7 +183,7 @@ def _rounds(s: Step) -> str | None:
     return None
 
 
-def _sessions(s: Step) -> str | None:
+def _check_sessions_monotone(s: Step) -> str | None:
     known, now = s.known, s.now
     if s.before is None:
         known.sampled.pop(s.node.id, None)
@@ -207,34 +211,54 @@ _COMMIT, _LOG, _SNAPSHOT = ("commit_index",), ("log",), ("snapshot",)
 _APPLIED, _PROGRESS = ("last_applied",), ("match_index", "next_index")
 
 NODE_RULES = (
-    Rule("terms are monotone", "figure 2", ("current_term",), _term),
-    Rule("one vote per term", "§5.2", ("current_term", "voted_for"), _vote),
-    Rule("candidates vote for themselves", "§5.2", (*_ROLE, "voted_for"), _own_vote),
-    Rule("leader id matches role", "§5.1", (*_ROLE, "leader"), _own_leader, ("leader",)),
-    Rule("commit is monotone", "figure 2", _COMMIT, _commit),
-    Rule("applied is monotone", "figure 2", _APPLIED, _applied, _APPLIED),
-    Rule("applied ≤ committed", "§5.3", (*_APPLIED, *_COMMIT), _applied_committed, _APPLIED),
-    Rule("commit ≤ last index", "§5.3", (*_COMMIT, *_LOG), _commit_last),
-    Rule("leader append-only", "§5.3", _LOG, _append_only),
-    Rule("terms in a log are monotone", "§5.3", _LOG, _terms_in_log),
-    Rule("entry terms ≤ current term", "§5.3", (*_LOG, "current_term"), _future),
-    Rule("timestamps in a log are monotone", "diss. §6.3", _LOG, _times_in_log),
-    Rule("snapshots are monotone", "§7", _SNAPSHOT, _snapshot_monotone, _SNAPSHOT),
+    Rule("terms are monotone", "figure 2", ("current_term",), _check_term_monotone),
+    Rule("one vote per term", "§5.2", ("current_term", "voted_for"), _check_one_vote_per_term),
+    Rule("candidates vote for themselves", "§5.2", (*_ROLE, "voted_for"), _check_voted_for_self),
+    Rule("leader id matches role", "§5.1", (*_ROLE, "leader"), _check_leader_id, ("leader",)),
+    Rule("commit is monotone", "figure 2", _COMMIT, _check_commit_monotone),
+    Rule("applied is monotone", "figure 2", _APPLIED, _check_applied_monotone, _APPLIED),
+    Rule(
+        "applied ≤ committed", "§5.3", (*_APPLIED, *_COMMIT), _check_applied_within_commit, _APPLIED
+    ),
+    Rule("commit ≤ last index", "§5.3", (*_COMMIT, *_LOG), _check_commit_within_log),
+    Rule("leader append-only", "§5.3", _LOG, _check_leader_append_only),
+    Rule("terms in a log are monotone", "§5.3", _LOG, _check_log_terms_monotone),
+    Rule("entry terms ≤ current term", "§5.3", (*_LOG, "current_term"), _check_no_future_term),
+    Rule("timestamps in a log are monotone", "diss. §6.3", _LOG, _check_log_times_monotone),
+    Rule("snapshots are monotone", "§7", _SNAPSHOT, _check_snapshot_monotone, _SNAPSHOT),
     Rule(
         "a snapshot holds committed entries only",
         "§7",
         (*_SNAPSHOT, *_COMMIT),
-        _snapshot_committed,
+        _check_snapshot_committed,
         _SNAPSHOT,
     ),
-    Rule("no gap between snapshot and log", "§7", (*_SNAPSHOT, *_LOG), _gap, _SNAPSHOT),
-    Rule("match ≤ last index", "figure 2", (*_PROGRESS, "role"), _match_last, _PROGRESS),
-    Rule("match < next", "figure 2", _PROGRESS, _next_match, _PROGRESS),
-    Rule("match is monotone", "figure 2", (*_PROGRESS, "role"), _match_monotone, _PROGRESS),
-    Rule("own match = last index", "figure 2", (*_LOG, *_PROGRESS, "role"), _own_match, _PROGRESS),
     Rule(
-        "acknowledged round ≤ current round", "diss. §6.4", ("acked", "round"), _rounds, ("acked",)
+        "no gap between snapshot and log",
+        "§7",
+        (*_SNAPSHOT, *_LOG),
+        _check_no_gap_after_snapshot,
+        _SNAPSHOT,
     ),
-    Rule("sessions are monotone", "diss. §6.3", _APPLIED, _sessions, ("sessions",)),
+    Rule(
+        "match ≤ last index", "figure 2", (*_PROGRESS, "role"), _check_match_within_log, _PROGRESS
+    ),
+    Rule("match < next", "figure 2", _PROGRESS, _check_next_above_match, _PROGRESS),
+    Rule("match is monotone", "figure 2", (*_PROGRESS, "role"), _check_match_monotone, _PROGRESS),
+    Rule(
+        "own match = last index",
+        "figure 2",
+        (*_LOG, *_PROGRESS, "role"),
+        _check_own_match,
+        _PROGRESS,
+    ),
+    Rule(
+        "acknowledged round ≤ current round",
+        "diss. §6.4",
+        ("acked", "round"),
+        _check_acked_rounds,
+        ("acked",),
+    ),
+    Rule("sessions are monotone", "diss. §6.3", _APPLIED, _check_sessions_monotone, ("sessions",)),
 )
 """The Raft invariants that concern a single server."""

@@ -62,7 +62,7 @@ class ChosenLogInvariants:
             if node.disk is None:
                 check()
             else:
-                node.when_stored(check)
+                node.when_durable(check)
 
     def _check(self, node: Node, now: tuple[Any, ...], event: int) -> None:
         process, log, applied, machine, sessions = now
@@ -142,11 +142,11 @@ def _describe_difference(*values: Any) -> tuple[Any, ...]:
 
     Only their client commands are shown, unless the commands are equal.
     """
-    commands = tuple(map(_command, values))
+    commands = tuple(map(_describe_command, values))
     return commands if commands[0] != commands[1] else values
 
 
-def _command(value: Any) -> Any:
+def _describe_command(value: Any) -> Any:
     """Describe the client command wrapped in ``value``; return ``value`` if there is none."""
     inner = value
     while inner is not None and not hasattr(inner, "command"):

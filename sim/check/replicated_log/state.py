@@ -55,7 +55,7 @@ class State(NamedTuple):
     sessions: Any
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         """Whether the node considers itself leader."""
         return bool(self.role._name_ == "LEADER")
 
@@ -115,7 +115,7 @@ class ClusterRecord:
                 return index
         return None
 
-    def note_step(self) -> None:
+    def count_step(self) -> None:
         """Count a checked step, and periodically forget log entries compacted by all nodes."""
         self._steps += 1
         if not self._steps % _PRUNE_INTERVAL:
@@ -151,7 +151,7 @@ class Step:
         self._kept: int | None = None
 
     @property
-    def kept(self) -> int:
+    def last_unchanged_index(self) -> int:
         """The last index of the log prefix that this step left unchanged."""
         if self._kept is None:
             log, before = self.now.log, self.before
@@ -164,22 +164,22 @@ class Step:
         return self._kept
 
     @property
-    def stored_as_before(self) -> bool:
+    def disk_intact(self) -> bool:
         """Whether the node must still have all the durable state that it had before this step.
 
         This is false after a restart with a simulated disk, since a crash may lose unsynced writes.
         """
         return self.before is not None or self.node.disk is None
 
-    def fresh(self) -> Iterator[tuple[int, Any]]:
+    def new_entries(self) -> Iterator[tuple[int, Any]]:
         """Iterate over ``(index, entry)`` for the entries that this step added to the log."""
         log = self.now.log
-        return enumerate(log[self.kept + 1 :], self.kept + 1)
+        return enumerate(log[self.last_unchanged_index + 1 :], self.last_unchanged_index + 1)
 
-    def begins_to_lead(self) -> bool:
+    def became_leader(self) -> bool:
         """Return whether the node became leader of a new term in this step."""
         before, now = self.before, self.now
-        return now.leads and (before is None or not before.leads or before.term != now.term)
+        return now.is_leader and (before is None or not before.is_leader or before.term != now.term)
 
 
 RuleCheck = Callable[[Step], str | None]
@@ -192,14 +192,14 @@ class Rule:
     Attributes:
         source: The section of the paper that states it.
         about: The fields whose change triggers the check.
-        judge: The check; returns a description of the violation, or None.
+        check: The check; returns a description of the violation, or None.
         needs: The fields that a process must have for the rule to apply.
     """
 
     name: str
     source: str
     about: tuple[str, ...]
-    judge: RuleCheck
+    check: RuleCheck
     needs: tuple[str, ...] = ()
 
     def __str__(self) -> str:

@@ -55,7 +55,7 @@ class _ClassRules:
         )
         self.selected: dict[tuple[bool, ...], tuple[Rule, ...]] = {}
 
-    def about(self, before: tuple[Any, ...], after: tuple[Any, ...]) -> tuple[Rule, ...]:
+    def affected_by(self, before: tuple[Any, ...], after: tuple[Any, ...]) -> tuple[Rule, ...]:
         """Return the invariants that need rechecking because a field they depend on has changed.
 
         ``before`` and ``after`` are the node's field values before and after a step.
@@ -143,7 +143,7 @@ class _NodeMonitor:
     def _check_when_durable(self, node: Node) -> None:
         """Check a step once its writes are durable, since a crash before then would undo it."""
         now, event = (node.process, *_read(node.process)), node.step_cause
-        node.when_stored(lambda: self._check(node, now, event))
+        node.when_durable(lambda: self._check(node, now, event))
 
     def _check(self, node: Node, now: Values, event: int) -> None:
         """Check the log invariants that depend on a field changed by the node's step."""
@@ -153,7 +153,7 @@ class _NodeMonitor:
         elif now == before:
             return
         else:
-            selected = self.kind.about(before, now)
+            selected = self.kind.affected_by(before, now)
         self.values = now
         if selected:
             self.ask(node, now, selected, event)
@@ -170,7 +170,7 @@ class _AdaptedMonitor(_NodeMonitor):
         self.steps += 1
         if (now := self.read(node)) is not None:
             event = node.step_cause
-            node.when_stored(lambda: self._check(node, now, event))
+            node.when_durable(lambda: self._check(node, now, event))
 
 
 def missing_fields(node: Node) -> list[str]:
@@ -198,9 +198,9 @@ class ReplicatedLogInvariants:
         self._servers = [name for name, node in cluster.nodes.items() if not missing_fields(node)]
         for node in cluster.correct.values():
             if not missing_fields(node):
-                self._begin(node)
+                self._watch_node(node)
 
-    def _begin(self, node: Node) -> None:
+    def _watch_node(self, node: Node) -> None:
         key = (type(node.process), self.rules)
         if key not in _CLASS_RULES:
             _CLASS_RULES[key] = _ClassRules(node.process, self.rules)
@@ -210,24 +210,24 @@ class ReplicatedLogInvariants:
         )
         if isinstance(monitor, _AdaptedMonitor):
             self._adapters[node.id] = RaftAdapter(node.process, self._servers, self._entries)
-            monitor.read = self._adapt
+            monitor.read = self._read_through_adapter
         self._watched.append(monitor)
         watch(node, monitor.after_step)
 
-    def _adapt(self, node: Node) -> State | None:
+    def _read_through_adapter(self, node: Node) -> State | None:
         # The rules relate all servers, so one unreadable state ends the check for all of them.
         if self._unreadable is None:
             try:
                 return self._adapters[node.id].read(node.process)
             except UnreadableStateError as error:
                 why = f"cannot read the state of {node.id}: {error}"
-                self._unreadable = self._unchecked(why, error.needs)
+                self._unreadable = self._unchecked_verdict(why, error.needs)
         return None
 
-    def _unchecked(self, why: str, needs: str) -> Unknown:
+    def _unchecked_verdict(self, why: str, needs: str) -> Unknown:
         return Unknown(why, skipped=tuple(Skipped(r.name, needs) for r in self.rules if r.source))
 
-    def _skipped(self) -> tuple[Skipped, ...]:
+    def _skipped_rules(self) -> tuple[Skipped, ...]:
         needs = {
             rule: need for one in self._adapters.values() for rule, need in one.skipped.items()
         }
@@ -235,9 +235,9 @@ class ReplicatedLogInvariants:
 
     def result(self) -> Result:
         """Return the verdict after the run has ended."""
-        self._compare_ends()
+        self._compare_final_states()
         result = self._verdict()
-        return replace(result, skipped=result.skipped or self._skipped())
+        return replace(result, skipped=result.skipped or self._skipped_rules())
 
     def _verdict(self) -> Result:
         if self.broken is not None:
@@ -248,7 +248,7 @@ class ReplicatedLogInvariants:
             missing = min(map(missing_fields, self.cluster.nodes.values()), key=len, default=FIELDS)
             names = ", ".join(f"`{name}`" for name in missing)
             why = f"no node has the fields of a replicated log: nothing was checked; add {names}"
-            return self._unchecked(why, f"{names}, as fields or properties")
+            return self._unchecked_verdict(why, f"{names}, as fields or properties")
         if not self._watched:
             return Unknown("all nodes with a replicated log are Byzantine: nothing was checked")
         if not self.known.highest:
@@ -258,8 +258,8 @@ class ReplicatedLogInvariants:
             )
         if self._adapters and not self.known.leaders:
             why = "entries were committed, but no node's `role` was ever leader"
-            return self._unchecked(why, "a `role` named leader while a server leads")
-        skipped = len(self._skipped())
+            return self._unchecked_verdict(why, "a `role` named leader while a server leads")
+        skipped = len(self._skipped_rules())
         rules = max(len(watched.kind.rules) for watched in self._watched) - skipped
         named = sum(bool(rule.source) for rule in self.rules)
         which = f"all {named - skipped} evaluated" if skipped else "all"
@@ -287,11 +287,11 @@ class ReplicatedLogInvariants:
         if (adapter := self._adapters.get(node.id)) is not None:
             selected = tuple(rule for rule in selected if rule.name not in adapter.skipped)
         for rule in selected:
-            what = rule.judge(step)
+            what = rule.check(step)
             if what is not None:
                 self._record_violation(node, rule, what, step.index, event)
                 return
-        known.note_step()
+        known.count_step()
 
     def _record_violation(
         self, node: Node, rule: Rule, what: str, index: int | None, event: int
@@ -302,11 +302,11 @@ class ReplicatedLogInvariants:
         for watched in self._watched:  # freeze the recorded states
             watched.fast = False
 
-    def _compare_ends(self) -> None:
+    def _compare_final_states(self) -> None:
         """Check, after the run, that servers at the same applied index have equal states."""
         name = "equal logs give equal states"
         rule = next((rule for rule in self.rules if rule.name == name), None)
-        if rule is None or name in dict(self._skipped()):
+        if rule is None or name in dict(self._skipped_rules()):
             return
         first: dict[int, State] = {}
         for node, state in self.known.states.items():

@@ -1,7 +1,8 @@
 """Checkers for transaction isolation levels, from read uncommitted to strict serializability.
 
     from splitbrain.sim.check.consistency import judge
-    verdicts = judge(read_history("history.edn"), "txn")  # {"serializable": Violated(...), ...}
+    verdicts = check_consistency(read_history("history.edn"), "txn")
+    # {"serializable": Violated(...), ...}
 
 They look for dependency cycles, as Elle does (Kingsbury, Alvaro, "Elle: Inferring Isolation
 Anomalies from Experimental Observations", PVLDB 14(3), 2020). `read_write_sets` and `versions` map

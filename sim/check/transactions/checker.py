@@ -29,12 +29,12 @@ from splitbrain.sim.check.transactions.anomalies import (
     describe_anomaly,
 )
 from splitbrain.sim.check.transactions.dependencies import (
-    add_sessions,
-    add_time,
+    add_real_time_edges,
+    add_session_edges,
     write_dependencies,
 )
 from splitbrain.sim.check.transactions.dependency_graph import Dependency, Graph
-from splitbrain.sim.check.transactions.explain import cycle_of, format_anomaly
+from splitbrain.sim.check.transactions.explain import classify_cycle, format_anomaly
 from splitbrain.sim.check.transactions.read_write_sets import ReadWriteSets, UncheckableHistory
 from splitbrain.sim.check.transactions.version_chains import (
     chain_dependencies,
@@ -59,75 +59,75 @@ class HistoryUnderCheck(Protocol):
     budget: Budget
 
 
-def strict_serializable(judgement: HistoryUnderCheck) -> Result:
+def strict_serializable(analysis: HistoryUnderCheck) -> Result:
     """Check that the transactions have a serial order that respects real time."""
-    return _isolation(judgement).verdict(STRICT)
+    return _isolation_checker(analysis).verdict(STRICT)
 
 
-def serializable(judgement: HistoryUnderCheck) -> Result:
+def serializable(analysis: HistoryUnderCheck) -> Result:
     """Check that the history is equivalent to some serial order of its transactions."""
-    return _isolation(judgement).verdict(SERIALIZABLE)
+    return _isolation_checker(analysis).verdict(SERIALIZABLE)
 
 
-def snapshot_isolation(judgement: HistoryUnderCheck) -> Result:
+def snapshot_isolation(analysis: HistoryUnderCheck) -> Result:
     """Check that each transaction read from one snapshot and had no write-write conflict."""
-    return _isolation(judgement).verdict(SNAPSHOT)
+    return _isolation_checker(analysis).verdict(SNAPSHOT)
 
 
-def read_committed(judgement: HistoryUnderCheck) -> Result:
+def read_committed(analysis: HistoryUnderCheck) -> Result:
     """Check that transactions read only committed data."""
-    return _isolation(judgement).verdict(COMMITTED)
+    return _isolation_checker(analysis).verdict(COMMITTED)
 
 
-def read_uncommitted(judgement: HistoryUnderCheck) -> Result:
+def read_uncommitted(analysis: HistoryUnderCheck) -> Result:
     """Check read uncommitted: transactions' writes must be ordered consistently across keys.
 
     This rules out write cycles (Adya's anomaly G0).
     """
-    return _isolation(judgement).verdict(UNCOMMITTED)
+    return _isolation_checker(analysis).verdict(UNCOMMITTED)
 
 
-def repeatable_read(judgement: HistoryUnderCheck) -> Result:
+def repeatable_read(analysis: HistoryUnderCheck) -> Result:
     """Check repeatable read: transactions must have no dependency cycle over individual keys.
 
     This rules out Adya's anomalies G1 and G2-item.
     """
-    return _isolation(judgement).verdict(REPEATABLE)
+    return _isolation_checker(analysis).verdict(REPEATABLE)
 
 
-def strong_session_serializable(judgement: HistoryUnderCheck) -> Result:
+def strong_session_serializable(analysis: HistoryUnderCheck) -> Result:
     """Check serializability, also requiring each client's transactions to keep their order."""
-    return _isolation(judgement).verdict("strong-session-serializable")
+    return _isolation_checker(analysis).verdict("strong-session-serializable")
 
 
-def strong_session_snapshot_isolation(judgement: HistoryUnderCheck) -> Result:
+def strong_session_snapshot_isolation(analysis: HistoryUnderCheck) -> Result:
     """Check snapshot isolation, also requiring each client's transactions to keep their order."""
-    return _isolation(judgement).verdict("strong-session-snapshot-isolation")
+    return _isolation_checker(analysis).verdict("strong-session-snapshot-isolation")
 
 
-def strong_session_read_committed(judgement: HistoryUnderCheck) -> Result:
+def strong_session_read_committed(analysis: HistoryUnderCheck) -> Result:
     """Check read committed, also requiring each client's transactions to keep their order."""
-    return _isolation(judgement).verdict("strong-session-read-committed")
+    return _isolation_checker(analysis).verdict("strong-session-read-committed")
 
 
-def strong_session_read_uncommitted(judgement: HistoryUnderCheck) -> Result:
+def strong_session_read_uncommitted(analysis: HistoryUnderCheck) -> Result:
     """Check read uncommitted, also requiring each client's transactions to keep their order."""
-    return _isolation(judgement).verdict("strong-session-read-uncommitted")
+    return _isolation_checker(analysis).verdict("strong-session-read-uncommitted")
 
 
 _CHECKERS: WeakKeyDictionary[HistoryUnderCheck, IsolationChecker] = WeakKeyDictionary()
 
 
-def _isolation(judgement: HistoryUnderCheck) -> IsolationChecker:
+def _isolation_checker(analysis: HistoryUnderCheck) -> IsolationChecker:
     """Return the history's ``IsolationChecker``, cached for reuse across isolation levels."""
-    if judgement not in _CHECKERS:
-        model = judgement.model
+    if analysis not in _CHECKERS:
+        model = analysis.model
         if model.name != TXN.name:
             raise ModelError(
                 f"isolation levels need a history of transactions, got model {model.name!r}"
             )
-        _CHECKERS[judgement] = IsolationChecker(judgement.history, model, judgement.budget)
-    return _CHECKERS[judgement]
+        _CHECKERS[analysis] = IsolationChecker(analysis.history, model, analysis.budget)
+    return _CHECKERS[analysis]
 
 
 class IsolationChecker:
@@ -140,7 +140,7 @@ class IsolationChecker:
 
     def verdict(self, isolation: str) -> Result:
         """Check an isolation level; if dependencies are ambiguous, search for a serial order."""
-        result = self.by_dependencies(isolation)
+        result = self.check_dependencies(isolation)
         if not isinstance(result, Unknown) or result in (NO_INVOCATIONS, _NO_SESSIONS):
             return result
         title, serial = MODELS[isolation].title, self._linearizable
@@ -169,13 +169,13 @@ class IsolationChecker:
         tasks = tasks_of(self._history.operations, self._model)
         return "processes" not in self._history.missing and all(t.client is not None for t in tasks)
 
-    def by_dependencies(self, isolation: str) -> Result:
+    def check_dependencies(self, isolation: str) -> Result:
         """Check for anomalies that the isolation level prohibits."""
         if not any(operation.kind == "ok" for operation in self._history):
             return Unknown("no transaction committed: there is nothing to check")
         title = MODELS[isolation].title
         try:
-            anomaly = self._anomaly(isolation)
+            anomaly = self._find_anomaly(isolation)
         except UncheckableHistory as why:
             if (reader := self._empty_register_reader()) is not None:
                 return violated(f"not {title}: a register read [], which was never written", reader)
@@ -198,13 +198,17 @@ class IsolationChecker:
 
         If the result is None or Unknown, the caller must run the general linearizability search.
         """
-        result = self.by_dependencies(STRICT)
-        if isinstance(result, Ok) and self._steps.lists and self._steps.nothing.value is not None:
+        result = self.check_dependencies(STRICT)
+        if (
+            isinstance(result, Ok)
+            and self._rw_sets.lists
+            and self._rw_sets.nothing.value is not None
+        ):
             # Dependencies take nil and [] for an unwritten list, whatever the initial value.
-            initial = self._steps.nothing.value
-            for transaction in self._steps.transactions:
+            initial = self._rw_sets.nothing.value
+            for transaction in self._rw_sets.transactions:
                 for _, key, value in transaction.steps if transaction.reads else ():
-                    if key in self._steps.lists and value in (None, ()) and value != initial:
+                    if key in self._rw_sets.lists and value in (None, ()) and value != initial:
                         return None
         return result
 
@@ -214,7 +218,7 @@ class IsolationChecker:
         The linearizability search accepts such a read, because it treats the key as an empty list.
         """
         try:
-            transactions = self._steps.transactions
+            transactions = self._rw_sets.transactions
         except UncheckableHistory:
             return None
         valid = {key for t in transactions for key, values in t.writes.items() if () in values}
@@ -223,70 +227,70 @@ class IsolationChecker:
                 return transaction.operation
         return None
 
-    def _anomaly(self, isolation: str) -> Anomaly | None:
+    def _find_anomaly(self, isolation: str) -> Anomaly | None:
         base = SESSION_LEVELS.get(isolation)
         if base is None:
-            return self._worst(SERIALIZABLE if isolation == REPEATABLE else isolation)
-        anomaly = self._worst(base)
+            return self._worst_anomaly(SERIALIZABLE if isolation == REPEATABLE else isolation)
+        anomaly = self._worst_anomaly(base)
         if anomaly is not None or "processes" in self._history.missing:
             return anomaly
-        if not (cycle := self._search(base, sessions=True)):
+        if not (cycle := self._search_for_cycle(base, sessions=True)):
             return None
         for level in ISOLATIONS[: ISOLATIONS.index(base)]:  # name it after the weakest level
             with suppress(UncheckableHistory):
-                if weaker := self._search(level, sessions=True):
+                if weaker := self._search_for_cycle(level, sessions=True):
                     cycle, base = weaker, level
                     break
-        anomaly = cycle_of(self._versions, cycle, base)
+        anomaly = classify_cycle(self._versions, cycle, base)
         return anomaly._replace(name=f"{anomaly.name}-process")
 
-    def _worst(self, isolation: str) -> Anomaly | None:
+    def _worst_anomaly(self, isolation: str) -> Anomaly | None:
         """Return the most severe anomaly that the level ``isolation`` prohibits, or None.
 
         The most severe anomaly is the one that violates the weakest isolation level.
 
         Raises `UncheckableHistory` if this cannot be determined.
         """
-        single = [a for a in self._single if not allowed_by(isolation, a)]
-        cycle = self._cycle(isolation) if not single else []
+        single = [a for a in self._non_cycle_anomalies if not allowed_by(isolation, a)]
+        cycle = self._prohibited_cycle(isolation) if not single else []
         if not single and cycle == []:
             return None
         for name in ISOLATIONS[: ISOLATIONS.index(isolation) + 1]:
             for anomaly in single:
                 if anomaly.isolation == name:
                     return anomaly
-            cycle = self._cycle(name)
+            cycle = self._prohibited_cycle(name)
             if isinstance(cycle, list) and cycle:
-                return cycle_of(self._versions, cycle, name)
+                return classify_cycle(self._versions, cycle, name)
         assert isinstance(cycle, UncheckableHistory)
         raise cycle
 
     @cached_property
-    def _steps(self) -> ReadWriteSets:
+    def _rw_sets(self) -> ReadWriteSets:
         return ReadWriteSets(self._history, self._model)
 
     @cached_property
     def _versions(self) -> Versions:
-        return Versions(self._steps)
+        return Versions(self._rw_sets)
 
     @cached_property
-    def _single(self) -> list[Anomaly]:
+    def _non_cycle_anomalies(self) -> list[Anomaly]:
         """The anomalies found without a cycle search, such as aborted reads and lost updates."""
-        found = [*self._versions.anomalies, *self._steps.anomalies, *lost_updates(self._versions)]
+        found = [*self._versions.anomalies, *self._rw_sets.anomalies, *lost_updates(self._versions)]
         return list(dict.fromkeys(found))
 
-    def _cycle(self, isolation: str) -> list[Dependency] | UncheckableHistory:
+    def _prohibited_cycle(self, isolation: str) -> list[Dependency] | UncheckableHistory:
         """Return a dependency cycle that ``isolation`` prohibits, or [] if there is none."""
         if isolation not in self._cycles:
-            if any(self._cycles.get(name) == [] for name in _stronger(isolation)):
+            if any(self._cycles.get(name) == [] for name in _stronger_levels(isolation)):
                 return []
             try:
-                self._cycles[isolation] = self._search(isolation)
+                self._cycles[isolation] = self._search_for_cycle(isolation)
             except UncheckableHistory as why:
                 self._cycles[isolation] = why
         return self._cycles[isolation]
 
-    def _search(self, isolation: str, sessions: bool = False) -> list[Dependency]:
+    def _search_for_cycle(self, isolation: str, sessions: bool = False) -> list[Dependency]:
         versions = self._versions
         keys = []
         if isolation in (UNCOMMITTED, COMMITTED):
@@ -295,16 +299,16 @@ class IsolationChecker:
             keys = [chains_of(key) for key in versions.keys.values()]
             graph = chain_dependencies(versions, keys, split=isolation == SNAPSHOT)
         if sessions:
-            add_sessions(graph, versions)
+            add_session_edges(graph, versions)
         if isolation == STRICT:
-            add_time(graph, versions)
+            add_real_time_edges(graph, versions)
         return (
             _shortest_cycle(graph)
-            or VersionOrderSearch(graph, keys, versions, self._budget).cycle()
+            or VersionOrderSearch(graph, keys, versions, self._budget).find_unavoidable_cycle()
         )
 
 
-def _stronger(isolation: str) -> Sequence[str]:
+def _stronger_levels(isolation: str) -> Sequence[str]:
     return ISOLATIONS[ISOLATIONS.index(isolation) + 1 :]
 
 

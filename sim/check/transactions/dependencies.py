@@ -28,34 +28,34 @@ def write_dependencies(versions: Versions, reads: bool) -> Graph:
         for before, after in pairwise(key.order):
             graph.add(before, after, ww)
         if key.order and key.others:
-            fan_out(graph, key.order[-1:], key.others, ww)
+            order_all(graph, key.order[-1:], key.others, ww)
         if reads:
-            add_reads(graph, key)
+            add_read_edges(graph, key)
     return graph
 
 
-def fan_out(graph: Graph, before: Sequence[int], after: Sequence[int], reason: Reason) -> None:
+def order_all(graph: Graph, before: Sequence[int], after: Sequence[int], reason: Reason) -> None:
     """Make every vertex in ``before`` precede every vertex in ``after`` in the dependency graph.
 
     The edges pass through one extra vertex, so that m + n edges suffice instead of m * n.
     """
-    joint = graph.joint()
+    joint = graph.add_hub()
     for point in before:
         graph.add(point, joint, reason)
     for point in after:
         graph.add(joint, point, None)
 
 
-def add_reads(graph: Graph, key: Key) -> None:
+def add_read_edges(graph: Graph, key: Key) -> None:
     """Add a key's write-read dependencies to the graph."""
     wr = Reason("wr", key.name)
     for writer, readers in key.readers.items():
         if writer != INITIAL_WRITER:
             for reader in readers:
-                graph.add(graph.writes(writer), graph.reads(reader), wr)
+                graph.add(graph.write_vertex(writer), graph.read_vertex(reader), wr)
 
 
-def add_time(graph: Graph, versions: Versions) -> None:
+def add_real_time_edges(graph: Graph, versions: Versions) -> None:
     """Add edges that order each transaction before those that started after it completed.
 
     To keep the graph small, the edges pass through a chain of auxiliary vertices, one per
@@ -81,7 +81,7 @@ def add_time(graph: Graph, versions: Versions) -> None:
             for number in starts.get(moment, ()):
                 graph.add(joint, number, None)
         if moment in ends:
-            following = graph.joint()
+            following = graph.add_hub()
             if joint is not None:
                 graph.add(joint, following, None)
             joint = following
@@ -89,10 +89,10 @@ def add_time(graph: Graph, versions: Versions) -> None:
                 graph.add(number, joint, time)
 
 
-def add_sessions(graph: Graph, versions: Versions) -> None:
+def add_session_edges(graph: Graph, versions: Versions) -> None:
     """Order each transaction's snapshot after the commit of its client's previous transaction."""
     for before, after in _session_order(versions):
-        graph.add(graph.writes(before), graph.reads(after), Reason("time"))
+        graph.add(graph.write_vertex(before), graph.read_vertex(after), Reason("time"))
 
 
 def _session_order(versions: Versions) -> Iterator[tuple[int, int]]:

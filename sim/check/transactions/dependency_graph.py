@@ -52,15 +52,15 @@ class Graph:
             for first in range(0, count, 2):
                 self.add(first, first + 1, None)
 
-    def reads(self, transaction: int) -> int:
+    def read_vertex(self, transaction: int) -> int:
         """Return the vertex that represents the transaction's reads."""
         return transaction * self.points
 
-    def writes(self, transaction: int) -> int:
+    def write_vertex(self, transaction: int) -> int:
         """Return the vertex that represents the transaction's writes."""
         return transaction * self.points + self.points - 1
 
-    def joint(self) -> int:
+    def add_hub(self) -> int:
         """Add and return a hub vertex, which represents no transaction.
 
         Routing dependencies through a hub connects m transactions to n others with m + n edges
@@ -139,12 +139,12 @@ class Graph:
         while queue:
             vertex = queue.popleft()
             if vertex == _BACK:
-                return self._dependencies(begin, parents), visited
+                return self._trace_back_cycle(begin, parents), visited
             for place, later in enumerate(self.after[vertex]):
                 visited += 1
                 if later not in among:
                     continue
-                distance = distances[vertex] + (step := self._step(vertex, later))
+                distance = distances[vertex] + (step := self._edge_weight(vertex, later))
                 later = _BACK if later == begin else later
                 if distance < distances.get(later, distance + 1) and not (
                     below and distance >= below
@@ -153,13 +153,15 @@ class Graph:
                     (queue.append if step else queue.appendleft)(later)
         return [], visited
 
-    def _step(self, vertex: int, later: int) -> int:
+    def _edge_weight(self, vertex: int, later: int) -> int:
         """Return an edge's weight: 1 if it leads to another transaction, else 0."""
         if later >= self.transactions * self.points:
             return 0
         return int(later // self.points != vertex // self.points)
 
-    def _dependencies(self, begin: int, parents: dict[int, tuple[int, int]]) -> list[Dependency]:
+    def _trace_back_cycle(
+        self, begin: int, parents: dict[int, tuple[int, int]]
+    ) -> list[Dependency]:
         path, vertex = [], _BACK
         while vertex != begin:
             vertex, place = parents[vertex]

@@ -25,7 +25,7 @@ _ASSUMED_ORDER_NOTE = (
 )
 
 
-def cycle_of(versions: Versions, cycle: Sequence[Dependency], isolation: str) -> Anomaly:
+def classify_cycle(versions: Versions, cycle: Sequence[Dependency], isolation: str) -> Anomaly:
     """Classify and describe a dependency cycle; ``isolation`` is the weakest level it violates."""
     numbers = tuple(dependency.before for dependency in cycle)
     names = {number: f"T{place}" for place, number in enumerate(numbers, 1)}
@@ -38,10 +38,10 @@ def cycle_of(versions: Versions, cycle: Sequence[Dependency], isolation: str) ->
         lines.append(f"and so on, until T{len(cycle)} comes before T1")
     if any(dependency.reason.guess is not None for dependency in cycle):
         lines.append(_ASSUMED_ORDER_NOTE)
-    return Anomaly(_name(cycle, isolation), "\n".join(lines), numbers)
+    return Anomaly(_anomaly_name(cycle, isolation), "\n".join(lines), numbers)
 
 
-def _name(cycle: Sequence[Dependency], isolation: str) -> str:
+def _anomaly_name(cycle: Sequence[Dependency], isolation: str) -> str:
     """Return Adya's name for a cycle, based on its anti-dependency and real-time edges."""
     kinds = [dependency.reason.kind for dependency in cycle]
     if isolation == STRICT:  # even if real time only rules out the alternative version order
@@ -71,10 +71,10 @@ def _explain_dependency(versions: Versions, dependency: Dependency, names: dict[
             return f"{second} read {name} with {format_edn(read[0])}, which {first} appended"
         return f"{second} read {name} = {format_edn(read[0])}, which {first} wrote"
     if listed and kind == "rw":
-        missed = _missed(versions, before, after, versions.keys[key])
+        missed = _first_missed_element(versions, before, after, versions.keys[key])
         return f"{first} read {name} without {missed}, which {second} appended"
     if listed:
-        found, following = _appended(versions, before, after, versions.keys[key])
+        found, following = _elements_showing_order(versions, before, after, versions.keys[key])
         return f"{second} appended {following} to {name} after {found}, which {first} appended"
     replaced = f"overwrote with {format_edn(other.writes[key][-1])}"
     if kind == "rw":
@@ -83,7 +83,9 @@ def _explain_dependency(versions: Versions, dependency: Dependency, names: dict[
     return f"{first} wrote {name} = {format_edn(one.writes[key][-1])}, which {second} {replaced}"
 
 
-def _appended(versions: Versions, before: int, after: int, key: Key) -> tuple[str, str]:
+def _elements_showing_order(
+    versions: Versions, before: int, after: int, key: Key
+) -> tuple[str, str]:
     """Return list elements whose order shows that transaction ``before`` precedes ``after``."""
     mine, own = (versions.transactions[number].writes[key.name] for number in (before, after))
     found = None
@@ -92,18 +94,20 @@ def _appended(versions: Versions, before: int, after: int, key: Key) -> tuple[st
             found = element
         elif element in own and found is not None:
             return format_edn(found), format_edn(element)
-    return format_edn(mine[-1] if found is None else found), _unseen(key, own)
+    return format_edn(mine[-1] if found is None else found), _format_unread_element(key, own)
 
 
-def _missed(versions: Versions, before: int, after: int, key: Key) -> str:
+def _first_missed_element(versions: Versions, before: int, after: int, key: Key) -> str:
     """Return the first element that transaction ``after`` appended and ``before`` did not read."""
     reads, own = versions.transactions[before].reads, versions.transactions[after].writes[key.name]
     version = next(read.version for read in reads if read.key == key.name)
     known = 0 if isinstance(version, InitialVersion) else key.elements.index(version) + 1
-    return next((format_edn(e) for e in key.elements[known:] if e in own), _unseen(key, own))
+    return next(
+        (format_edn(e) for e in key.elements[known:] if e in own), _format_unread_element(key, own)
+    )
 
 
-def _unseen(key: Key, appended: Sequence[Any]) -> str:
+def _format_unread_element(key: Key, appended: Sequence[Any]) -> str:
     """Format the first appended element that no transaction read."""
     return format_edn(next((e for e in appended if e not in key.elements), appended[0]))
 
@@ -120,7 +124,7 @@ def format_anomaly(anomaly: Anomaly, versions: Versions, unit: str) -> str:
 def _format_transaction(operation: Operation, unit: str) -> str:
     """Format a transaction as ``client 1: r x nil, append y 3   [0 µs, 10 µs]  line 4``."""
     steps = [
-        f"{name.lstrip(':')} {format_edn(key)} {_end_of(value)}"
+        f"{name.lstrip(':')} {format_edn(key)} {_format_tail(value)}"
         for name, key, value in operation.result or operation.value
     ]
     more = f", and {len(steps) - _MAX_LISTED} more" if len(steps) > _MAX_LISTED else ""
@@ -131,7 +135,7 @@ def _format_transaction(operation: Operation, unit: str) -> str:
     return f"client {operation.client}: {', '.join(steps[:_MAX_LISTED])}{more}   {times}{line}"
 
 
-def _end_of(value: Any) -> str:
+def _format_tail(value: Any) -> str:
     """Format a value, showing only the tail of a long list."""
     if isinstance(value, tuple) and len(value) > _MAX_LISTED:
         return f"[... {format_edn(value[-_MAX_LISTED:])[1:]}"

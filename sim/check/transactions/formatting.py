@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from splitbrain.sim.history.csv_format import value_of
+from splitbrain.sim.history.csv_format import parse_literal
 from splitbrain.sim.history.operations import stable_repr
 
 
@@ -16,6 +16,6 @@ def format_edn(value: Any) -> str:
     if isinstance(value, tuple):
         return f"[{' '.join(map(format_edn, value))}]"
     if isinstance(value, str):
-        plain = value.isprintable() and " " not in value and value_of(value) == value
+        plain = value.isprintable() and " " not in value and parse_literal(value) == value
         return value if plain and value else json.dumps(value)
     return stable_repr(value)

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.sim.check.linearizable import Call, Model
 from splitbrain.sim.check.linearizable.search_input import tasks_of
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.check.transactions.anomalies import Anomaly
 from splitbrain.sim.check.transactions.formatting import format_edn
 from splitbrain.sim.history.operations import TRANSACTION, History, Operation, is_step
@@ -82,7 +82,7 @@ class ReadWriteSets:
         self._begins = absent if isinstance(absent, tuple) else ()
         self._find_lists()
         for number, transaction in enumerate(self.transactions):
-            self._follow(number, transaction)
+            self._scan_transaction(number, transaction)
 
     def _find_lists(self) -> None:
         written: dict[Any, Operation] = {}
@@ -98,12 +98,12 @@ class ReadWriteSets:
         for key, operation in written.items():
             if key in self.lists:
                 raise UncheckableHistory(
-                    f"{format_edn(key)} is both written and appended to{_line(operation)}; "
+                    f"{format_edn(key)} is both written and appended to{_line_suffix(operation)}; "
                     f"a key must be either a register or a list"
                 )
         self.lists |= {key: None for key in read if key not in written}
 
-    def _follow(self, number: int, transaction: Transaction) -> None:
+    def _scan_transaction(self, number: int, transaction: Transaction) -> None:
         """Collect a transaction's writes and external reads, and check its internal consistency."""
         writes, ended = transaction.writes, transaction.operation.kind == "ok"
         found: dict[Any, Any] = {}
@@ -113,11 +113,11 @@ class ReadWriteSets:
             elif ended:
                 own = writes.get(key, ())
                 if key in self.lists:
-                    read = self._of_list(number, key, value, tuple(own))
+                    read = self._list_read(number, key, value, tuple(own))
                 elif own:
                     if value != own[-1]:
                         wrong = f"T1 wrote {format_edn(key)} = {format_edn(own[-1])}, then read "
-                        self._internal(number, wrong + format_edn(value))
+                        self._record_internal_anomaly(number, wrong + format_edn(value))
                     continue
                 else:
                     read = Read(key, self.nothing if value == self.nothing.value else value)
@@ -125,12 +125,12 @@ class ReadWriteSets:
                 if before is not read.version and before != read.version:
                     upto = " up to" if key in self.lists else " ="
                     wrong = f"T1 read {format_edn(key)}{upto} {format_edn(before)}, then{upto} "
-                    self._internal(number, wrong + format_edn(read.version))
+                    self._record_internal_anomaly(number, wrong + format_edn(read.version))
                 transaction.reads.append(read)
 
-    def _of_list(self, number: int, key: Any, value: Any, own: tuple[Any, ...]) -> Read:
+    def _list_read(self, number: int, key: Any, value: Any, own: tuple[Any, ...]) -> Read:
         if value is not None and not isinstance(value, tuple):
-            line = _line(self.transactions[number].operation)
+            line = _line_suffix(self.transactions[number].operation)
             raise UncheckableHistory(
                 f"{format_edn(key)} is a list, but a read returned {format_edn(value)}{line}"
             )
@@ -146,15 +146,15 @@ class ReadWriteSets:
             others = elements[: -len(own)]
             if elements[-len(own) :] != own:
                 wrong = f"T1 appended {format_edn(own[-1])} to {format_edn(key)}, then read "
-                self._internal(number, wrong + format_edn(value))
+                self._record_internal_anomaly(number, wrong + format_edn(value))
                 others = tuple(element for element in elements if element not in own)
         return Read(key, others[-1] if others else self.nothing, elements)
 
-    def _internal(self, number: int, text: str) -> None:
+    def _record_internal_anomaly(self, number: int, text: str) -> None:
         self.anomalies.append(Anomaly("internal", text, (number,)))
 
 
-def _line(operation: Operation) -> str:
+def _line_suffix(operation: Operation) -> str:
     return f" (line {operation.line})" if operation.line else ""
 
 
@@ -163,7 +163,7 @@ def _transactions(history: History, model: Model) -> Iterator[Transaction]:
     for operation in history:
         task = tasks.get(operation.id)
         if task is None:
-            asked = exact(operation.value)
+            asked = to_strict(operation.value)
             known = isinstance(asked, tuple) and all(map(is_step, asked))
             yield Transaction(operation, asked if known else (), None)
         else:

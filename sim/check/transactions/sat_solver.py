@@ -14,7 +14,7 @@ Pair = tuple[int, int, int]
 """A SAT literal ``(key, a, b)``, meaning that version chain a of the key precedes chain b."""
 
 
-def reverse(pair: Pair) -> Pair:
+def negate(pair: Pair) -> Pair:
     """Negate a SAT literal: turn "version chain A precedes B" into "B precedes A"."""
     return pair[0], pair[2], pair[1]
 
@@ -41,56 +41,57 @@ class OrderSolver:
         self._clauses[kept] = None
         return kept
 
-    def taken(self, most: int) -> dict[Pair, None] | list[tuple[Pair, ...]]:
+    def solve(self, max_steps: int) -> dict[Pair, None] | list[tuple[Pair, ...]]:
         """Solve the clauses added so far.
 
         If they are satisfiable, return an assignment as a dict. Otherwise return a list of clauses
         that cannot all be satisfied.
 
-        The solver gives up when ``steps`` reaches about ``most``; the result is then meaningless.
+        The solver gives up when ``steps`` reaches about ``max_steps``; the result is then
+        meaningless.
         """
         taken: dict[Pair, None] = {}
-        for part in self._parts():
-            found = self._satisfy(part, most)
+        for part in self._independent_components():
+            found = self._satisfy(part, max_steps)
             if found is None:
                 return part
             taken |= found
         return taken
 
-    def _parts(self) -> list[list[tuple[Pair, ...]]]:
+    def _independent_components(self) -> list[list[tuple[Pair, ...]]]:
         """Group the clauses into components connected by shared variables."""
         using: dict[Pair, list[tuple[Pair, ...]]] = {}
         for pairs in self._clauses:
             for pair in pairs:
-                using.setdefault(min(pair, reverse(pair)), []).append(pairs)
+                using.setdefault(min(pair, negate(pair)), []).append(pairs)
         parts, left = [], dict(self._clauses)
         while left:
             part = [left.popitem()[0]]
             for pairs in part:  # the list grows during iteration
                 for pair in pairs:
-                    for other in using.pop(min(pair, reverse(pair)), ()):
+                    for other in using.pop(min(pair, negate(pair)), ()):
                         if other in left:
                             del left[other]
                             part.append(other)
             parts.append(part)
         return parts
 
-    def _satisfy(self, clauses: list[tuple[Pair, ...]], most: int) -> dict[Pair, None] | None:
+    def _satisfy(self, clauses: list[tuple[Pair, ...]], max_steps: int) -> dict[Pair, None] | None:
         against: dict[Pair, list[tuple[Pair, ...]]] = {}
         for pairs in clauses:
             for pair in pairs:
-                against.setdefault(reverse(pair), []).append(pairs)
+                against.setdefault(negate(pair), []).append(pairs)
         taken: dict[Pair, None] = {}
         order: list[tuple[Pair, bool]] = []  # the trail: (literal, whether it is a decision)
         forced = [pairs[0] for pairs in clauses if len(pairs) == 1]
-        while self.steps < most:
+        while self.steps < max_steps:
             if self._propagate(forced, taken, order, against):
                 free = self._next_decision(clauses, taken)
                 if free is None:
                     return taken
                 taken[free] = None
                 order.append((free, True))
-                forced = self._forced(free, taken, against)
+                forced = self._forced_literals(free, taken, against)
                 continue
             while order and not order[-1][1]:
                 del taken[order.pop()[0]]
@@ -98,7 +99,7 @@ class OrderSolver:
                 return None
             last = order.pop()[0]
             del taken[last]
-            forced = [reverse(last)]
+            forced = [negate(last)]
         return taken
 
     def _propagate(
@@ -110,15 +111,15 @@ class OrderSolver:
     ) -> bool:
         """Run unit propagation from the forced literals; return False on conflict."""
         for pair in forced:  # the list grows during iteration
-            if reverse(pair) in taken:
+            if negate(pair) in taken:
                 return False
             if pair not in taken:
                 taken[pair] = None
                 order.append((pair, False))
-                forced += self._forced(pair, taken, against)
+                forced += self._forced_literals(pair, taken, against)
         return True
 
-    def _forced(
+    def _forced_literals(
         self, pair: Pair, taken: dict[Pair, None], against: dict[Pair, list[tuple[Pair, ...]]]
     ) -> list[Pair]:
         """Return the literals that unit propagation forces once the literal ``pair`` is true.
@@ -129,7 +130,7 @@ class OrderSolver:
         for pairs in against.get(pair, ()):
             self.steps += 1
             if not any(other in taken for other in pairs):
-                left = [other for other in pairs if reverse(other) not in taken]
+                left = [other for other in pairs if negate(other) not in taken]
                 if len(left) < 2:
                     forced.append((left or pairs)[0])
         return forced
@@ -144,5 +145,5 @@ class OrderSolver:
         for pairs in clauses:
             self.steps += 1
             if not any(pair in taken for pair in pairs):
-                return next(pair for pair in pairs if reverse(pair) not in taken)
+                return next(pair for pair in pairs if negate(pair) not in taken)
         return None

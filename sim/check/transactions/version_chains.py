@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from splitbrain.sim.check.transactions.anomalies import Anomaly
-from splitbrain.sim.check.transactions.dependencies import add_reads, fan_out
+from splitbrain.sim.check.transactions.dependencies import add_read_edges, order_all
 from splitbrain.sim.check.transactions.dependency_graph import Graph, Reason
 from splitbrain.sim.check.transactions.formatting import format_edn
 from splitbrain.sim.check.transactions.versions import INITIAL_WRITER, Key, Versions
@@ -29,7 +29,7 @@ class Chains:
     first: list[int]
     others: list[list[int]] = field(default_factory=list)
 
-    def readers_but(self, writer: int, next_writer: int) -> list[int]:
+    def other_readers(self, writer: int, next_writer: int) -> list[int]:
         """Return the transactions that read the version written by transaction ``writer``.
 
         The transaction ``next_writer`` is excluded.
@@ -49,17 +49,17 @@ def chains_of(key: Key) -> Chains:
     chains = Chains(key, [INITIAL_WRITER, *key.order])
     for writer in chains.first:
         writers.pop(writer, None)
-    _continue(chains.first, replaced, writers)
+    _extend_chain(chains.first, replaced, writers)
     later = frozenset(replaced.values())
     for head in [w for w in writers if w not in later] + list(writers):
         if head in writers:
             del writers[head]
             chains.others.append([head])
-            _continue(chains.others[-1], replaced, writers)
+            _extend_chain(chains.others[-1], replaced, writers)
     return chains
 
 
-def _continue(chain: list[int], replaced: dict[int, int], left: dict[int, None]) -> None:
+def _extend_chain(chain: list[int], replaced: dict[int, int], left: dict[int, None]) -> None:
     while (following := replaced.get(chain[-1], INITIAL_WRITER)) in left:
         del left[following]
         chain.append(following)
@@ -90,30 +90,37 @@ def chain_dependencies(versions: Versions, keys: list[Chains], split: bool) -> G
     graph = Graph(len(versions.transactions), split)
     for chains in keys:
         key, last = chains.key, chains.first[-1]
-        add_reads(graph, key)
+        add_read_edges(graph, key)
         ww, rw = Reason("ww", key.name), Reason("rw", key.name)
         for chain in (chains.first, *chains.others):
             for before, after in pairwise(chain):
-                follow(graph, chains, before, after, ww, rw)
+                add_overwrite_edges(graph, chains, before, after, ww, rw)
         observed = frozenset(key.order)
         for writer in key.others:
             if writer in observed:  # its unread appends follow those of later writers: a G0 cycle
-                graph.add(graph.writes(key.order[-1]), graph.reads(writer), ww)
+                graph.add(graph.write_vertex(key.order[-1]), graph.read_vertex(writer), ww)
         if chains.others:
             heads = [chain[0] for chain in chains.others]
             if last != INITIAL_WRITER:
-                fan_out(graph, [graph.writes(last)], [graph.reads(head) for head in heads], ww)
-            readers = [graph.reads(reader) for reader in key.readers.get(last, ())]
-            fan_out(graph, readers, [graph.writes(head) for head in heads], rw)
+                order_all(
+                    graph,
+                    [graph.write_vertex(last)],
+                    [graph.read_vertex(head) for head in heads],
+                    ww,
+                )
+            readers = [graph.read_vertex(reader) for reader in key.readers.get(last, ())]
+            order_all(graph, readers, [graph.write_vertex(head) for head in heads], rw)
     return graph
 
 
-def follow(graph: Graph, chains: Chains, before: int, after: int, ww: Reason, rw: Reason) -> None:
+def add_overwrite_edges(
+    graph: Graph, chains: Chains, before: int, after: int, ww: Reason, rw: Reason
+) -> None:
     """Add the dependencies that arise if transaction ``after`` overwrites ``before``'s version.
 
     These are write-write (ww) and read-write (rw) edges.
     """
     if before != INITIAL_WRITER:
-        graph.add(graph.writes(before), graph.reads(after), ww)
-    for reader in chains.readers_but(before, after):
-        graph.add(graph.reads(reader), graph.writes(after), rw)
+        graph.add(graph.write_vertex(before), graph.read_vertex(after), ww)
+    for reader in chains.other_readers(before, after):
+        graph.add(graph.read_vertex(reader), graph.write_vertex(after), rw)

@@ -15,8 +15,8 @@ from time import monotonic
 from splitbrain.sim.check.linearizable import Budget
 from splitbrain.sim.check.transactions.dependency_graph import Dependency, Graph, Reason
 from splitbrain.sim.check.transactions.read_write_sets import UncheckableHistory
-from splitbrain.sim.check.transactions.sat_solver import OrderSolver, Pair, reverse
-from splitbrain.sim.check.transactions.version_chains import Chains, follow
+from splitbrain.sim.check.transactions.sat_solver import OrderSolver, Pair, negate
+from splitbrain.sim.check.transactions.version_chains import Chains, add_overwrite_edges
 from splitbrain.sim.check.transactions.versions import INITIAL_WRITER, Versions
 
 _EDGES_PER_STEP = 16
@@ -30,12 +30,12 @@ class VersionOrderSearch:
         self, graph: Graph, keys: list[Chains], versions: Versions, budget: Budget
     ) -> None:
         self._graph, self._budget = graph, budget
-        self._keys = [chains for chains in keys if self._matters(chains)]
+        self._keys = [chains for chains in keys if self._order_matters(chains)]
         self._used = [
             [_estimated_time(chain, c, versions) for chain in c.others] for c in self._keys
         ]
 
-    def _matters(self, chains: Chains) -> bool:
+    def _order_matters(self, chains: Chains) -> bool:
         """Return whether the order of the writes to a key can affect the isolation verdict.
 
         The order of versions that nobody read matters only under snapshot isolation, which forbids
@@ -46,7 +46,7 @@ class VersionOrderSearch:
         unread = all(len(c) == 1 and c[0] not in chains.key.readers for c in chains.others)
         return self._graph.points == 2 or not unread
 
-    def cycle(self) -> list[Dependency]:
+    def find_unavoidable_cycle(self) -> list[Dependency]:
         """Search for a version order that leaves the dependency graph acyclic.
 
         Return [] if one exists. Otherwise return a representative dependency cycle.
@@ -58,12 +58,12 @@ class VersionOrderSearch:
         because: dict[tuple[Pair, ...], list[Dependency]] = {}
         until = monotonic() + (self._budget.seconds or 0)
         decided: dict[Pair, None] = {}
-        while cycles := self._cycles(decided):
+        while cycles := self._cycles_under_order(decided):
             for cycle in cycles:
                 guesses = [d.reason.guess for d in cycle if d.reason.guess is not None]
-                because.setdefault(choices.add(map(reverse, guesses)), cycle)
+                because.setdefault(choices.add(map(negate, guesses)), cycle)
             choices.steps += 1 + sum(map(len, self._graph.after)) // _EDGES_PER_STEP
-            taken = choices.taken(self._budget.steps)
+            taken = choices.solve(self._budget.steps)
             late = self._budget.seconds is not None and monotonic() > until
             if choices.steps >= self._budget.steps or late:
                 raise UncheckableHistory(
@@ -95,7 +95,7 @@ class VersionOrderSearch:
         unread = [d for d in cycle if d.reason.kind == "ww"]
         return len(against), len(guesses), len(cycle), len(unread)
 
-    def _cycles(self, decided: Iterable[Pair]) -> list[list[Dependency]]:
+    def _cycles_under_order(self, decided: Iterable[Pair]) -> list[list[Dependency]]:
         """Return the transaction dependency cycles that arise under an assumed version order.
 
         ``decided`` holds the assumed pairwise orderings.
@@ -109,19 +109,21 @@ class VersionOrderSearch:
             pairs = by_key.get(place, [])
             order = _sort_chains(self._used[place], pairs)
             for first, second in pairwise(order):
-                self._follow(chains, (place, first, second))
+                self._add_assumed_edges(chains, (place, first, second))
             for pair in pairs:
-                self._follow(chains, pair)
+                self._add_assumed_edges(chains, pair)
         components = self._graph.components()
         cycles = [cycle for component in components for cycle in self._graph.cycles(component)]
         for point, length in enumerate(lengths):
             del after[point][length:], reasons[point][length:]
         return cycles
 
-    def _follow(self, chains: Chains, pair: Pair) -> None:
+    def _add_assumed_edges(self, chains: Chains, pair: Pair) -> None:
         _, first, second = pair
         ww, rw = (Reason(kind, chains.key.name, pair) for kind in ("ww", "rw"))
-        follow(self._graph, chains, chains.others[first][-1], chains.others[second][0], ww, rw)
+        add_overwrite_edges(
+            self._graph, chains, chains.others[first][-1], chains.others[second][0], ww, rw
+        )
 
 
 def _estimated_time(chain: list[int], chains: Chains, versions: Versions) -> int:

@@ -63,9 +63,9 @@ class Versions:
         self._find_writers()
         self.keys: dict[Any, Key] = {}
         self._find_readers(steps)
-        for key, (reader, elements) in self._longest(steps).items():
-            self._order(self._key(key, steps), reader, elements)
-        self._find_others(steps)
+        for key, (reader, elements) in self._longest_list_reads(steps).items():
+            self._order_list_writers(self._key_record(key, steps), reader, elements)
+        self._find_other_anomalies(steps)
 
     # -- writers and readers -----------------------------------------------------------------
 
@@ -120,7 +120,7 @@ class Versions:
             "ambiguous; make every written value unique"
         )
 
-    def _key(self, name: Any, steps: ReadWriteSets) -> Key:
+    def _key_record(self, name: Any, steps: ReadWriteSets) -> Key:
         key = self.keys.get(name)
         if key is None:
             key = self.keys[name] = Key(name, name in steps.lists)
@@ -129,7 +129,7 @@ class Versions:
     def _find_readers(self, steps: ReadWriteSets) -> None:
         for number, transaction in enumerate(self.transactions):
             for read in dict.fromkeys(transaction.reads):
-                key = self._key(read.key, steps)
+                key = self._key_record(read.key, steps)
                 writer = self._writer(number, read.key, read.version)
                 if writer == number:
                     why = f"T1 read {self._format_read(read.key, read.version)} before it wrote"
@@ -150,7 +150,7 @@ class Versions:
 
     # -- the order of a list -----------------------------------------------------------------
 
-    def _longest(self, steps: ReadWriteSets) -> dict[Any, tuple[int, tuple[Any, ...]]]:
+    def _longest_list_reads(self, steps: ReadWriteSets) -> dict[Any, tuple[int, tuple[Any, ...]]]:
         """Return, for each list key, the longest list read and the transaction that read it.
 
         Record an anomaly if another read of the key is not a prefix of that list.
@@ -178,7 +178,7 @@ class Versions:
                 if read.key in steps.lists:
                     yield number, read
 
-    def _order(self, key: Key, reader: int, elements: tuple[Any, ...]) -> None:
+    def _order_list_writers(self, key: Key, reader: int, elements: tuple[Any, ...]) -> None:
         """Derive the order of a list's writers from its elements, recording any anomalies."""
         name, order, key.elements = format_edn(key.name), key.order, elements
         if len(frozenset(elements)) < len(elements):
@@ -216,11 +216,11 @@ class Versions:
             if writer != order[-1] and place < len(self.transactions[writer].writes[key.name])
         ]
 
-    def _find_others(self, steps: ReadWriteSets) -> None:
+    def _find_other_anomalies(self, steps: ReadWriteSets) -> None:
         """Record the committed writers whose position in the version order was not observed."""
         placed = {name: frozenset(key.order) for name, key in self.keys.items()}
         for number, transaction in enumerate(self.transactions):
             if self.happened[number]:
                 for name in transaction.writes:
                     if number not in placed.get(name, ()):
-                        self._key(name, steps).others.append(number)
+                        self._key_record(name, steps).others.append(number)

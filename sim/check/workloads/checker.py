@@ -9,11 +9,11 @@ from typing import Any
 
 from splitbrain.sim.check.linearizable import MODELS, Model, model_for
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.check.workloads.counters_and_banks import check_bank, check_counter
 from splitbrain.sim.check.workloads.registry import WORKLOADS
-from splitbrain.sim.check.workloads.reporting import invalid
+from splitbrain.sim.check.workloads.reporting import invalid_error
 from splitbrain.sim.check.workloads.sets_and_queues import check_queue, check_set, check_unique_ids
 from splitbrain.sim.history.operations import History, Operation, stable_repr
 
@@ -74,7 +74,7 @@ def check_invariant(history: History, name: str, initial: Any) -> Result:
 
     Unlike `check_workload`, this does not try other interpretations of an ambiguous history file.
     """
-    objects = _objects(history, name)
+    objects = _operations_by_key(history, name)
     unknown = None
     for key, operations in objects.items():
         result = _CHECKERS[name](operations, initial)
@@ -90,7 +90,7 @@ def check_invariant(history: History, name: str, initial: Any) -> Result:
     return Ok(f"{name}: {WORKLOADS[name].invariant}", facts) if unknown is None else unknown
 
 
-def _objects(history: History, name: str) -> dict[Any, list[Operation]]:
+def _operations_by_key(history: History, name: str) -> dict[Any, list[Operation]]:
     """Group operations by key, omitting failed operations and keys without a successful one."""
     ops = WORKLOADS[name].ops
     objects: dict[Any, list[Operation]] = {}
@@ -98,10 +98,10 @@ def _objects(history: History, name: str) -> dict[Any, list[Operation]]:
         if o.kind == "fail":
             continue
         if o.op not in ops:
-            raise invalid(o, f"an operation of workload {name!r} ({', '.join(ops)})")
+            raise invalid_error(o, f"an operation of workload {name!r} ({', '.join(ops)})")
         try:
             hash(o.key if WORKLOADS[name].model == "bank" else (o.key, o.value, o.result))
         except TypeError:
-            raise invalid(o, "immutable values such as tuples and frozensets") from None
-        objects.setdefault(exact(o.key), []).append(o)
+            raise invalid_error(o, "immutable values such as tuples and frozensets") from None
+        objects.setdefault(to_strict(o.key), []).append(o)
     return {key: own for key, own in objects.items() if any(o.kind == "ok" for o in own)}

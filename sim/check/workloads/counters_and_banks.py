@@ -12,7 +12,12 @@ from typing import Any
 from splitbrain.protocols.values import Map
 from splitbrain.sim.check.linearizable import ModelError
 from splitbrain.sim.check.result import Unknown, Violated
-from splitbrain.sim.check.workloads.reporting import end_of, format_elements, invalid, violated
+from splitbrain.sim.check.workloads.reporting import (
+    end_of,
+    format_elements,
+    invalid_error,
+    violated,
+)
 from splitbrain.sim.history.operations import Operation
 
 
@@ -21,7 +26,7 @@ def amount_of(add: Operation) -> int:
     if add.value is None:
         return 1
     if not _is_number(add.value) or add.value % 1:
-        raise invalid(add, "add to take an integer")
+        raise invalid_error(add, "add to take an integer")
     return int(add.value)
 
 
@@ -39,7 +44,7 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Violated | U
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     for read in reads:
         if isinstance(read.result, tuple | frozenset | Map):
-            raise invalid(read, "read to return a number")
+            raise invalid_error(read, "read to return a number")
         done, begun = bisect_left(ends, read.start), bisect_right(starts, end_of(read))
         low, high = initial + rose[done] + may_fall[begun], initial + fell[done] + may_rise[begun]
         if not (_is_number(read.result) and low <= read.result <= high):
@@ -84,13 +89,13 @@ def check_bank(
     for read in reads:
         balances = _balances(read.result)
         if balances is None:
-            raise invalid(read, "read to return a map or list of balances")
+            raise invalid_error(read, "read to return a map or list of balances")
         if known is not None and (bad := [a for a in balances if str(a) not in known]):
             return violated(f"unexpected accounts: {format_elements(bad)}", read)
         if bad := [a for a, balance in balances.items() if balance is None]:
             return violated(f"accounts without a balance: {format_elements(bad)}", read)
         if not all(map(_is_number, balances.values())):
-            raise invalid(read, "numeric balances (--untyped converts strings)")
+            raise invalid_error(read, "numeric balances (--untyped converts strings)")
         total = _total(list(balances.values()))
         expected = total if expected is None else expected
         if total != expected:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.sim.check.workloads.reporting import end_of, format_elements, violated
 from splitbrain.sim.check.workloads.sets_and_queues import unexpected_elements
@@ -17,23 +17,23 @@ from splitbrain.sim.history.operations import Operation
 _MAX_UNCERTAINTY = 10_000_000
 
 
-def _reads(operations: Sequence[Operation], start: int = 0) -> list[Operation]:
+def _successful_reads(operations: Sequence[Operation], start: int = 0) -> list[Operation]:
     return [o for o in operations if o.op == "read" and o.kind == "ok" and o.start >= start]
 
 
 def _elements(read: Operation) -> tuple[Any, ...]:
-    return tuple(map(exact, read.result or ()))
+    return tuple(map(to_strict, read.result or ()))
 
 
-def _incomplete(operations: Sequence[Operation], final_from: int) -> Unknown | None:
-    answered = frozenset(o.client for o in _reads(operations, final_from))
+def _verdict_without_final_read(operations: Sequence[Operation], final_from: int) -> Unknown | None:
+    answered = frozenset(o.client for o in _successful_reads(operations, final_from))
     asked = dict.fromkeys(o.client for o in operations if o.op == "read" and o.start >= final_from)
     if missing := [client for client in asked if client not in answered]:
         return Unknown(f"the final read of {', '.join(missing)} did not succeed")
     return None if asked else Unknown("no read began long enough after the last update and fault")
 
 
-def _known(operations: Sequence[Operation]) -> dict[Any, Operation]:
+def _first_evidence_by_element(operations: Sequence[Operation]) -> dict[Any, Operation]:
     """Map each element to the first operation to complete that acknowledged or returned it."""
     known: dict[Any, Operation] = {}
     for o in sorted((o for o in operations if o.kind == "ok"), key=end_of, reverse=True):
@@ -49,16 +49,16 @@ def check_final_set(operations: Sequence[Operation], final_from: int) -> Result:
     attempts = {
         o.value: o.start for o in reversed(operations) if o.op != "read" and o.kind != "fail"
     }
-    for read in _reads(operations):
+    for read in _successful_reads(operations):
         if (found := unexpected_elements(read, _elements(read), attempts)) is not None:
             return found
-    known, final = _known(operations), _reads(operations, final_from)
+    known, final = _first_evidence_by_element(operations), _successful_reads(operations, final_from)
     for read in final:
         present = frozenset(_elements(read))
         if lost := sorted(element for element in known if element not in present):
             why = f"lost elements: the final read of {read.client} lacks {format_elements(lost)}"
             return violated(why, known[lost[0]], read)
-    if (unknown := _incomplete(operations, final_from)) is not None:
+    if (unknown := _verdict_without_final_read(operations, final_from)) is not None:
         return unknown
     if not known:
         return Unknown("no element was added")
@@ -72,8 +72,12 @@ def stable_latencies(operations: Sequence[Operation]) -> tuple[list[int], list[A
     An element is lost if that is the last read of all.
     """
     added = frozenset(o.value for o in operations if o.op != "read")
-    known = {element: o for element, o in _known(operations).items() if element in added}
-    reads = _reads(operations)
+    known = {
+        element: o
+        for element, o in _first_evidence_by_element(operations).items()
+        if element in added
+    }
+    reads = _successful_reads(operations)
     latencies, lost = [], []
     for read in reversed(reads):
         present = frozenset(_elements(read))
@@ -98,12 +102,12 @@ def check_final_counter(operations: Sequence[Operation], final_from: int) -> Res
     for amount in uncertain:
         sums |= sums << abs(amount)
     expected = str(low) if low == high else f"a sum of adds between {low} and {high}"
-    final = _reads(operations, final_from)
+    final = _successful_reads(operations, final_from)
     for read in final:
         if not (low <= read.result <= high and sums >> (read.result - low) & 1):
             why = f"the final read of {read.client} returned {read.result}; expected {expected}"
             return violated(f"wrong total: {why}", read)
-    if (unknown := _incomplete(operations, final_from)) is not None:
+    if (unknown := _verdict_without_final_read(operations, final_from)) is not None:
         return unknown
     if not acknowledged:
         return Unknown("no add succeeded")

@@ -37,7 +37,7 @@ def linearize(tasks: Sequence[Task], model: Model) -> Ok | Violated | None:
     for task in order:
         if latest is None or task.start > latest.start:
             latest = task
-        elif _deadline(task) < latest.start:
+        elif _end_or_infinity(task) < latest.start:
             why = "the reads order an operation after one that began only when it had ended"
             return violated(why, task.operation, latest.operation)
     return Ok("linearizable") if _keeps_program_order(tasks, order) else None
@@ -81,13 +81,13 @@ def _counter_order(adds: list[Task], reads: list[Task], state: int) -> list[Task
     if amount <= 0 or amount != max(amounts, default=1):
         return None
     reads = sorted(reads, key=lambda task: task.result)
-    deadlines = list(accumulate(map(_deadline, reversed(reads)), min))[::-1]
+    deadlines = list(accumulate(map(_end_or_infinity, reversed(reads)), min))[::-1]
     order: list[Task] = []
     ready: list[tuple[float, int]] = []
     invoked = 0
     for read, deadline in zip(reads, deadlines, strict=True):
         while invoked < len(adds) and adds[invoked].start <= deadline:
-            heappush(ready, (_deadline(adds[invoked]), invoked))
+            heappush(ready, (_end_or_infinity(adds[invoked]), invoked))
             invoked += 1
         while ready and state < read.result:
             order.append(adds[heappop(ready)[1]])
@@ -99,7 +99,7 @@ def _counter_order(adds: list[Task], reads: list[Task], state: int) -> list[Task
     return order + [add for add in rest if add.end is not None]
 
 
-def _deadline(task: Task) -> float:
+def _end_or_infinity(task: Task) -> float:
     return inf if task.end is None else task.end
 
 

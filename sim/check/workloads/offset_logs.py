@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any
 
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.check.workloads.reporting import end_of, violated
 from splitbrain.sim.history.operations import Operation
@@ -27,14 +27,14 @@ def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Resul
         return Unknown("a message was sent to the same key twice; messages must be unique")
     done = sorted((o for o in operations if o.kind == "ok"), key=end_of)
     sends, polls = ([o for o in done if o.op == name] for name in ("send", "poll"))
-    polled = frozenset((key, offset) for poll in polls for key, offset, _ in _entries(poll))
+    polled = frozenset((key, offset) for poll in polls for key, offset, _ in _log_entries(poll))
     unseen = [send for send in sends if (send.key, send.result) not in polled]
     logs: _Logs = {}
     for violation in chain(
         _fill_logs(logs, done, attempts),
-        _send_order(sends),
-        _poll_order(polls, logs),
-        _unseen(unseen, [poll for poll in polls if poll.start >= final_from]),
+        _check_send_order(sends),
+        _check_poll_order(polls, logs),
+        _check_unpolled_entries(unseen, [poll for poll in polls if poll.start >= final_from]),
     ):
         return violation
     if unseen:
@@ -44,12 +44,12 @@ def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Resul
     return Ok(f"all {len(sends):,} messages were polled in order", {"polls": len(polls)})
 
 
-def _entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
+def _log_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
     if o.op == "send":
         yield o.key, o.result, o.value
     elif o.op == "poll":
         for key, pairs in o.result.items():
-            yield from ((key, offset, exact(message)) for offset, message in pairs or ())
+            yield from ((key, offset, to_strict(message)) for offset, message in pairs or ())
 
 
 def _fill_logs(
@@ -58,7 +58,7 @@ def _fill_logs(
     """Record every entry in ``logs``, and yield the entries that contradict earlier ones."""
     offsets: dict[tuple[str, Any], tuple[int, Operation]] = {}
     for o in done:
-        for key, offset, message in _entries(o):
+        for key, offset, message in _log_entries(o):
             send = attempts.get((key, message))
             if send is None or send.start > end_of(o):
                 yield violated(f"unexpected message: {message!r} was not sent to key {key}", o)
@@ -74,7 +74,7 @@ def _fill_logs(
                 yield violated(f"duplicate: {why}", first, o)
 
 
-def _send_order(sends: Sequence[Operation]) -> Iterator[Violated]:
+def _check_send_order(sends: Sequence[Operation]) -> Iterator[Violated]:
     latest: dict[tuple[str, str], Operation] = {}
     for send in sends:
         before = latest.get((send.client, send.key))
@@ -84,11 +84,11 @@ def _send_order(sends: Sequence[Operation]) -> Iterator[Violated]:
         latest[send.client, send.key] = send
 
 
-def _poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Violated]:
+def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Violated]:
     ordered = {key: sorted(log) for key, log in logs.items()}
     for poll in polls:
         positions = dict(poll.value)
-        for key, offset, _ in _entries(poll):
+        for key, offset, _ in _log_entries(poll):
             position = positions.get(key, offset)
             if offset < position:
                 why = f"a poll of key {key} returned offset {offset}; expected at least {position}"
@@ -99,7 +99,9 @@ def _poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Violated]:
             positions[key] = offset + 1
 
 
-def _unseen(unseen: Sequence[Operation], final: Sequence[Operation]) -> Iterator[Violated]:
+def _check_unpolled_entries(
+    unseen: Sequence[Operation], final: Sequence[Operation]
+) -> Iterator[Violated]:
     # A server may limit the size of a reply, so only an empty one shows that it has nothing more.
     empty = {key: poll for poll in final if not any(poll.result.values()) for key in poll.value}
     for send in unseen:

@@ -22,7 +22,7 @@ def violated(why: str, *operations: Operation) -> Violated:
     )
 
 
-def invalid(operation: Operation, expected: str) -> ModelError:
+def invalid_error(operation: Operation, expected: str) -> ModelError:
     """Build the error for an operation that does not fit the workload."""
     return ModelError(f"expected {expected}, got {_describe(operation)}")
 

@@ -7,9 +7,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 from typing import Any
 
-from splitbrain.sim.check.linearizable.strict_booleans import exact
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict
 from splitbrain.sim.check.result import Unknown, Violated
-from splitbrain.sim.check.workloads.reporting import end_of, format_elements, invalid, violated
+from splitbrain.sim.check.workloads.reporting import (
+    end_of,
+    format_elements,
+    invalid_error,
+    violated,
+)
 from splitbrain.sim.history.operations import Operation
 
 
@@ -37,12 +42,12 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violat
         if end_of(read) < final.start:
             required.update(dict.fromkeys(elements, read))
     acknowledged = [o for o in adds if o.kind == "ok"]
-    required.update({exact(o.value): o for o in acknowledged if _precedes(o, final)})
+    required.update({to_strict(o.value): o for o in acknowledged if _precedes(o, final)})
     present = frozenset(_elements(final))
     if lost := [e for e in dict.fromkeys([*required, *initial]) if e not in present]:
         evidence = sorted((required[e] for e in lost if e in required), key=lambda o: o.start)
         return violated(f"lost elements: {format_elements(lost)}", *evidence[:1], final)
-    if unread := [o.value for o in acknowledged if exact(o.value) not in present]:
+    if unread := [o.value for o in acknowledged if to_strict(o.value) not in present]:
         return Unknown(
             f"no read began after the add of {format_elements(unread)}; end with a read of "
             "the set, so that lost elements can be detected"
@@ -67,12 +72,12 @@ def check_queue(
             return found
         delivered.update(elements)
     acknowledged = [o for o in enqueues if o.kind == "ok"]
-    missing = Counter([*initial, *(exact(o.value) for o in acknowledged)]) - delivered
+    missing = Counter([*initial, *(to_strict(o.value) for o in acknowledged)]) - delivered
     if not missing:
         return None
     drains = [o for o in removals if o.op == "drain"]
     due = [o for o in acknowledged if drains and _precedes(o, drains[-1])]
-    lost = Counter([*initial, *(exact(o.value) for o in due)]) - delivered
+    lost = Counter([*initial, *(to_strict(o.value) for o in due)]) - delivered
     if not drains or not lost:
         return Unknown(
             f"{format_elements(missing)} may still be in the queue; end with a drain "
@@ -85,7 +90,7 @@ def check_queue(
             "removed by an indeterminate dequeue or drain (one whose outcome is "
             "unknown), so a loss cannot be proved"
         )
-    evidence = [o for o in due if exact(o.value) in lost]
+    evidence = [o for o in due if to_strict(o.value) in lost]
     return violated(f"lost elements: {format_elements(lost)}", *evidence[:1], drains[-1])
 
 
@@ -95,8 +100,8 @@ def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated 
     for operation in operations:
         if operation.kind == "ok":
             if operation.result is None:
-                raise invalid(operation, "the operation 'generate' to return an id")
-            if (first := seen.setdefault(exact(operation.result), operation)) is not operation:
+                raise invalid_error(operation, "the operation 'generate' to return an id")
+            if (first := seen.setdefault(to_strict(operation.result), operation)) is not operation:
                 why = f"duplicate id: {format_elements([operation.result])}"
                 return violated(why, first, operation)
     return (
@@ -115,15 +120,15 @@ def _elements(operation: Operation) -> Sequence[Any]:
     if operation.result is None:
         return ()
     if operation.op == "dequeue":
-        return (exact(operation.result),)
+        return (to_strict(operation.result),)
     if not isinstance(operation.result, tuple | frozenset):
-        raise invalid(operation, f"{operation.op} to return a list or set")
-    return tuple(map(exact, operation.result))
+        raise invalid_error(operation, f"{operation.op} to return a list or set")
+    return tuple(map(to_strict, operation.result))
 
 
 def _first_attempts(updates: Sequence[Operation], initial: Iterable[Any]) -> dict[Any, float]:
     """Map each element to the earliest time at which the set or queue could contain it."""
-    starts: dict[Any, float] = {exact(o.value): o.start for o in reversed(updates)}
+    starts: dict[Any, float] = {to_strict(o.value): o.start for o in reversed(updates)}
     return starts | dict.fromkeys(initial, -inf)
 
 

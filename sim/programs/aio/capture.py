@@ -19,10 +19,10 @@ _LEVELS = {"debug": 10, "info": 20, "warning": 30, "error": 40, "none": 1000}
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield Patch(builtins, "print", _print, when=_prints_to_terminal)
+    yield Patch(builtins, "print", _capture_print, when=_prints_to_terminal)
     # Loggers belong to the real process. Their configuration must neither change nor matter.
     yield Patch(logging.Logger, "isEnabledFor", lambda h, _, level: level >= _LEVELS[h.process.log])
-    yield Patch(logging.Logger, "handle", _log)
+    yield Patch(logging.Logger, "handle", _capture_log)
     for name in ("addHandler", "removeHandler", "setLevel"):
         yield Patch(logging.Logger, name, _ignore)
     yield Patch(logging.FileHandler, "handle", _ignore)  # it may hold a real file
@@ -45,10 +45,13 @@ def _unfinished_lines(host: Host) -> dict[str, str]:
     return {}
 
 
-def _print(
+def _capture_print(
     host: Host, *values: object, sep: Any = None, end: Any = None, file: Any = None, flush: Any = 0
 ) -> None:
-    stream, unfinished = "stderr" if file is sys.stderr else "stdout", host.part(_unfinished_lines)
+    stream, unfinished = (
+        "stderr" if file is sys.stderr else "stdout",
+        host.component(_unfinished_lines),
+    )
     text = (" " if sep is None else sep).join(map(str, values)) + ("\n" if end is None else end)
     *lines, rest = (unfinished.pop(stream, "") + text).split("\n")
     if rest and (flush or len(rest) >= MAX_LINE):
@@ -59,7 +62,7 @@ def _print(
         host.output(stream, line)
 
 
-def _log(host: Host, logger: logging.Logger, record: logging.LogRecord) -> None:
+def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) -> None:
     try:
         text = record.getMessage()
     except Exception as error:  # logging never raises for a bad format
@@ -78,7 +81,7 @@ def _start_tls(host: Any, protocol: Any, transport: Any) -> None:
 def _write_tls(host: Host, protocol: Any, chunks: Any) -> None:
     chunks = list(chunks)
     if protocol._transport is not None:
-        host.label(protocol._transport, summary(b"".join(chunks)))
+        host.label_next_write(protocol._transport, summary(b"".join(chunks)))
     _TLS_WRITE.real(protocol, chunks)
 
 

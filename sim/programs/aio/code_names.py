@@ -43,7 +43,7 @@ def names_in_file(path: str, modified_ns: int) -> Names:
 def names_in(top: CodeType) -> Names:
     """Return the names in a code object and those nested in it."""
     names = Names()
-    for code in _nested(top):
+    for code in _nested_code_objects(top):
         in_function = code.co_name != "<module>"
         if in_function:
             names.used |= dict.fromkeys(code.co_names)
@@ -65,8 +65,8 @@ def names_in(top: CodeType) -> Names:
     return names
 
 
-def _nested(code: CodeType) -> Iterator[CodeType]:
+def _nested_code_objects(code: CodeType) -> Iterator[CodeType]:
     yield code
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
-            yield from _nested(constant)
+            yield from _nested_code_objects(constant)

@@ -14,7 +14,7 @@ from typing import Any
 
 from splitbrain.sim.programs.aio import capture, guards, hashing, stdlib
 from splitbrain.sim.programs.aio.patching import Patch, Patcher
-from splitbrain.sim.programs.aio.running import outside
+from splitbrain.sim.programs.aio.running import outside_simulation
 from splitbrain.sim.programs.extensions import EXTENSIONS
 
 _HEAP_GROWTH = 1.1
@@ -62,7 +62,10 @@ class Environment:
             self.patcher.redirect_aliases()
 
     def _suspend_gc(self) -> None:
-        """Leave collection to the runs, and restrict it to the objects created from now on."""
+        """Disable automatic garbage collection, and freeze the objects that already exist.
+
+        Each run collects at reproducible points instead, and those collections skip frozen objects.
+        """
         # Freezing resets the collector's counters, so it would never get to earlier runs' results.
         self._heap_blocks = self._heap_blocks or sys.getallocatedblocks()
         if sys.getallocatedblocks() >= self._heap_blocks * _HEAP_GROWTH:
@@ -90,9 +93,9 @@ def finalize(host: Any, action: Callable[[], object]) -> None:
         sys.unraisablehook = hook
 
 
-def _import(host: Any, name: str, *args: Any) -> Any:
+def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
     """Import outside the host: it happens once per process, so it must not affect the run."""
-    with outside():
+    with outside_simulation():
         host.globals.leave()
         try:
             known = name in sys.modules
@@ -105,7 +108,7 @@ def _import(host: Any, name: str, *args: Any) -> Any:
             host.globals.enter()
 
 
-_IMPORT = Patch(sys.modules["importlib._bootstrap"], "_find_and_load", _import)
+_IMPORT = Patch(sys.modules["importlib._bootstrap"], "_find_and_load", _import_outside_host)
 
 
 @cache

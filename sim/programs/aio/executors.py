@@ -26,7 +26,7 @@ class Executors:
         if getattr(pool, "_shutdown", False):
             raise RuntimeError("cannot schedule new futures after shutdown")
         if getattr(pool, "_initializer", None):
-            self._host.unmodelled("the initializer of an executor")
+            self._host.report_unmodelled("the initializer of an executor")
         future: Future[Any] = Future()
         job = future, partial(function, *args, **kwargs)
         self._waiting.setdefault(pool, deque()).append(job)
@@ -40,7 +40,7 @@ class Executors:
         elif seconds:
             self._host.refuse("time.sleep() on the event loop", "use await asyncio.sleep()")
 
-    def _delay_s(self) -> float:
+    def _draw_delay_s(self) -> float:
         return float(self._host.rng.randrange(50, 500) / 1e6)
 
     def _dispatch(self, pool: Any) -> None:
@@ -50,7 +50,7 @@ class Executors:
             if future.set_running_or_notify_cancel():
                 busy += 1
                 run = partial(self._run, pool, future, job)
-                self._host.loop.call_later(self._delay_s(), run, context=Context())
+                self._host.loop.call_later(self._draw_delay_s(), run, context=Context())
         if busy:
             self._busy[pool] = busy
         else:
@@ -64,7 +64,7 @@ class Executors:
             complete = partial(future.set_exception, error)
         finally:
             slept_s, self._slept_s = self._slept_s, None
-        self._host.loop.call_later(slept_s + self._delay_s(), self._finish, pool, complete)
+        self._host.loop.call_later(slept_s + self._draw_delay_s(), self._finish, pool, complete)
 
     def _finish(self, pool: Any, complete: Callable[[], None]) -> None:
         self._busy[pool] -= 1

@@ -38,7 +38,7 @@ from typing import Any, NamedTuple
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.programs.aio.code_names import Names, names_in, names_in_file
 from splitbrain.sim.programs.aio.hashing import number_instances
-from splitbrain.sim.programs.aio.members import CACHED_FUNCTION, functions, namespaces
+from splitbrain.sim.programs.aio.members import CACHED_FUNCTION, namespaces, unwrapped_functions
 from splitbrain.sim.programs.aio.patching import ABSENT, Patcher
 
 
@@ -69,7 +69,7 @@ class Variable(NamedTuple):
     set: Callable[[Any], None]
 
 
-def _variable(label: str, owner: Any, name: str) -> Variable:
+def _make_variable(label: str, owner: Any, name: str) -> Variable:
     base: Any = type(owner)
     if isinstance(owner, type):  # bypass metaclasses, except those written in C, such as ctypes'
         setters = ((cls, vars(cls).get("__setattr__")) for cls in base.__mro__)
@@ -114,8 +114,8 @@ class GlobalVariables:
         self, root: str, isolate: tuple[str, ...], share: tuple[str, ...], patcher: Patcher
     ) -> None:
         self.patcher = patcher
-        self.found = [_variable("os.environ", os.environ, "_data")]
-        self.found += [_variable(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)]
+        self.found = [_make_variable("os.environ", os.environ, "_data")]
+        self.found += [_make_variable(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)]
         self.uncopied: dict[str, None] = {}  # stateful objects of packages that are not isolated
         file, package = getattr(sys.modules.get(root), "__file__", None), root.partition(".")[0]
         if file and not _is_user_file(file) and package != "splitbrain":  # an installed program
@@ -175,48 +175,48 @@ class GlobalVariables:
         if len(self._modules) > before:  # new code may use variables of the earlier modules
             assigned = {name for target, name in self._names.assigned if target}
             for name in filter(self.isolates, self._modules):
-                self._scan(sys.modules[name], self._modules[name], assigned)
+                self._scan_module(sys.modules[name], self._modules[name], assigned)
 
-    def _scan(self, module: ModuleType, own: Names, assigned: set[str]) -> None:
+    def _scan_module(self, module: ModuleType, own: Names, assigned: set[str]) -> None:
         for owner in namespaces(module, module.__name__):
             label = module.__name__ if owner is module else f"{module.__name__}.{owner.__name__}"
             short = owner.__name__.rpartition(".")[2]
             for target, name in self._names.assigned:
                 local = ("",) if owner is module else ("cls", "__class__")
                 if target == short or (target in local and (target, name) in own.assigned):
-                    self._include(f"{label}.{name}", owner, name)
+                    self._include_variable(f"{label}.{name}", owner, name)
             for name, value in list(vars(owner).items()):
-                for function in functions(value):
+                for function in unwrapped_functions(value):
                     if self.isolates(function.__module__):
                         self._scan_function(f"{label}.{name}", function)
                 if name == "_fields_" or (name.startswith("__") and name.endswith("__")):
                     continue  # ctypes forbids assigning _fields_ again
                 rebound = name in assigned and not hasattr(type(value), "__get__")
                 if name in self._names.used and (rebound or self.needs_copy(value)):
-                    self._include(f"{label}.{name}", owner, name)
+                    self._include_variable(f"{label}.{name}", owner, name)
                 if name in self._names.used and _is_container(value) and not self.needs_copy(value):
-                    self._note_uncopied(f"{label}.{name}")
+                    self._record_uncopied(f"{label}.{name}")
             if owner is not module:
                 number_instances(owner, self.patcher)
 
     def _scan_function(self, label: str, function: FunctionType) -> None:
         defaults = *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()
         if self.needs_copy(defaults):
-            self._include(label, function, "__defaults__")
-            self._include(label, function, "__kwdefaults__")
+            self._include_variable(label, function, "__defaults__")
+            self._include_variable(label, function, "__kwdefaults__")
         for cell in function.__closure__ or ():
             with suppress(ValueError):  # an empty cell
                 value = cell.cell_contents
                 ours = self.isolates(function.__globals__.get("__name__"))
                 if ours and (value is None or type(value) in (int, bool) or self.needs_copy(value)):
-                    self._include(label, cell, "cell_contents")
+                    self._include_variable(label, cell, "cell_contents")
 
-    def _include(self, label: str, owner: object, name: str) -> None:
+    def _include_variable(self, label: str, owner: object, name: str) -> None:
         if (id(owner), name) not in self._known and not f"{label}.".startswith(self._share):
             self._known[id(owner), name] = None
-            self.found.append(_variable(label, owner, name))
+            self.found.append(_make_variable(label, owner, name))
 
-    def _note_uncopied(self, label: str) -> None:
+    def _record_uncopied(self, label: str) -> None:
         if not f"{label}.".startswith(self._share):
             self.uncopied[label] = None
 
@@ -238,6 +238,6 @@ def _names_of(module: ModuleType) -> Names:
         for value in list(vars(owner).values()):
             origin = "__name__" if isinstance(value, ModuleType) else "__module__"
             names.imports[str(getattr(value, origin, None))] = None
-            for function in functions(value):
+            for function in unwrapped_functions(value):
                 names.update(names_in(function.__code__))
     return names

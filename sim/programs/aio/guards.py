@@ -17,7 +17,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any
 
 from splitbrain.sim.programs.aio.patching import Patch
-from splitbrain.sim.programs.aio.running import outside, running
+from splitbrain.sim.programs.aio.running import outside_simulation, running
 
 _THREAD = "a thread", "use a task, or asyncio.to_thread() for a job that ends"
 _PROCESS = "a subprocess", "run it as another node, or replace it with a fake"
@@ -55,15 +55,15 @@ def audit(event: str, args: tuple[Any, ...], events: Any = _EVENTS, thread: Any 
         running.host.refuse(f"{what} ({event})", instead)
 
 
-def _refusal(owner: Any, name: str, what: str, instead: str) -> Patch:
+def _refusing_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
     return Patch(owner, name, lambda host, /, *args, **kwargs: host.refuse(what, instead))
 
 
-def exemption(owner: Any, name: str) -> Patch:
+def exempting_patch(owner: Any, name: str) -> Patch:
     """Build a patch that runs the real function with all patches and guards suspended."""
 
     def call(host: Any, /, *args: Any, **kwargs: Any) -> Any:
-        with outside():
+        with outside_simulation():
             return patch.real(*args, **kwargs)
 
     patch = Patch(owner, name, call)
@@ -72,31 +72,35 @@ def exemption(owner: Any, name: str) -> Patch:
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield _refusal(threading.Thread, "start", *_THREAD)
-    yield _refusal(_thread, "start_new_thread", *_THREAD)
-    yield _refusal(threading.Condition, "wait", "waiting for a thread", "await an asyncio object")
-    yield _refusal(subprocess.Popen, "__init__", *_PROCESS)
-    yield _refusal(BaseProcess, "start", *_PROCESS)
+    yield _refusing_patch(threading.Thread, "start", *_THREAD)
+    yield _refusing_patch(_thread, "start_new_thread", *_THREAD)
+    yield _refusing_patch(
+        threading.Condition, "wait", "waiting for a thread", "await an asyncio object"
+    )
+    yield _refusing_patch(subprocess.Popen, "__init__", *_PROCESS)
+    yield _refusing_patch(BaseProcess, "start", *_PROCESS)
     for name in ("subprocess_exec", "subprocess_shell"):
-        yield _refusal(asyncio.BaseEventLoop, name, *_PROCESS)
+        yield _refusing_patch(asyncio.BaseEventLoop, name, *_PROCESS)
     second_loop = "running another event loop", "await the program's main coroutine instead"
-    yield _refusal(asyncio, "new_event_loop", *second_loop)
-    yield _refusal(asyncio, "run", *second_loop)
-    yield _refusal(asyncio.BaseEventLoop, "_check_running", *second_loop)
+    yield _refusing_patch(asyncio, "new_event_loop", *second_loop)
+    yield _refusing_patch(asyncio, "run", *second_loop)
+    yield _refusing_patch(asyncio.BaseEventLoop, "_check_running", *second_loop)
     for name in ("create_unix_connection", "create_unix_server"):
-        yield _refusal(asyncio.AbstractEventLoop, name, "a Unix socket", "use TCP on localhost")
+        yield _refusing_patch(
+            asyncio.AbstractEventLoop, name, "a Unix socket", "use TCP on localhost"
+        )
     for name in ("connect_read_pipe", "connect_write_pipe"):
-        yield _refusal(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
-    yield _refusal(socket, "socketpair", "socketpair()", "use TCP on localhost")
+        yield _refusing_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
+    yield _refusing_patch(socket, "socketpair", "socketpair()", "use TCP on localhost")
     for name in ("send", "sendall", "sendfile", "recv", "recv_into", "recvfrom", "accept"):
-        yield _refusal(socket.socket, name, *_SOCKET)
+        yield _refusing_patch(socket.socket, name, *_SOCKET)
     polling = "use the event loop, select.select() or select.poll()"
-    yield _refusal(selectors.DefaultSelector, "__init__", "a selector of one's own", polling)
+    yield _refusing_patch(selectors.DefaultSelector, "__init__", "a selector of one's own", polling)
     for name in ("_exit", "abort"):
-        yield _refusal(os, name, f"os.{name}()", "raise an exception, or use a crash fault")
-    yield _refusal(builtins, "input", "input()", "pass the value as a parameter")
+        yield _refusing_patch(os, name, f"os.{name}()", "raise an exception, or use a crash fault")
+    yield _refusing_patch(builtins, "input", "input()", "pass the value as a parameter")
     # A debugger stops inside a host, and needs the real terminal, clock and sockets.
     for name in ("__init__", "interaction"):
-        yield exemption(import_module("pdb").Pdb, name)
+        yield exempting_patch(import_module("pdb").Pdb, name)
     if pydevd := sys.modules.get("pydevd"):
-        yield exemption(pydevd.PyDB, "do_wait_suspend")
+        yield exempting_patch(pydevd.PyDB, "do_wait_suspend")

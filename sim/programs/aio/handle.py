@@ -25,17 +25,17 @@ class RecordedCall:
     value: Any
 
 
-def invocations(host: Host) -> dict[int, asyncio.Future[int]]:
+def new_invocation_table(host: Host) -> dict[int, asyncio.Future[int]]:
     """Create a host's table of the calls that await their operation id, by ``id(call)``."""
     return {}
 
 
-def frozen(value: Any) -> Any:
+def frozen_copy(value: Any) -> Any:
     """Copy JSON-like data into immutable values, so that the history cannot change afterwards."""
     if isinstance(value, list | tuple):
-        return tuple(map(frozen, value))
+        return tuple(map(frozen_copy, value))
     if isinstance(value, Mapping):
-        return Map({key: frozen(item) for key, item in value.items()})
+        return Map({key: frozen_copy(item) for key, item in value.items()})
     if isinstance(value, set | bytearray):
         return frozenset(value) if isinstance(value, set) else bytes(value)
     try:
@@ -59,7 +59,7 @@ async def outcome_of(call: Awaitable[Any], timeout: float | None = None) -> Outc
             raise
         return info("timeout" if isinstance(error, TimeoutError) else type(error).__name__)
     outcome = result if isinstance(result, Outcome) else ok(result)
-    return Outcome(outcome.kind, frozen(outcome.value))
+    return Outcome(outcome.kind, frozen_copy(outcome.value))
 
 
 class NodeHandle:
@@ -132,7 +132,7 @@ class NodeHandle:
             return await outcome_of(call, timeout)
         host, outcome, number = self._host, info("interrupted"), None
         try:
-            number = await self._invoke(RecordedCall(op, frozen(key), frozen(value)))
+            number = await self._invoke(RecordedCall(op, frozen_copy(key), frozen_copy(value)))
             outcome = await outcome_of(call, timeout)
         finally:
             if number is None and iscoroutine(call):
@@ -144,7 +144,7 @@ class NodeHandle:
     def _invoke(self, call: RecordedCall) -> asyncio.Future[int]:
         """Invoke the operation in a step of its own, as the readers of traces expect."""
         host, node = self._host, self._host.machine.node
-        future = host.part(invocations)[id(call)] = host.loop.create_future()
+        future = host.component(new_invocation_table)[id(call)] = host.loop.create_future()
 
         def invoke(cause: int) -> None:
             if host.alive:

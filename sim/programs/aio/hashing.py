@@ -18,15 +18,15 @@ ASYNCIO_CLASSES = (
 _numbers: dict[int, tuple[int, object]] = {}  # by id, since an attribute would show in vars()
 
 
-def _hash(instance: object) -> int:
+def _reproducible_hash(instance: object) -> int:
     if entry := _numbers.get(id(instance)):
         return entry[0]
-    return int(_own_hash(type(instance))(instance))
+    return int(_has_own_hash(type(instance))(instance))
 
 
-def _own_hash(cls: type) -> Any:
-    methods = (vars(base).get("__hash__", _hash) for base in cls.__mro__)
-    return next(method for method in methods if method is not _hash)
+def _has_own_hash(cls: type) -> Any:
+    methods = (vars(base).get("__hash__", _reproducible_hash) for base in cls.__mro__)
+    return next(method for method in methods if method is not _reproducible_hash)
 
 
 def number_instances(cls: Any, patcher: Patcher) -> None:
@@ -39,10 +39,10 @@ def number_instances(cls: Any, patcher: Patcher) -> None:
     def numbering_init(self: object, /, *args: Any, **kwargs: Any) -> None:
         host, key, kind = running.host, id(self), type(self)
         new = host is not None and key not in _numbers and kind.__weakrefoffset__
-        if new and _own_hash(kind) is object.__hash__:
+        if new and _has_own_hash(kind) is object.__hash__:
             forget = _numbers.pop
             _numbers[key] = next(host.loop.numbers), weakref.ref(self, lambda _: forget(key))
         init(self, *args, **kwargs)
 
     patcher.replace(cls, "__init__", numbering_init)
-    patcher.replace(cls, "__hash__", _hash)
+    patcher.replace(cls, "__hash__", _reproducible_hash)

@@ -18,7 +18,7 @@ from splitbrain.sim.programs.aio.clock import Clock
 from splitbrain.sim.programs.aio.loop import Loop
 from splitbrain.sim.programs.aio.module_state import ModuleState
 from splitbrain.sim.programs.aio.net import Net
-from splitbrain.sim.programs.aio.running import Halt, NotSimulatedError, outside, running
+from splitbrain.sim.programs.aio.running import Halt, NotSimulatedError, outside_simulation, running
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.output import Output
 
@@ -70,7 +70,7 @@ class Host:
         self._fields: dict[str, object] = {}
         self._parts: dict[object, object] = {}
 
-    def part(self, create: Callable[[Host], T]) -> T:
+    def component(self, create: Callable[[Host], T]) -> T:
         """Return this incarnation's one result of ``create``."""
         if create not in self._parts:
             self._parts[create] = create(self)
@@ -96,12 +96,12 @@ class Host:
         finally:
             running.host = outer
             try:
-                self._leave(loop, task, hooks, nested)
+                self._restore_context(loop, task, hooks, nested)
             except BaseException:  # Ctrl-C or the watchdog: the caller still needs its own state
-                self._leave(loop, task, hooks, nested)
+                self._restore_context(loop, task, hooks, nested)
                 raise
 
-    def _leave(self, loop: Any, task: Any, hooks: Any, nested: bool) -> None:
+    def _restore_context(self, loop: Any, task: Any, hooks: Any, nested: bool) -> None:
         if not nested:
             self.globals.leave()
         _set_running_loop(loop)
@@ -124,14 +124,14 @@ class Host:
             self.restore_fields()
         if isinstance(error := self._failure, NotSimulatedError):  # this is no verdict
             place = error_location(error)
-            raise self.machine.node.trouble(CannotRun, str(error), None, place) from error
+            raise self.machine.node.run_error(CannotRun, str(error), None, place) from error
         if self._failure is not None:
             raise self._failure
         if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
             self.wake_us = due_us
             late_us = 1 + int(self.rng.random() * self.process.lateness_us)
             ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
-        self.machine.world.count_work(1)
+        self.machine.world.collect_garbage_if_due(1)
 
     def _run(self, event: Callable[..., object], args: tuple[Any, ...]) -> int | None:
         event(*args)
@@ -140,7 +140,7 @@ class Host:
             self.process.probe(self.app)
         return due_us
 
-    def woken(self) -> None:
+    def clear_wake_timer(self) -> None:
         """Note that the `Wake` timer is no longer set."""
         self.wake_us = None
 
@@ -172,7 +172,7 @@ class Host:
     def observe(self, observation: object) -> None:
         """Emit an observation."""
         if self.ctx is not None:
-            with outside():
+            with outside_simulation():
                 try:
                     self.ctx.observe(observation)
                 except Exception as error:  # the program must not swallow a checker's error
@@ -183,7 +183,7 @@ class Host:
         text = _ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
         self.observe(Output(stream, text))
 
-    def label(self, transport: Any, text: str) -> None:
+    def label_next_write(self, transport: Any, text: str) -> None:
         """Describe the transport's next write in the trace, unless it has a description already."""
         wrapper = transport.get_extra_info("socket")
         if wrapper is not None and (sock := self.net.sockets.get(wrapper.fileno())):
@@ -200,7 +200,7 @@ class Host:
     def _unwind(self) -> NoReturn:
         raise Halt
 
-    def unhandled(self, error: BaseException, *, fatal: bool) -> None:
+    def report_unhandled(self, error: BaseException, *, fatal: bool) -> None:
         """Report an exception that no task or callback has handled."""
         if fatal and self.process.unhandled == "fail":
             error.add_note("No task handled this. To continue, set the parameter `unhandled: log`.")
@@ -208,7 +208,7 @@ class Host:
         else:
             self.output("log", f"ERROR asyncio: unhandled {describe_exception(error)}")
 
-    def unmodelled(self, what: str) -> None:
+    def report_unmodelled(self, what: str) -> None:
         """Report, once per run, an option that the simulation ignores."""
         reported = self.machine.world.unmodelled
         if self.alive and what not in reported:
@@ -241,7 +241,7 @@ class Host:
             if getattr(self.process, name) is not value:
                 setattr(self.process, name, value)
 
-    def halt(self, restart_us: int | None = None) -> NoReturn:
+    def crash_mid_step(self, restart_us: int | None = None) -> NoReturn:
         """Crash in the middle of a step. Unless a fault is the cause, restart after the delay."""
         if self.alive:
             self.alive, self.ctx = False, None

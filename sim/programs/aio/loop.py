@@ -113,7 +113,7 @@ class Loop(_Base):  # type: ignore[misc]
         return task
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> Any:
-        job = self.host.part(Executors).submit(executor or self._default_executor, func, *args)
+        job = self.host.component(Executors).submit(executor or self._default_executor, func, *args)
         future = asyncio.wrap_future(job, loop=self)
         future.add_done_callback(self.future_ended)
         return future
@@ -148,7 +148,7 @@ class Loop(_Base):  # type: ignore[misc]
     def _report_failure(self, task: Any) -> None:
         if task._log_traceback and self.host.alive:
             task._log_traceback = False
-            self.host.unhandled(task._exception, fatal=is_programming_error(task._exception))
+            self.host.report_unhandled(task._exception, fatal=is_programming_error(task._exception))
         self._watched.pop(id(task), None)
 
     def unretrieved_error(self) -> BaseException | None:
@@ -173,7 +173,7 @@ class Loop(_Base):  # type: ignore[misc]
                 type(context.get("future")) in (Future, asyncio.Future)
                 and not is_programming_error(error)
             )
-            self.host.unhandled(error, fatal=not routine)
+            self.host.report_unhandled(error, fatal=not routine)
 
     def run_cleanup(self, action: Callable[[], object]) -> None:
         """Run finalizers as if in a task, and drop whatever they schedule.

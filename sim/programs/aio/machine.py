@@ -30,9 +30,9 @@ class Machine:
 
     def __init__(self, node: Node) -> None:
         self.node, self.rng = node, node.rng
-        self.world = node.cluster.shared(World)
+        self.world = node.cluster.shared_state(World)
         self.variables = self.world.variables_of(node.process)
-        self.app_usage = node.cluster.shared(AppUsage)
+        self.app_usage = node.cluster.shared_state(AppUsage)
         self.host: Host | None = None
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
@@ -45,13 +45,13 @@ class Machine:
             for callback in original.on_twin:
                 callback(self)
 
-    def part(self, create: Callable[[Machine], T]) -> T:
+    def component(self, create: Callable[[Machine], T]) -> T:
         """Return this machine's one result of ``create``."""
         if create not in self._parts:
             self._parts[create] = create(self)
         return cast(T, self._parts[create])
 
-    def note(self, text: str) -> None:
+    def add_crash_note(self, text: str) -> None:
         """Add a line to the trace of a crash. Call this from an ``on_crash`` callback."""
         self._notes.append(text)
 
@@ -79,7 +79,7 @@ class Machine:
         while self._notes:
             ctx.observe(Output("simulator", self._notes.pop(0)))
         self.close()
-        self.world.count_work(_CRASH_WORK)
+        self.world.collect_garbage_if_due(_CRASH_WORK)
 
     def crash_soon(self, host: Host, restart_us: int | None) -> None:
         """Crash the node after the current step, unless a fault has done so by then."""

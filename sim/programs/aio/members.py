@@ -23,7 +23,7 @@ def namespaces(owner: Any, module: str) -> Iterator[Any]:
             yield from namespaces(value, module)
 
 
-def functions(value: Any) -> Iterator[FunctionType]:
+def unwrapped_functions(value: Any) -> Iterator[FunctionType]:
     """Yield a function and those that it decorates; nothing for any other value."""
     seen = []
     while type(value) in (FunctionType, staticmethod, classmethod, CACHED_FUNCTION):

@@ -22,7 +22,7 @@ from splitbrain.sim.programs.aio.global_variables import (
 from splitbrain.sim.programs.aio.members import CACHED_FUNCTION
 
 
-def _shell(cls: type) -> object:
+def _empty_instance(cls: type) -> object:
     """Create an empty instance of a singleton or proxy class, which ``deepcopy`` mishandles."""
     if cls.__dictoffset__ and (
         isinstance(cls.__new__, FunctionType) or hasattr(cls, "__getattr__")
@@ -59,10 +59,12 @@ class ModuleState:
         """Put the host's values in place."""
         found = self._variables.found
         if len(found) > len(self._values):
-            self._values += [self._copy(variable) for variable in found[len(self._values) :]]
+            self._values += [
+                self._copy_variable(variable) for variable in found[len(self._values) :]
+            ]
             self._redirect_attributes()
             for name in self._variables.uncopied:
-                self._report(name)
+                self._report_uncopyable(name)
         values, originals = self._values, self.originals
         for index in range(len(originals), len(values)):
             _, get, store = found[index]
@@ -95,23 +97,23 @@ class ModuleState:
                 items = copy if cls is dict else vars(copy)
                 items.update({key: redirected(value) for key, value in items.items()})
 
-    def _report(self, name: str) -> None:
+    def _report_uncopyable(self, name: str) -> None:
         advice = "create it in the node's function, or list it in the parameter `share`"
         self._host.machine.world.unmodelled[f"a copy of {name} for each node ({advice})"] = None
 
-    def _copy(self, variable: Variable) -> Any:
+    def _copy_variable(self, variable: Variable) -> Any:
         value = variable.get()
         if variable.name == "os.environ":
             return dict(value)
         try:
-            for original, shell in self._prepare(value, variable.name):
+            for original, shell in self._prepare_memo(value, variable.name):
                 vars(shell).update(deepcopy(vars(original), self._copies))
             return deepcopy(value, self._copies)
         except Exception:  # a user's class may fail in any way
-            self._report(variable.name)
+            self._report_uncopyable(variable.name)
             return value
 
-    def _prepare(self, root: object, name: str) -> list[tuple[object, object]]:
+    def _prepare_memo(self, root: object, name: str) -> list[tuple[object, object]]:
         """Enter in the memo all that ``deepcopy`` must share or cannot copy.
 
         Return the objects whose copies are still empty, with those copies.
@@ -124,16 +126,16 @@ class ModuleState:
             seen.add(id(value))
             if not self._variables.needs_copy(value):
                 self._copies[id(value)] = value
-            elif (substitute := self._substitute(value, name)) is not None:
+            elif (substitute := self._substitute_uncopyable(value, name)) is not None:
                 self._copies[id(value)] = substitute
             else:
                 pending += gc.get_referents(value)
-                if (shell := _shell(type(value))) is not None:
+                if (shell := _empty_instance(type(value))) is not None:
                     self._copies[id(value)] = shell
                     shells.append((value, shell))
         return shells
 
-    def _substitute(self, value: Any, name: str) -> Any:
+    def _substitute_uncopyable(self, value: Any, name: str) -> Any:
         cls = type(value)
         if cls is CACHED_FUNCTION:
             return lru_cache(**value.cache_parameters())(value.__wrapped__)

@@ -112,7 +112,7 @@ class Net:
         if body is None:
             return
         if type(packet) is Udp:
-            self._datagram(src, packet.port, *body)
+            self._deliver_datagram(src, packet.port, *body)
             return
         kind, sender, receiver, port, seq, ack, data = body
         connection = self.connections.get(receiver)
@@ -120,11 +120,11 @@ class Net:
             connection.peer_id = sender
             connection.arrive(kind, seq, ack, data)
             return
-        listener = self._reachable(src, socket.SOCK_STREAM, packet.port)
+        listener = self._reachable_socket(src, socket.SOCK_STREAM, packet.port)
         if kind == "syn" and listener is not None and listener.listening:
             if sender not in self.accepted:
                 self.accepted[sender] = Connection(self, packet.port, src, port, sender)
-                listener.expect(self.accepted[sender])
+                listener.queue_after_handshake(self.accepted[sender])
         elif kind not in ("rst", "ack") and not self._is_shared_with_twin(receiver):
             reset = TcpControl(port, "rst")
             attach_body(reset, ("rst", receiver, sender, packet.port, UNNUMBERED, 0, b""))
@@ -143,15 +143,15 @@ class Net:
                 )
         return False
 
-    def _reachable(self, src: str, kind: int, port: int) -> Any:
+    def _reachable_socket(self, src: str, kind: int, port: int) -> Any:
         sock = self.bound.get((kind, port))
         hidden = sock is not None and sock.ip.startswith("127.") and src != self.host.name
         return None if hidden else sock
 
-    def _datagram(
+    def _deliver_datagram(
         self, src: str, port: int, sender: tuple[str, int], data: bytes | None, connected: bool
     ) -> None:
-        if (sock := self._reachable(src, socket.SOCK_DGRAM, port)) and sock.accepts(sender):
+        if (sock := self._reachable_socket(src, socket.SOCK_DGRAM, port)) and sock.accepts(sender):
             sock.arrive(sender, data)
         elif connected:  # other sockets ignore ICMP errors
             error = Udp(sender[1], "(port unreachable)")

@@ -12,7 +12,7 @@ from operator import is_
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType, ModuleType
 from typing import Any
 
-from splitbrain.sim.programs.aio.members import functions, namespaces
+from splitbrain.sim.programs.aio.members import namespaces, unwrapped_functions
 from splitbrain.sim.programs.aio.running import running
 
 ABSENT: Any = object()
@@ -129,10 +129,10 @@ class Patcher:
                 known = self._aliases[name] = _Aliases(name, module)
             if known.refresh(len(self.replacements)) and not _keeps_originals(name):
                 # References that are redirected at the moment would not be found again.
-                for owner, key in self._references(name, module):
+                for owner, key in self._find_references(name, module):
                     known.places[id(owner), key] = owner, key
             for owner, key in known.places.values():
-                old = _read(owner, key)
+                old = _read_attribute(owner, key)
                 if (new := self._redirected_in(owner, old)) is not old:
                     self.replace(owner, key, new)
 
@@ -155,20 +155,20 @@ class Patcher:
             return value
         return dict(zip(value, new, strict=True)) if isinstance(value, dict) else new
 
-    def _references(self, name: str, module: ModuleType) -> Iterator[tuple[Any, str]]:
+    def _find_references(self, name: str, module: ModuleType) -> Iterator[tuple[Any, str]]:
         """Search globals, and in libraries also class attributes, defaults and field factories."""
         library = name.partition(".")[0] not in sys.stdlib_module_names
         for owner in namespaces(module, module.__name__) if library else (module,):
             for key, value in list(vars(owner).items()):
                 if self.redirected(value) is not value:
                     yield owner, key
-                for function in functions(value) if library else ():
+                for function in unwrapped_functions(value) if library else ():
                     if function.__globals__ is not vars(module):
                         continue
                     places: list[tuple[Any, str]] = [(function, one) for one in _DEFAULTS]
                     places += [(cell, "cell_contents") for cell in function.__closure__ or ()]
                     for place in places:
-                        if self._redirected_in(place[0], old := _read(*place)) is not old:
+                        if self._redirected_in(place[0], old := _read_attribute(*place)) is not old:
                             yield place
 
     def revert(self) -> None:
@@ -176,7 +176,7 @@ class Patcher:
         self.replacements.clear()
         while self._undo:
             owner, name, old, new = self._undo[-1]
-            if _read(owner, name) is new:
+            if _read_attribute(owner, name) is new:
                 if old is ABSENT:
                     delattr(owner, name)
                 else:
@@ -185,11 +185,11 @@ class Patcher:
 
     def replace(self, owner: Any, name: str, new: Any) -> None:
         """Set an attribute until `revert`."""
-        self._undo.append((owner, name, _read(owner, name), new))
+        self._undo.append((owner, name, _read_attribute(owner, name), new))
         setattr(owner, name, new)
 
 
-def _read(owner: Any, name: str) -> Any:
+def _read_attribute(owner: Any, name: str) -> Any:
     if type(owner) not in (FunctionType, CellType):
         return vars(owner).get(name, ABSENT)
     try:

@@ -21,7 +21,7 @@ class Selector(selectors._BaseSelectorImpl):
 
     def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
         key = super().register(fileobj, events, data)
-        self._net.active[key.fd] = _socket(self._net.host, key.fd)
+        self._net.active[key.fd] = _simulated_socket(self._net.host, key.fd)
         return key
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
@@ -40,7 +40,7 @@ def _descriptor(file: Any) -> int:
     return file if isinstance(file, int) else int(file.fileno())
 
 
-def _socket(host: Any, file: Any) -> Any:
+def _simulated_socket(host: Any, file: Any) -> Any:
     return host.net.sockets.get(_descriptor(file)) or host.refuse(
         "waiting for a pipe, a terminal or a real socket", "use a socket that the node creates"
     )
@@ -50,8 +50,8 @@ def select_sockets(
     host: Any, readers: Any, writers: Any, errors: Any, timeout: float | None = None
 ) -> tuple[list[Any], list[Any], list[Any]]:
     """Simulate ``select.select``."""
-    readable = [one for one in readers if _socket(host, one).events() & EVENT_READ]
-    writable = [one for one in writers if _socket(host, one).events() & EVENT_WRITE]
+    readable = [one for one in readers if _simulated_socket(host, one).events() & EVENT_READ]
+    writable = [one for one in writers if _simulated_socket(host, one).events() & EVENT_WRITE]
     if not readable and not writable and timeout != 0:
         host.refuse("a blocking select()", _INSTEAD)
     return readable, writable, []
@@ -65,7 +65,7 @@ class Poll:
         self._masks: dict[int, int] = {}
 
     def register(self, file: Any, mask: int = -1) -> None:
-        self._masks[_socket(self._host, file).fd] = mask
+        self._masks[_simulated_socket(self._host, file).fd] = mask
 
     modify = register
 
@@ -73,12 +73,14 @@ class Poll:
         del self._masks[_descriptor(file)]
 
     def poll(self, timeout: float | None = None) -> list[tuple[int, int]]:
-        ready = [(fd, got) for fd, mask in self._masks.items() if (got := self._events(fd, mask))]
+        ready = [
+            (fd, got) for fd, mask in self._masks.items() if (got := self._ready_events(fd, mask))
+        ]
         if not ready and timeout != 0:
             self._host.refuse("a blocking poll()", _INSTEAD)
         return ready
 
-    def _events(self, fd: int, mask: int) -> int:
+    def _ready_events(self, fd: int, mask: int) -> int:
         sock = self._host.net.sockets.get(fd)
         if sock is None:
             return select.POLLNVAL

@@ -22,7 +22,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.spec import spec_of
-from splitbrain.sim.programs.aio.handle import NodeHandle, RecordedCall, invocations
+from splitbrain.sim.programs.aio.handle import NodeHandle, RecordedCall, new_invocation_table
 from splitbrain.sim.programs.aio.host import Host, Wake
 from splitbrain.sim.programs.aio.machine import Machine, Shutdown
 from splitbrain.sim.programs.aio.packets import Packet, Tcp, TcpControl, Udp
@@ -90,7 +90,7 @@ class AsyncioProcess(_HostSlot):
 
     async def _start(self, host: Host) -> None:
         await asyncio.sleep(int(host.rng.random() * self.boot_us) / 1e6)
-        await self.main(host.part(NodeHandle))
+        await self.main(host.component(NodeHandle))
 
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:
@@ -99,7 +99,7 @@ class AsyncioProcess(_HostSlot):
 
     @on_timer(Wake)
     def _wake(self, ctx: Context, timer: Wake) -> None:
-        self._host.step(ctx, self._host.woken)
+        self._host.step(ctx, self._host.clear_wake_timer)
 
     @on_timer(Shutdown)
     def _shut_down(self, ctx: Context, timer: Shutdown) -> None:
@@ -107,7 +107,7 @@ class AsyncioProcess(_HostSlot):
 
     @on_operation(RecordedCall)
     def _begin_operation(self, ctx: Context, number: int, call: RecordedCall) -> None:
-        future = self._host.part(invocations).pop(id(call), None)
+        future = self._host.component(new_invocation_table).pop(id(call), None)
         if future is None:
             raise ProtocolError("only node.record() can invoke a RecordedCall, not a workload")
         if future.cancelled():

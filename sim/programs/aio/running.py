@@ -30,7 +30,7 @@ def os_error(number: int) -> OSError:
 
 
 @contextmanager
-def outside() -> Iterator[None]:
+def outside_simulation() -> Iterator[None]:
     """Suspend all patches and guards within the context."""
     host, running.host = running.host, None
     try:

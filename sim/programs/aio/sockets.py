@@ -75,7 +75,7 @@ class Socket(ABC):
         if (level, option) == (socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP):
             self.net.host.refuse("IP multicast", "use broadcast, or send to each peer")
         if (level, option) == (socket.IPPROTO_TCP, getattr(socket, "TCP_USER_TIMEOUT", None)):
-            self.net.host.unmodelled("the socket option TCP_USER_TIMEOUT")
+            self.net.host.report_unmodelled("the socket option TCP_USER_TIMEOUT")
         self.options[level, option] = value
 
     def getsockopt(self, level: int, option: int, size: int = 0) -> Any:
@@ -108,7 +108,7 @@ class Socket(ABC):
     def connect(self, address: Address) -> None:
         self._check_open()
         ip = self.net.resolve(address[0])
-        self.ip, self.peer = self._source(ip)[0], (ip, address[1])
+        self.ip, self.peer = self._source_address(ip)[0], (ip, address[1])
 
     def connect_ex(self, address: Address) -> int:
         try:
@@ -152,10 +152,10 @@ class Socket(ABC):
     def _release(self) -> None:
         self.queue.clear()
 
-    def _activate(self) -> None:
+    def _mark_active(self) -> None:
         self.net.active[self.fd] = self
 
-    def _source(self, destination: str) -> Address:
+    def _source_address(self, destination: str) -> Address:
         if not self.port:
             self.port = self.net.bind(self, 0)
         if self.ip != ANY:
@@ -198,7 +198,7 @@ class UdpSocket(Socket):
         else:
             raise os_error(errno.EACCES)
         packet, self.label = Udp(port, self.label or summary(data)), ""
-        attach_body(packet, (self._source(name), data, self.peer is not None))
+        attach_body(packet, (self._source_address(name), data, self.peer is not None))
         for node in nodes:
             net.send(node, packet)
         return len(data)
@@ -232,7 +232,7 @@ class UdpSocket(Socket):
             self._error = errno.ECONNREFUSED
         elif len(self.queue) < _MAX_QUEUED:
             self.queue.append((data, sender))
-        self._activate()
+        self._mark_active()
 
     def events(self) -> int:
         return EVENT_WRITE | (EVENT_READ if self.queue or self._error else 0)
@@ -251,10 +251,10 @@ class TcpSocket(Socket):
 
     def listen(self, backlog: int = 0) -> None:
         self._check_open()
-        self._source(ANY)
+        self._source_address(ANY)
         self.listening = True
 
-    def expect(self, connection: Connection) -> None:
+    def queue_after_handshake(self, connection: Connection) -> None:
         """Queue an incoming connection once its handshake completes."""
         connection.changed = partial(self._handshake_ended, connection)
 
@@ -264,7 +264,7 @@ class TcpSocket(Socket):
             connection.reset()
         elif not connection.ended:
             self.queue.append(connection)
-            self._activate()
+            self._mark_active()
 
     def accept(self) -> tuple[TcpSocket, Address]:
         self._check_open()
@@ -275,7 +275,7 @@ class TcpSocket(Socket):
         connection, sock = self.queue.popleft(), TcpSocket(self.net, self.proto)
         local = connection.peer == self.net.host.name and self.ip != self.net.ip
         ip = LOOPBACK if local else self.net.world.ip_of(connection.peer)
-        (sock.ip, sock.port), sock.peer = self._source(ip), (ip, connection.peer_port)
+        (sock.ip, sock.port), sock.peer = self._source_address(ip), (ip, connection.peer_port)
         sock.options.update(self.options)
         sock._attach(connection)
         return sock, sock.peer
@@ -291,7 +291,7 @@ class TcpSocket(Socket):
         self._would_block(errno.EINPROGRESS)
 
     def _attach(self, connection: Connection) -> None:
-        self.connection, connection.changed = connection, self._activate
+        self.connection, connection.changed = connection, self._mark_active
         self._configure_keepalive()
 
     def setsockopt(self, level: int, option: int, value: Any) -> None:
@@ -300,7 +300,7 @@ class TcpSocket(Socket):
 
     def _configure_keepalive(self) -> None:
         if self.connection is not None:
-            self.connection.stop("keepalive")
+            self.connection.stop_timer("keepalive")
             if self.options.get((socket.SOL_SOCKET, socket.SO_KEEPALIVE)):
                 settings = (
                     self.options.get((socket.IPPROTO_TCP, getattr(socket, name, -1)), default)
@@ -308,14 +308,14 @@ class TcpSocket(Socket):
                 )
                 self.connection.keep_alive(*settings)
 
-    def _connected(self, otherwise: int = errno.ENOTCONN) -> Connection:
+    def _require_connection(self, otherwise: int = errno.ENOTCONN) -> Connection:
         self._check_open()
         if self.connection is None:
             raise os_error(otherwise)
         return self.connection
 
     def send(self, data: Any, flags: int = 0) -> int:
-        connection = self._connected(errno.EPIPE)
+        connection = self._require_connection(errno.EPIPE)
         if connection.ended or connection.shut:
             raise os_error(self._take_error() or errno.EPIPE)
         if connection.unacked_bytes >= BUFFER_BYTES or not connection.established:
@@ -339,7 +339,7 @@ class TcpSocket(Socket):
         return self.send(data)
 
     def recv(self, size: int, flags: int = 0) -> bytes:
-        connection = self._connected()
+        connection = self._require_connection()
         if not connection.received and not connection.eof:
             if connection.error:
                 raise os_error(self._take_error())
@@ -350,13 +350,13 @@ class TcpSocket(Socket):
         return connection.read(size)
 
     def shutdown(self, how: int) -> None:
-        connection = self._connected()
+        connection = self._require_connection()
         if connection.ended or not connection.established:
             raise os_error(errno.ENOTCONN)
         if how != socket.SHUT_RD:
             connection.shutdown()
         self._read_shut |= how != socket.SHUT_WR
-        self._activate()
+        self._mark_active()
 
     def events(self) -> int:
         connection = self.connection

@@ -32,15 +32,15 @@ _seed = Random.seed
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield from _time()
-    yield from _randomness()
-    yield from _network()
+    yield from _time_patches()
+    yield from _random_patches()
+    yield from _network_patches()
     yield Patch(os, "getpid", lambda host: _FIRST_PID + host.number)
     for name in ("putenv", "unsetenv"):  # os.environ itself is a variable of the host
         yield Patch(os, name, lambda host, *args: None)
     yield Patch(signal, "signal", lambda host, *args: signal.SIG_DFL)  # Ctrl-C still ends the run
     yield Patch(
-        ThreadPoolExecutor, "submit", lambda h, /, *a, **k: h.part(Executors).submit(*a, **k)
+        ThreadPoolExecutor, "submit", lambda h, /, *a, **k: h.component(Executors).submit(*a, **k)
     )
     yield Patch(vars(asyncio.tasks)["_GatheringFuture"], "set_exception", _gather_failed)
 
@@ -51,7 +51,7 @@ def _gather_failed(host: Any, future: Any, error: BaseException) -> None:
     host.loop.future_ended(future)
 
 
-def _time() -> Iterator[Patch]:
+def _time_patches() -> Iterator[Patch]:
     def clock(name: str, read_us: Callable[..., int]) -> Iterator[Patch]:
         yield Patch(time, name, lambda *args: read_us(*args) / 1e6)
         yield Patch(time, f"{name}_ns", lambda *args: read_us(*args) * 1000)
@@ -74,7 +74,7 @@ def _time() -> Iterator[Patch]:
         yield default_to_now(name, 0, _unix_time)
     for position, name in enumerate(("asctime", "strftime")):
         yield default_to_now(name, position, lambda: time.localtime(_unix_time()))
-    yield Patch(time, "sleep", lambda host, seconds: host.part(Executors).sleep(seconds))
+    yield Patch(time, "sleep", lambda host, seconds: host.component(Executors).sleep(seconds))
 
 
 def _unix_time() -> float:
@@ -114,15 +114,17 @@ def virtual_datetime() -> Iterator[None]:
             store(one.owner, one.name, real)
 
 
-def _generator(host: Any) -> Random:
+def _new_random_state(host: Any) -> Random:
     """Create the state of the ``random`` module, which the program may seed as it likes."""
     generator: Random = host.machine.world.cluster.streams.private(host.rng)
     return generator
 
 
-def _randomness() -> Iterator[Patch]:
+def _random_patches() -> Iterator[Patch]:
     def draw(name: str) -> Patch:
-        return Patch(random, name, lambda h, *a, **k: getattr(h.part(_generator), name)(*a, **k))
+        return Patch(
+            random, name, lambda h, *a, **k: getattr(h.component(_new_random_state), name)(*a, **k)
+        )
 
     def entropy(host: Any, size: int, flags: int = 0) -> bytes:
         return int(host.rng.getrandbits(8 * size)).to_bytes(size, "little")
@@ -153,7 +155,7 @@ def _uuid1(host: Any, node: int | None = None, clock_seq: int | None = None) -> 
     return uuid.UUID(int=stamp << 64 | sequence << 48 | node, version=1)
 
 
-def _network() -> Iterator[Patch]:
+def _network_patches() -> Iterator[Patch]:
     def lookup(host: Any, name: str) -> tuple[str, list[str], list[str]]:
         ip = host.net.resolve(name)
         return "localhost" if ip.startswith("127.") else host.net.route(ip), [], [ip]

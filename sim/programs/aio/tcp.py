@@ -42,28 +42,28 @@ class Connection:
         self._timers: dict[str, TimerHandle] = {}
         self._heard_us = 0
         net.connections[self.id] = self
-        self._push("syn-ack" if peer_id else "syn")
+        self._send_reliably("syn-ack" if peer_id else "syn")
 
     def write(self, data: bytes, text: str, *, split: bool) -> None:
         """Send data. Splitting exposes readers that take one read for one whole message."""
         first = _FIRST_BYTES if split else len(data)
-        self._push("data", data[:first], text)
+        self._send_reliably("data", data[:first], text)
         for at in range(first, len(data), _SEGMENT_BYTES):
-            self._push("data", data[at : at + _SEGMENT_BYTES], "(continued)")
+            self._send_reliably("data", data[at : at + _SEGMENT_BYTES], "(continued)")
 
     def read(self, size: int) -> bytes:
         """Take received data, which may reopen the window."""
         data = bytes(self.received[:size])
         del self.received[:size]
         if self._early and self._reassemble():
-            self._emit("ack")
+            self._send_segment("ack")
         return data
 
     def shutdown(self) -> None:
         """Close the sending direction."""
         if not self.shut and not self.ended:
             self.shut = True
-            self._push("fin")
+            self._send_reliably("fin")
 
     def close(self) -> None:
         """Close gracefully, or reset the connection if data is unread (RFC 2525, §2.17)."""
@@ -78,7 +78,7 @@ class Connection:
         """Abort the connection."""
         if not self.ended:
             if self.peer_id:
-                self._emit("rst")
+                self._send_segment("rst")
             self._end(errno.ECONNRESET)
 
     def keep_alive(self, idle_s: int, interval_s: int, count: int) -> None:
@@ -92,8 +92,8 @@ class Connection:
                 self._end(errno.ETIMEDOUT)
                 return
             self._probes, wait_s = self._probes + 1, interval_s
-            self._emit("keepalive")
-        self._start("keepalive", wait_s, self.keep_alive, idle_s, interval_s, count)
+            self._send_segment("keepalive")
+        self._start_timer("keepalive", wait_s, self.keep_alive, idle_s, interval_s, count)
 
     def arrive(self, kind: str, seq: int, ack: int, data: bytes) -> None:
         """Process a segment from the peer."""
@@ -104,38 +104,40 @@ class Connection:
             self.reset()
             return
         self.established, self._probes, self._heard_us = True, 0, self.net.host.clock.now_us
-        self._acknowledged(ack)
+        self._on_ack(ack)
         if seq != UNNUMBERED:
-            self._accept(kind, seq, data)
+            self._accept_segment(kind, seq, data)
         elif kind == "zero-window":  # a slow reader is alive, however long it takes
             self._silences = 0
         elif kind == "keepalive":
-            self._emit("ack")
+            self._send_segment("ack")
         if self.changed is not None:
             self.changed()
         elif self.orphan:
             self._release_orphan()
 
-    def stop(self, timer: str) -> None:
+    def stop_timer(self, timer: str) -> None:
         """Cancel the timer of this name, if it is running."""
         if handle := self._timers.pop(timer, None):
             handle.cancel()
 
-    def _start(self, timer: str, delay_s: float, callback: Callable[..., None], *args: int) -> None:
-        self.stop(timer)
+    def _start_timer(
+        self, timer: str, delay_s: float, callback: Callable[..., None], *args: int
+    ) -> None:
+        self.stop_timer(timer)
         self._timers[timer] = self.net.host.loop.call_later(delay_s, callback, *args)
 
-    def _accept(self, kind: str, seq: int, data: bytes) -> None:
+    def _accept_segment(self, kind: str, seq: int, data: bytes) -> None:
         duplicate = seq < self._expected
         if not duplicate:
             self._early[seq] = kind, data
             self._reassemble()
         if self._expected in self._early:
-            self._emit("zero-window")
+            self._send_segment("zero-window")
         elif duplicate or not data or len(data) > _FIRST_BYTES or self._expected > self._acked + 16:
-            self._emit("ack")
+            self._send_segment("ack")
         elif "ack" not in self._timers:
-            self._start("ack", _ACK_DELAY_S, self._delayed_ack)
+            self._start_timer("ack", _ACK_DELAY_S, self._delayed_ack)
 
     def _reassemble(self) -> bool:
         """Accept segments in order. Those that do not fit stay unacknowledged: back-pressure."""
@@ -147,7 +149,7 @@ class Connection:
             self.eof = kind == "fin"
         return self._expected > before
 
-    def _acknowledged(self, ack: int) -> None:
+    def _on_ack(self, ack: int) -> None:
         unacked = self._unacked
         if unacked and unacked[0][0] < ack:
             slow_timer = self._backoff or unacked[0][0] == 0
@@ -155,33 +157,39 @@ class Connection:
                 self.unacked_bytes -= unacked.popleft()[1]
             if slow_timer:
                 self._backoff = self._silences = 0
-                self._await_ack()
+                self._start_retransmit_timer()
 
     def _delayed_ack(self) -> None:
         del self._timers["ack"]
         if self._acked != self._expected:
-            self._emit("ack")
+            self._send_segment("ack")
 
-    def _emit(self, kind: str, seq: int = UNNUMBERED, data: bytes = b"", text: str = "") -> Packet:
+    def _send_segment(
+        self, kind: str, seq: int = UNNUMBERED, data: bytes = b"", text: str = ""
+    ) -> Packet:
         self._acked = self._expected
         segment = Tcp(self.peer_port, seq, text) if data else TcpControl(self.peer_port, kind)
         attach_body(segment, (kind, self.id, self.peer_id, self.port, seq, self._acked, data))
         self.net.send(self.peer, segment)
         return segment
 
-    def _push(self, kind: str, data: bytes = b"", text: str = "") -> None:
-        self._unacked.append((self._next, len(data), self._emit(kind, self._next, data, text)))
+    def _send_reliably(self, kind: str, data: bytes = b"", text: str = "") -> None:
+        self._unacked.append(
+            (self._next, len(data), self._send_segment(kind, self._next, data, text))
+        )
         self._next += 1
         self.unacked_bytes += len(data)
         if "rto" not in self._timers:
-            self._await_ack()
+            self._start_retransmit_timer()
 
-    def _await_ack(self) -> None:
+    def _start_retransmit_timer(self) -> None:
         if self._unacked:
             delay_s = (_RTO_S if self.established else _SYN_RTO_S) * 2 ** min(self._backoff, 10)
-            self._start("rto", min(delay_s, _MAX_RTO_S), self._retransmit, self._unacked[0][0])
+            self._start_timer(
+                "rto", min(delay_s, _MAX_RTO_S), self._retransmit, self._unacked[0][0]
+            )
         else:
-            self.stop("rto")
+            self.stop_timer("rto")
 
     def _retransmit(self, oldest: int) -> None:
         if self._unacked and self._unacked[0][0] == oldest:
@@ -192,13 +200,13 @@ class Connection:
                 return
             for _, _, segment in self._unacked:
                 self.net.send(self.peer, segment)
-        self._await_ack()
+        self._start_retransmit_timer()
 
     def _release_orphan(self) -> None:
         if self.eof and not self._unacked:
             self._end(0)
         elif not self._unacked:
-            self._start("orphan", _ORPHAN_S, self._end, 0)
+            self._start_timer("orphan", _ORPHAN_S, self._end, 0)
 
     def _end(self, error: int) -> None:
         self.ended = True
@@ -208,6 +216,6 @@ class Connection:
         del self.net.connections[self.id]
         self.net.accepted.pop(self.peer_id, None)
         for timer in list(self._timers):
-            self.stop(timer)
+            self.stop_timer(timer)
         if self.changed is not None:
             self.changed()

@@ -56,7 +56,7 @@ class World:
             self._variables[key] = GlobalVariables(*key, ENVIRONMENT.patcher)
         return self._variables[key]
 
-    def count_work(self, steps: int) -> None:
+    def collect_garbage_if_due(self, steps: int) -> None:
         """Collect garbage at reproducible points, since programs see it through weak references."""
         self._work_left -= steps
         if self._work_left <= 0:

@@ -90,7 +90,7 @@ class Child:
         self.group.adopt(self.process)
         pipes = self.process.stdin, self.process.stdout, self.process.stderr
         self.stdin, self.stdout, self.stderr = (
-            _selectable(cast(RawIOBase, one), after_kill) for one in pipes
+            _make_selectable(cast(RawIOBase, one), after_kill) for one in pipes
         )
 
     def has_unread_input(self) -> bool:
@@ -112,7 +112,7 @@ def process_cpu_s(pid: int) -> float:
     return 0.0
 
 
-def _selectable(pipe: RawIOBase, cleanup: ExitStack) -> RawIOBase:
+def _make_selectable(pipe: RawIOBase, cleanup: ExitStack) -> RawIOBase:
     """Make a pipe non-blocking. Windows selects only on sockets, so a thread copies to one."""
     if _SELECTABLE_PIPES:
         os.set_blocking(pipe.fileno(), False)
@@ -122,7 +122,7 @@ def _selectable(pipe: RawIOBase, cleanup: ExitStack) -> RawIOBase:
         for end in (ours, theirs):
             end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     ends = (pipe.read, theirs.send) if pipe.readable() else (theirs.recv, pipe.write)
-    thread = threading.Thread(target=_copy, args=(*ends, theirs), daemon=True)
+    thread = threading.Thread(target=_copy_stream, args=(*ends, theirs), daemon=True)
     thread.start()
     cleanup.callback(thread.join, 1)
     with ours:  # stays open until its file is closed
@@ -130,7 +130,9 @@ def _selectable(pipe: RawIOBase, cleanup: ExitStack) -> RawIOBase:
         return cleanup.enter_context(ours.makefile("rwb", 0))
 
 
-def _copy(read: Callable[[int], bytes], write: Callable[[bytes], int], end: socket.socket) -> None:
+def _copy_stream(
+    read: Callable[[int], bytes], write: Callable[[bytes], int], end: socket.socket
+) -> None:
     with end, suppress(OSError, ValueError):
         while data := read(CHUNK):
             while data:

@@ -21,7 +21,11 @@ from splitbrain.sim.programs.external.program import (
     Unsupported,
 )
 from splitbrain.sim.programs.external.realtime import RealInstance
-from splitbrain.sim.programs.external.selection import choose_runtime, resolve, virtual_instance
+from splitbrain.sim.programs.external.selection import (
+    choose_runtime,
+    resolve_command,
+    virtual_instance,
+)
 from splitbrain.sim.programs.lifecycle import NOT_REPLAYABLE, CannotRun, RestartRun
 
 EPOCH_US = 1_700_000_000 * SECOND
@@ -49,17 +53,17 @@ class _RunState:
 
 def runtime_of(cluster: Cluster) -> Runtime | None:
     """Return the runtime that a run used, or None if it ran no executable."""
-    return cluster.shared(_RunState).runtime
+    return cluster.shared_state(_RunState).runtime
 
 
 def _use_real_time(runtime: Runtime, cluster: Cluster) -> None:
-    cluster.shared(_RunState).runtime = runtime
+    cluster.shared_state(_RunState).runtime = runtime
     recorder = cluster.recorder
     if recorder is not None and not recorder.amend_header({NOT_REPLAYABLE: runtime.reason}):
-        raise _restart(runtime)
+        raise _restart_error(runtime)
 
 
-def _restart(runtime: Runtime) -> RestartRun:
+def _restart_error(runtime: Runtime) -> RestartRun:
     error = RestartRun(f"this command needs virtual time, but {runtime.reason}")
     error.prepare = partial(_use_real_time, runtime)
     return error
@@ -80,7 +84,7 @@ class ExternalGuest:
 
     def __init__(self, node: Node, program: Program, wake: object) -> None:
         self._node, self._program, self._wake = node, program, wake
-        self._run = run = node.cluster.shared(_RunState)
+        self._run = run = node.cluster.shared_state(_RunState)
         self.runtime = choose_runtime(program)
         if run.runtime is None or run.runtime.replayable:
             run.runtime = self.runtime
@@ -109,14 +113,16 @@ class ExternalGuest:
                 instance.stdin += line.encode(errors="backslashreplace") + b"\n"
             offset_us = EPOCH_US + now_us - monotonic_us
             wake_ns = instance.advance(monotonic_us * 1000, offset_us * 1000)
-            stdout, stderr = instance.stdout.take(), instance.stderr.take()
+            stdout, stderr = instance.stdout.take_lines(), instance.stderr.take_lines()
             self._stdout.extend(stdout)
             self._stderr.extend(stderr)
-            self._charge(instance, len(stdout) + len(stderr) - _LINES_PER_INPUT * bool(line))
+            self._charge_against_limits(
+                instance, len(stdout) + len(stderr) - _LINES_PER_INPUT * bool(line)
+            )
         except Misbehaviour as found:
             raise self.error(str(found), kind=found.kind) from None
         except Unsupported as reason:
-            raise self._cannot_continue(str(reason)) from None
+            raise self._cannot_continue_error(str(reason)) from None
         if wake_ns is None:
             return Output(stdout, stderr, None)
         return Output(stdout, stderr, now_us + max(1, -(-wake_ns // 1000) - monotonic_us))
@@ -135,7 +141,7 @@ class ExternalGuest:
         return self._monotonic.local(now)
 
     def _start(self) -> Instance:
-        program, seed = resolve(self._program), self._node.rng.getrandbits(64)
+        program, seed = resolve_command(self._program), self._node.rng.getrandbits(64)
         if self.runtime.replayable:
             self._instance = virtual_instance(self.runtime, program, seed)
         else:
@@ -150,7 +156,7 @@ class ExternalGuest:
             ) from None
         return self._instance
 
-    def _charge(self, instance: Instance, lines: int) -> None:
+    def _charge_against_limits(self, instance: Instance, lines: int) -> None:
         now = self._node.cluster.engine.now
         if now >= self._window_end_us:
             self._window_end_us, self._lines_left = now + _FLOOD_WINDOW_US, _FLOOD_LINES
@@ -166,23 +172,23 @@ class ExternalGuest:
                 budget = f"the run's CPU budget of {self._program.cpu_s:g} s"
                 raise Misbehaviour("budget", f"exhausted {budget}; shorten the run or raise it")
 
-    def _cannot_continue(self, reason: str) -> CannotRun:
+    def _cannot_continue_error(self, reason: str) -> CannotRun:
         reason = f"node {self._node.id} {reason}"
         if self.runtime.name == "ptrace" and self._program.runtime == "auto":
-            return _restart(Runtime("real", reason))
+            return _restart_error(Runtime("real", reason))
         return CannotRun(
             f"the runtime {self.runtime.name} cannot continue: {reason}. "
             "With the runtime auto, a native executable falls back to real time"
         )
 
     @property
-    def unterminated(self) -> str:
+    def unterminated_output(self) -> str:
         """The text on stdout that still lacks its newline."""
         return self._instance.stdout.data.decode(errors="replace") if self._instance else ""
 
     def silence_error(self, expected: str) -> ProgramError:
         """Build the error for an overdue reply, with its likely cause."""
-        if self.unterminated:
+        if self.unterminated_output:
             hint = "its output lacks a newline; end each message with one"
         elif self._stdout:
             hint = "check the type, dest and in_reply_to of its reply"
@@ -202,12 +208,12 @@ class ExternalGuest:
                 if buffer.data and not buffer.data.endswith(b"\n"):
                     with suppress(Misbehaviour):
                         buffer.add(b"\n")
-                lines += buffer.take()[-_KEPT_LINES:]
+                lines += buffer.take_lines()[-_KEPT_LINES:]
         when = f"t = {node.cluster.now} µs, seed {node.cluster.streams.seed}"
         text = [f"node {node.id} {what} ({when})"]
-        text += _quote("stdout", [*self._stdout, *stdout][-3:])
+        text += _quote_output("stdout", [*self._stdout, *stdout][-3:])
         earlier = list(self._stderr)[len(stderr) - _QUOTED_LINES :]
-        text += _quote("stderr", earlier + stderr if len(stderr) < _QUOTED_LINES else stderr)
+        text += _quote_output("stderr", earlier + stderr if len(stderr) < _QUOTED_LINES else stderr)
         error = ProgramError("\n".join(text))
         error.kind, error.node, error.stderr = kind, node.id, tuple(stderr)
         error.place = f"{shell.join(self._program.argv)} ({kind})"
@@ -229,7 +235,7 @@ class ExternalGuest:
         self.crash()
 
 
-def _quote(stream: str, lines: list[str]) -> list[str]:
+def _quote_output(stream: str, lines: list[str]) -> list[str]:
     # Go and Rust print a panic's message first, and Python prints an exception's last.
     if len(lines) > _QUOTED_LINES:
         lines = [*lines[: _QUOTED_LINES // 2], "…", *lines[-_QUOTED_LINES // 2 :]]

@@ -113,7 +113,7 @@ class LineBuffer:
             how = "at once" if self._complete else "without a newline"
             raise Misbehaviour("flood", f"flooded {self.name}: over {MAX_BUFFERED >> 20} MiB {how}")
 
-    def take(self) -> list[str]:
+    def take_lines(self) -> list[str]:
         """Remove and return the complete lines, without line endings or byte order marks."""
         if not self._complete:
             return []

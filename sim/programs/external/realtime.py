@@ -39,7 +39,7 @@ class RealInstance(Instance):
     def __init__(self, program: Program, node: Node, wake: object) -> None:
         super().__init__(program)
         self.node, self._wake = node, Fire(wake)
-        self._pacer = node.cluster.shared(Pacer)
+        self._pacer = node.cluster.shared_state(Pacer)
         self._cleanup = ExitStack()
         self._failure: Misbehaviour | None = None
         self._paused = self._notified = False
@@ -80,10 +80,10 @@ class RealInstance(Instance):
         if self.stdin:
             try:
                 del self.stdin[: self._child.stdin.write(self.stdin) or 0]
-            except OSError:  # it closed stdin; `inspect` reports an exit
+            except OSError:  # it closed stdin; `check_liveness` reports an exit
                 self.stdin.clear()
 
-    def collect(self, stream: RawIOBase) -> None:
+    def collect_output(self, stream: RawIOBase) -> None:
         """Read a stream that is ready, and notify the node."""
         if stream not in self._streams:  # the node crashed in the meantime
             return
@@ -91,11 +91,11 @@ class RealInstance(Instance):
             if stream is self._child.stdout:
                 self._responsive_s = self._cpu_s
                 self._pacer.booting.pop(self, None)
-            self._notify()
+            self._wake_node()
         elif not self._streams:
             with suppress(subprocess.TimeoutExpired):
                 self._child.process.wait(1)
-            self.inspect()
+            self.check_liveness()
 
     def _read(self, stream: RawIOBase) -> bool:
         data = stream.read(CHUNK)
@@ -108,11 +108,11 @@ class RealInstance(Instance):
             self._pacer.selector.unregister(stream)
         return bool(data)
 
-    def inspect(self) -> None:
+    def check_liveness(self) -> None:
         """Detect an exit or a spin, and update the CPU time."""
         child, before_s = self._child, self._cpu_s
         if (code := child.process.poll()) is not None:
-            self._drain()
+            self._drain_output()
             self._failure = self._failure or Misbehaviour.exit(code)
         else:
             self._cpu_s = max(before_s, process_cpu_s(child.process.pid))
@@ -122,9 +122,9 @@ class RealInstance(Instance):
             elif self._cpu_s - self._responsive_s > self.program.spin_s:
                 self._failure = self._failure or Misbehaviour.spin(self.program.spin_s)
         if self._failure is not None or int(self._cpu_s) > int(before_s):  # a step checks budgets
-            self._notify()
+            self._wake_node()
 
-    def _drain(self) -> None:
+    def _drain_output(self) -> None:
         """Read an exited process's last output, which on Windows a thread may still be copying."""
         deadline_us = _wall_us() + _DRAIN_US
         while self._streams:
@@ -133,7 +133,7 @@ class RealInstance(Instance):
                     return
                 time.sleep(0.001)
 
-    def _notify(self) -> None:
+    def _wake_node(self) -> None:
         if not self._notified:
             self._notified = True
             self.node.arrive(self._wake, self._cause)
@@ -170,11 +170,11 @@ class Pacer:
     def _tick(self, ready: list[tuple[selectors.SelectorKey, int]]) -> None:
         engine = self._engine
         for key, _ in ready:
-            key.data.collect(key.fileobj)
+            key.data.collect_output(key.fileobj)
         if _wall_us() >= self._inspection_us:
             self._inspection_us = _wall_us() + _INSPECTION_US
             for instance in filter(None, self._instances.values()):
-                instance.inspect()
+                instance.check_liveness()
         due = int(min(engine.peek(), engine.now + _TICK_US))
         for instance in filter(None, self._instances.values()):
             instance.flush()

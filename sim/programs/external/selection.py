@@ -16,7 +16,7 @@ from splitbrain.sim.programs.external.wasm.instance import WasmInstance, load_mo
 from splitbrain.sim.programs.lifecycle import CannotRun
 
 
-def resolve(program: Program) -> Program:
+def resolve_command(program: Program) -> Program:
     """Return the program with a command that can be started, or raise CannotRun."""
     if not program.argv:
         raise CannotRun("the command is empty; expected an executable or a .wasm file")
@@ -25,7 +25,7 @@ def resolve(program: Program) -> Program:
         return program
     found = shutil.which(name) or shutil.which(os.path.join(os.curdir, name))
     is_python = name.lower().endswith(".py") and os.path.isfile(name)
-    if is_python and (not found or os.name == "nt" or not _head(name).startswith(b"#!")):
+    if is_python and (not found or os.name == "nt" or not _first_line(name).startswith(b"#!")):
         return replace(program, argv=(sys.executable, *program.argv))
     if found is None:
         if os.path.isfile(name):
@@ -33,21 +33,21 @@ def resolve(program: Program) -> Program:
         problem = "is a directory" if os.path.isdir(name) else "was not found"
         hint = ", with its arguments as separate words" * (" " in name)
         raise CannotRun(f"{name} {problem}; expected an executable or a .wasm file{hint}")
-    head = _head(found)
+    head = _first_line(found)
     crlf = head.startswith(b"#!") and head.endswith(b"\r\n")
     if os.name != "nt" and (crlf or head.startswith(b"\xef\xbb\xbf#!")):
         problem = "ends with CRLF" if crlf else "starts with a byte order mark"
         raise CannotRun(f"the #! line of {name} {problem}; save the file as plain UTF-8 with LF")
     if script := re.fullmatch(rb"#! ?/usr/bin/env +(python[\d.]*)\s*", head):
-        if python := _behind_shim(shutil.which(script[1].decode()) or "", os.getcwd()):
+        if python := _interpreter_behind_shim(shutil.which(script[1].decode()) or "", os.getcwd()):
             return replace(program, argv=(python, found, *arguments))
     elif re.fullmatch(r"python[\d.]*", name):
-        found = _behind_shim(found, os.getcwd()) or found
+        found = _interpreter_behind_shim(found, os.getcwd()) or found
     return replace(program, argv=(found, *arguments))
 
 
 @cache
-def _behind_shim(python: str, directory: str) -> str:
+def _interpreter_behind_shim(python: str, directory: str) -> str:
     """Return the interpreter behind a pyenv or asdf shim, whose forks rule out virtual time."""
     if os.path.basename(os.path.dirname(python)) != "shims":
         return ""
@@ -59,7 +59,7 @@ def _behind_shim(python: str, directory: str) -> str:
     return os.fsdecode(done.stdout.strip())
 
 
-def _head(path: str) -> bytes:
+def _first_line(path: str) -> bytes:
     try:
         with open(path, "rb") as file:
             return file.readline(256)
@@ -68,7 +68,9 @@ def _head(path: str) -> bytes:
 
 
 def _is_wasm(path: str) -> bool:
-    return os.path.isfile(path) and (path.lower().endswith(".wasm") or _head(path)[:4] == b"\0asm")
+    return os.path.isfile(path) and (
+        path.lower().endswith(".wasm") or _first_line(path)[:4] == b"\0asm"
+    )
 
 
 def choose_runtime(program: Program) -> Runtime:
@@ -77,7 +79,7 @@ def choose_runtime(program: Program) -> Runtime:
     Raises:
         CannotRun: If the program is missing, or the runtime that it asks for is unavailable.
     """
-    wanted, path = program.runtime, resolve(program).argv[0]
+    wanted, path = program.runtime, resolve_command(program).argv[0]
     if wanted not in RUNTIMES:
         raise CannotRun(f"expected a runtime among {', '.join(RUNTIMES)}, got {wanted!r}")
     if sys.platform == "emscripten":

@@ -43,7 +43,7 @@ class Descriptors:
 
     def __init__(self, host: Host) -> None:
         self.host = host
-        self.storage = host.machine.part(Storage)
+        self.storage = host.machine.component(Storage)
         self._open: dict[int, OpenFile] = {}
 
     def add(self, file: OpenFile) -> int:
@@ -59,7 +59,7 @@ class Descriptors:
             raise os_error(errno.EBADF)
         return file
 
-    def change(self, file: File, offset: int, data: bytes | None) -> None:
+    def write_or_truncate(self, file: File, offset: int, data: bytes | None) -> None:
         """Write to a file, or truncate it if ``data`` is None."""
         if offset < 0:
             raise os_error(errno.EINVAL)
@@ -123,7 +123,9 @@ class Descriptors:
         if not file.flags & (os.O_WRONLY | os.O_RDWR):
             raise os_error(errno.EBADF)
         if isinstance(inode, File):
-            self.change(inode, len(inode.data) if file.flags & os.O_APPEND else offset, data)
+            self.write_or_truncate(
+                inode, len(inode.data) if file.flags & os.O_APPEND else offset, data
+            )
             if file.flags & _SYNC_FLAGS:
                 self.fsync(fd)
         elif inode.real.startswith("/dev/std"):
@@ -143,7 +145,7 @@ class Descriptors:
         file = self.get(fd)
         if not (isinstance(file.inode, File) and file.flags & (os.O_WRONLY | os.O_RDWR)):
             raise os_error(errno.EINVAL)
-        self.change(file.inode, length, None)
+        self.write_or_truncate(file.inode, length, None)
 
     def posix_fallocate(self, fd: int, offset: int, length: int) -> None:
         self.ftruncate(fd, max(offset + length, self.get(fd).inode.size()))
@@ -176,7 +178,7 @@ class Descriptors:
         if command == getattr(constants, "F_FULLFSYNC", None):
             self.fsync(fd)
         elif command not in (constants.F_GETFD, constants.F_SETFD):
-            self.host.unmodelled(f"fcntl command {command} on a file")
+            self.host.report_unmodelled(f"fcntl command {command} on a file")
         return 0
 
     def lockf(self, fd: Any, *args: object) -> None:

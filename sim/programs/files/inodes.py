@@ -10,7 +10,7 @@ from collections import deque
 from functools import cached_property
 from typing import NamedTuple
 
-from splitbrain.sim.programs.aio.running import outside
+from splitbrain.sim.programs.aio.running import outside_simulation
 
 DEVICES = ("null", "zero", "random", "urandom", "stdout", "stderr")
 
@@ -124,7 +124,7 @@ class Directory(Inode):
 
     def names(self) -> list[str]:
         """List the entries in sorted order."""
-        with outside():
+        with outside_simulation():
             real = os.listdir(self.real) if self.real else []
         present = dict.fromkeys([*real, *self.initial], True) | self.entries
         return sorted(name for name, inode in present.items() if inode is not None)
@@ -148,7 +148,7 @@ class Entry(NamedTuple):
 def _real_inode(path: str) -> Inode | None:
     if path.removeprefix("/dev/") in DEVICES:
         return Inode(0, stat.S_IFCHR | 0o666, real=path)
-    with outside():
+    with outside_simulation():
         try:
             found = os.lstat(path)
         except OSError as error:

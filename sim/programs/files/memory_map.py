@@ -29,7 +29,7 @@ class MemoryMap:
         access: int = mmap.ACCESS_DEFAULT,
         offset: int = 0,
     ) -> None:
-        self._files = host.part(Descriptors)
+        self._files = host.component(Descriptors)
         file = self._files.get(fileno)
         self._writable = access != mmap.ACCESS_READ and bool(prot & _PROT_WRITE)
         if self._writable and (access == mmap.ACCESS_COPY or not flags & _MAP_SHARED):
@@ -72,7 +72,7 @@ class MemoryMap:
         if not self._writable:
             raise TypeError("mmap can't modify a readonly memory map.")
         if may_write(self._files.host):
-            self._files.change(self._file, offset, data)
+            self._files.write_or_truncate(self._file, offset, data)
 
     def size(self) -> int:
         return self._file.size()
@@ -83,7 +83,7 @@ class MemoryMap:
 
     def flush(self, offset: int = 0, size: int | None = None) -> None:
         if offset or size not in (None, len(self)):
-            self._files.host.unmodelled("the range of mmap.flush (the whole file is synced)")
+            self._files.host.report_unmodelled("the range of mmap.flush (the whole file is synced)")
         if may_write(self._files.host):
             self._files.fsync(self._fd)
 

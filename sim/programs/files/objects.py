@@ -27,7 +27,7 @@ def may_write(owner: Host) -> bool:
     """Return whether an open file's owner is running. Finalizers of dead hosts change nothing."""
     host = running.host
     if host is not None and host is not owner and host.alive and owner.alive:
-        host.unmodelled("a write to a file that another node opened")
+        host.report_unmodelled("a write to a file that another node opened")
     return host is owner and owner.alive
 
 
@@ -112,7 +112,7 @@ def open_file(
         access = os.O_RDWR if update else os.O_RDONLY if kind == "r" else os.O_WRONLY
         flags = access | _CREATION_FLAGS[kind]
         fd = os.open(file, flags, 0o666) if opener is None else opener(file, flags)
-    files = host.part(Descriptors)
+    files = host.component(Descriptors)
     inode = files.get(fd).inode
     raw = RawFile(files, fd, file, f"{kind}b{'+' * update}".replace("wb+", "rb+"), closefd)
     if isinstance(inode, Directory):

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from importlib import import_module
 from typing import Any
 
-from splitbrain.sim.programs.aio.guards import exemption
+from splitbrain.sim.programs.aio.guards import exempting_patch
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import Halt
@@ -38,16 +38,16 @@ def patches() -> Iterator[Patch]:
     for name in vars(FileSystem):
         if not name.startswith("_"):
             when = None if name == "umask" else _is_path_or_simulated
-            yield Patch(os, name, _system_call(FileSystem, name), when)
+            yield Patch(os, name, _wrap_syscall(FileSystem, name), when)
     for name in _FD_CALLS:
         applies = _is_simulated_write if name in _FD_WRITES else _is_simulated
-        yield Patch(os, name, _system_call(Descriptors, name), applies)
+        yield Patch(os, name, _wrap_syscall(Descriptors, name), applies)
     with contextlib.suppress(ImportError):
         for name in ("fcntl", "flock", "lockf"):
-            call = _system_call(Descriptors, name)
+            call = _wrap_syscall(Descriptors, name)
             yield Patch(import_module("fcntl"), name, call, _is_simulated)
     for name in ("readv", "preadv", "pwritev"):
-        yield Patch(os, name, _refusal(name), _is_simulated_write)
+        yield Patch(os, name, _refusing_function(name), _is_simulated_write)
     yield Patch(os, "scandir", _scandir, _is_path_or_simulated)
     yield Patch(builtins, "open", open_file, _is_path_or_simulated)
     yield Patch(io, "open", open_file, _is_path_or_simulated)
@@ -62,10 +62,10 @@ def _library_shortcuts() -> Iterator[Patch]:
     cleanup = getattr(closer, method)
     yield Patch(closer, method, lambda host, file: cleanup(file, unlink=os.unlink))
     # Its result is cached, so its test file would show only in a process's first run.
-    yield exemption(tempfile, "_get_default_tempdir")
+    yield exempting_patch(tempfile, "_get_default_tempdir")
     yield Patch(shutil, "_fastcopy_fcopyfile", lambda host, a, b, flags: shutil.copyfileobj(a, b))
     globber = getattr(glob, "_StringGlobber", None)
-    for name, simulated in (("scandir", _scandir), ("lstat", _system_call(FileSystem, "lstat"))):
+    for name, simulated in (("scandir", _scandir), ("lstat", _wrap_syscall(FileSystem, "lstat"))):
         if getattr(getattr(globber, name, None), "__module__", None) == os.name:  # Python 3.13
             yield _StaticPatch(globber, name, simulated)
     if os.name == "nt":
@@ -80,14 +80,14 @@ class _StaticPatch(Patch):
         return staticmethod(super().wrap(real))
 
 
-def _system_call(table: Any, name: str) -> Callable[..., Any]:
+def _wrap_syscall(table: Any, name: str) -> Callable[..., Any]:
     method = getattr(table, name)
 
     def call(host: Host, *args: Any, **kwargs: Any) -> Any:
         if not host.alive:
             raise Halt
         try:
-            return method(host.part(table), *args, **kwargs)
+            return method(host.component(table), *args, **kwargs)
         except OSError as error:
             if table is FileSystem and args and not isinstance(args[0], int):
                 error.filename = os.fspath(args[0] or "")
@@ -102,7 +102,7 @@ def _scandir(host: Host, path: Any = None) -> DirectoryScan:
     return DirectoryScan(path)
 
 
-def _refusal(name: str) -> Callable[..., None]:
+def _refusing_function(name: str) -> Callable[..., None]:
     return lambda host, *_, **__: host.refuse(f"os.{name} on a file", "use os.read and os.write")
 
 

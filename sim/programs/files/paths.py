@@ -8,7 +8,7 @@ import stat
 from typing import Any, NamedTuple, TypeVar
 
 from splitbrain.sim.programs.aio.host import Host
-from splitbrain.sim.programs.aio.running import os_error, outside
+from splitbrain.sim.programs.aio.running import os_error, outside_simulation
 from splitbrain.sim.programs.files.descriptors import Descriptors, OpenFile, Trail
 from splitbrain.sim.programs.files.inodes import (
     DEVICES,
@@ -35,7 +35,7 @@ class Location(NamedTuple):
     name: str
     inode: Inode | None
 
-    def existing(self) -> Inode:
+    def require_inode(self) -> Inode:
         """Return the inode, or raise FileNotFoundError."""
         if self.inode is None:
             raise os_error(errno.ENOENT)
@@ -49,7 +49,7 @@ class Location(NamedTuple):
 
     def trail(self) -> Trail:
         """Return the trail into the directory that is here."""
-        inode = self.existing()
+        inode = self.require_inode()
         if not isinstance(inode, Directory):
             raise os_error(errno.ENOTDIR)
         return (*self.parents, (self.name, inode)) if self.name else self.parents
@@ -60,12 +60,12 @@ class FileSystem:
 
     def __init__(self, host: Host) -> None:
         self._host = host
-        self.descriptors = host.part(Descriptors)
+        self.descriptors = host.component(Descriptors)
         self._volume = self.descriptors.storage.mount()
         self._root: Trail = (("", self._volume.root),)
         self._cwd: Trail = ()  # resolved on first use
         self._umask = 0o022
-        with outside():
+        with outside_simulation():
             self._start_directory = os.getcwd()
 
     def _locate(self, path: Any, dir_fd: DirFd = None, follow: bool = True) -> Location:
@@ -110,19 +110,19 @@ class FileSystem:
         self._cwd = self._cwd or self._locate(self._start_directory).trail()
         return self._cwd
 
-    def _label(self, at: Location) -> str:
+    def _trace_path(self, at: Location) -> str:
         """Format a path for the trace, which must not depend on where the run was started."""
         path = _join(at.parents, at.name)
         start = self._start_directory
         return "." if path == start else path.removeprefix(start + os.sep)
 
-    def _new(self, kind: type[_Kind], mode: int) -> _Kind:
+    def _new_inode(self, kind: type[_Kind], mode: int) -> _Kind:
         now_ns = self._host.clock.wall_us() * 1000
         return kind(next(self._volume.inode_numbers), mode & ~self._umask, now_ns)
 
     def _relink(self, verb: str, *changes: tuple[Location, Inode | None]) -> None:
         entries = tuple(at.entry(inode) for at, inode in changes)
-        labels = [self._label(at) for at, _ in changes]
+        labels = [self._trace_path(at) for at, _ in changes]
         for entry, label in zip(entries, labels, strict=True):
             entry.directory.mtime_ns = self._host.clock.wall_us() * 1000
             if entry.inode is not None:
@@ -139,18 +139,18 @@ class FileSystem:
         exclusive = flags & os.O_CREAT and flags & os.O_EXCL
         at = self._locate(os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW))
         if at.inode is None and flags & os.O_CREAT:
-            at = at._replace(inode=self._new(File, stat.S_IFREG | stat.S_IMODE(mode)))
+            at = at._replace(inode=self._new_inode(File, stat.S_IFREG | stat.S_IMODE(mode)))
             self._relink("create", (at, at.inode))
         elif exclusive:
             raise os_error(errno.EEXIST)
-        inode = at.existing()
-        inode.label = self._label(at)
+        inode = at.require_inode()
+        inode.label = self._trace_path(at)
         trail = at.trail() if flags & _O_DIRECTORY or isinstance(inode, Directory) else ()
         if isinstance(inode, Symlink):
             raise os_error(errno.ELOOP)
         if isinstance(inode, File):
             if inode.data and flags & os.O_TRUNC:
-                self.descriptors.change(inode, 0, None)
+                self.descriptors.write_or_truncate(inode, 0, None)
         elif trail:
             if flags & (os.O_WRONLY | os.O_RDWR | os.O_CREAT):
                 # With O_TMPFILE, EISDIR would make tempfile avoid that flag even after the run.
@@ -168,7 +168,7 @@ class FileSystem:
         return self.stat(path, dir_fd=dir_fd, follow_symlinks=False)
 
     def _inode(self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True) -> Inode:
-        return self._locate(path, dir_fd, follow_symlinks).existing()
+        return self._locate(path, dir_fd, follow_symlinks).require_inode()
 
     def access(self, path: Any, mode: int, *, effective_ids: bool = False, **lookup: Any) -> bool:
         try:
@@ -182,7 +182,7 @@ class FileSystem:
         return list(map(os.fsencode, names)) if isinstance(path, bytes) else names
 
     def mkdir(self, path: Any, mode: int = 0o777, *, dir_fd: DirFd = None) -> None:
-        self._create("mkdir", path, dir_fd, self._new(Directory, stat.S_IFDIR | mode))
+        self._create("mkdir", path, dir_fd, self._new_inode(Directory, stat.S_IFDIR | mode))
 
     def rmdir(self, path: Any, *, dir_fd: DirFd = None) -> None:
         at = self._locate(path, dir_fd, follow=False)
@@ -191,7 +191,7 @@ class FileSystem:
 
     def unlink(self, path: Any, *, dir_fd: DirFd = None) -> None:
         at = self._locate(path, dir_fd, follow=False)
-        if isinstance(at.existing(), Directory):
+        if isinstance(at.require_inode(), Directory):
             raise os_error(errno.EISDIR)
         self._relink("unlink", (at, None))
 
@@ -201,7 +201,7 @@ class FileSystem:
         self, src: Any, dst: Any, *, src_dir_fd: DirFd = None, dst_dir_fd: DirFd = None
     ) -> None:
         old, new = self._locate(src, src_dir_fd, False), self._locate(dst, dst_dir_fd, False)
-        inode = old.existing()
+        inode = old.require_inode()
         if inode is new.inode:
             return
         if any(parent is inode for _, parent in new.parents):
@@ -225,7 +225,7 @@ class FileSystem:
         dst_dir_fd: DirFd = None,
         follow_symlinks: bool = False,
     ) -> None:
-        inode = self._locate(src, src_dir_fd, follow_symlinks).existing()
+        inode = self._locate(src, src_dir_fd, follow_symlinks).require_inode()
         if isinstance(inode, Directory) and self._locate(dst, dst_dir_fd, False).inode is None:
             raise os_error(errno.EPERM)
         self._create("link", dst, dst_dir_fd, inode)
@@ -233,7 +233,7 @@ class FileSystem:
     def symlink(
         self, src: Any, dst: Any, target_is_directory: bool = False, *, dir_fd: DirFd = None
     ) -> None:
-        link = self._new(Symlink, 0)
+        link = self._new_inode(Symlink, 0)
         link.mode, link.target = stat.S_IFLNK | 0o777, os.fsdecode(src)
         self._create("symlink", dst, dir_fd, link)
 
@@ -247,7 +247,7 @@ class FileSystem:
         inode = self._inode(path)
         if not isinstance(inode, File):
             raise os_error(errno.EISDIR if isinstance(inode, Directory) else errno.EINVAL)
-        self.descriptors.change(inode, length, None)
+        self.descriptors.write_or_truncate(inode, length, None)
 
     def chmod(self, path: Any, mode: int, **lookup: Any) -> None:
         inode = self._inode(path, **lookup)

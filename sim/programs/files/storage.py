@@ -29,11 +29,11 @@ class Storage:
 
     def _copy_to(self, twin: Machine) -> None:
         """Give a twin the files that a kill would leave at this moment."""
-        self._complete()
+        self._mark_changes_complete()
         numbers = self.volume.inode_numbers  # Python 3.14 cannot copy a count
         volume = deepcopy(self.volume, {id(numbers): count(next(numbers))})
         volume.crash(twin.rng, power_loss=False)
-        twin.part(Storage).volume = volume
+        twin.component(Storage).volume = volume
 
     def mount(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
@@ -48,27 +48,27 @@ class Storage:
         """Apply and record a change. A crash inside this step may strike before or after it."""
         was_pending = host.crash_pending
         if was_pending and self._machine.rng.random() < _HALT_PROBABILITY:
-            host.halt()
+            host.crash_mid_step()
         self.volume.apply(change)
         process = self._machine.node.process
         process.has_files, process.file_changes = True, self.volume.changes
-        self._complete()
-        host.observe(_observation(change))
+        self._mark_changes_complete()
+        host.observe(_to_observation(change))
         if host.crash_pending and not was_pending:  # this change triggered the crash
-            host.halt()
+            host.crash_mid_step()
 
-    def _complete(self) -> None:
+    def _mark_changes_complete(self) -> None:
         disk = self._machine.node.disk
         stored = self.volume.changes if disk is None else disk.stored.get("file_changes", 0)
-        self.volume.complete(stored)
+        self.volume.mark_complete(stored)
 
     def _crash(self, power_loss: bool) -> None:
-        self._complete()
+        self._mark_changes_complete()
         for loss in self.volume.crash(self._machine.rng, power_loss=power_loss):
-            self._machine.note(_printable(loss))
+            self._machine.add_crash_note(_printable(loss))
 
 
-def _observation(change: Change) -> object:
+def _to_observation(change: Change) -> object:
     if isinstance(change, Relink):
         return DirectoryChange(_printable(change.description))
     if not isinstance(change, Write):

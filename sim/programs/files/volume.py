@@ -73,7 +73,7 @@ class Volume:
                     entry.inode.links += 1
                 entry.apply(entry.directory.entries)
 
-    def complete(self, count: int) -> None:
+    def mark_complete(self, count: int) -> None:
         """Record that no crash can precede the first ``count`` changes."""
         while len(self._journal) > self.changes - count:
             change = self._journal.popleft()
@@ -113,7 +113,7 @@ class Volume:
         losses = []
         if self._journal:
             undone = rng.randrange(len(self._journal) + 1)
-            self.complete(self.changes - undone)
+            self.mark_complete(self.changes - undone)
             self._journal.clear()
             if undone:
                 losses.append(f"the crash preceded the last {undone} file operation(s)")
@@ -184,13 +184,13 @@ def _lose_writes(file: File, rng: Random) -> str | None:
         lost = count if outcome == "lost" else 1 + rng.randrange(count)
         _write_back(file, keep=lost)
         loss = f"lost the last {lost} of {count} unsynced write(s)"
-        if outcome == "torn" and (kept := _tear(file.unsynced[0], rng)):
+        if outcome == "torn" and (kept := _tear_write(file.unsynced[0], rng)):
             loss += f", except for {kept} byte(s) of a torn write"
     file.unsynced.clear()
     return loss
 
 
-def _tear(write: Write, rng: Random) -> int:
+def _tear_write(write: Write, rng: Random) -> int:
     """Persist a prefix of a write and return its length. Overwriting a sector is atomic."""
     file, offset, data = write
     if not data:

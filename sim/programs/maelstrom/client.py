@@ -66,7 +66,9 @@ class MaelstromClient:
     @on_timer(Timeout)
     def give_up(self, ctx: Context, timeout: Timeout) -> None:
         """End an operation without a reply."""
-        ctx.reply(timeout.msg_id - 1, _indefinite(self.pending[timeout.msg_id], "timeout"))
+        ctx.reply(
+            timeout.msg_id - 1, _indeterminate_outcome(self.pending[timeout.msg_id], "timeout")
+        )
         self.pending = self.pending.delete(timeout.msg_id)
 
 
@@ -82,7 +84,7 @@ def outcome_of(rpc: Rpc, call: Any, reply: Message) -> Outcome:
     return ok(isinstance(call, Cas) or result)
 
 
-def _indefinite(call: Any, reason: str) -> Outcome:
+def _indeterminate_outcome(call: Any, reason: str) -> Outcome:
     return fail(reason) if isinstance(call, Read) else info(reason)
 
 
@@ -97,7 +99,7 @@ def _error_outcome(call: Any, reply: Message) -> Outcome:
     text = f": {str(reply.body['text'])[:_QUOTED]}" if reply.body.get("text") else ""
     if type(code) is int and code in _DEFINITE:
         return fail(f"{_DEFINITE[code]}{text}")
-    return _indefinite(call, f"error {to_json(code)[:_QUOTED]}{text}")
+    return _indeterminate_outcome(call, f"error {to_json(code)[:_QUOTED]}{text}")
 
 
 def _schema_error(rpc: Rpc, call: Any, reply: Message) -> str:

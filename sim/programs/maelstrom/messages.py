@@ -138,14 +138,14 @@ def node_of(ctx: Context) -> Node:
     return cast("SimContext", ctx).node
 
 
-def _group(src: NodeId, dest: NodeId) -> str:
+def _traffic_category(src: NodeId, dest: NodeId) -> str:
     return "clients" if src.startswith("c") or dest.startswith("c") else "servers"
 
 
 def send(ctx: Context, me: NodeId, dest: NodeId, message: Message) -> None:
     """Send a message and count it."""
-    counts = node_of(ctx).cluster.shared(MessageCounts)
-    counts.sent[_group(source_of(me, message), dest)] += 1
+    counts = node_of(ctx).cluster.shared_state(MessageCounts)
+    counts.sent[_traffic_category(source_of(me, message), dest)] += 1
     if counts.log_sent is not None:
         counts.log_sent(format_line(counts.sent.total(), me, dest, message))
     ctx.send(dest, message)
@@ -153,8 +153,8 @@ def send(ctx: Context, me: NodeId, dest: NodeId, message: Message) -> None:
 
 def count_received(ctx: Context, sender: NodeId, me: NodeId, message: Message) -> int:
     """Count a delivered message and return its number."""
-    counts = node_of(ctx).cluster.shared(MessageCounts)
-    counts.received[_group(source_of(sender, message), me)] += 1
+    counts = node_of(ctx).cluster.shared_state(MessageCounts)
+    counts.received[_traffic_category(source_of(sender, message), me)] += 1
     number = counts.received.total()
     if counts.log_received is not None:
         counts.log_received(format_line(number, sender, me, message))

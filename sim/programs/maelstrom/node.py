@@ -9,7 +9,7 @@ from splitbrain.protocols.api import Context, on, on_timer, process, timer, vola
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.sim.programs.external.guest import ExternalGuest
 from splitbrain.sim.programs.external.program import Program, RuntimeName
-from splitbrain.sim.programs.external.selection import resolve
+from splitbrain.sim.programs.external.selection import resolve_command
 from splitbrain.sim.programs.lifecycle import CannotRun, ProgramNode, guest_of
 from splitbrain.sim.programs.maelstrom.client import MaelstromClient
 from splitbrain.sim.programs.maelstrom.messages import (
@@ -88,7 +88,7 @@ class MaelstromNode(ProgramNode):
     def check_parameters(self) -> None:
         """Reject a missing or untrusted program, and node ids that Maelstrom reserves."""
         try:
-            resolve(self.program)
+            resolve_command(self.program)
         except CannotRun as error:
             raise FieldError(self.bin, "a program", path=("bin",), hint=str(error)) from None
         if not is_trusted(command := (self.bin, *self.args)):
@@ -115,7 +115,7 @@ class MaelstromNode(ProgramNode):
     def give_up(self, ctx: Context, _: SetupTimeout) -> None:
         """End the run, unless a fault may have delayed the program."""
         cluster = node_of(ctx).cluster
-        if not cluster.lifecycle or self._guest(ctx).unterminated:
+        if not cluster.lifecycle or self._guest(ctx).unterminated_output:
             limit = format_duration(self.init_timeout_us)
             raise self._guest(ctx).silence_error(f"{self.phase}_ok within {limit}")
 

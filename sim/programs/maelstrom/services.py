@@ -35,7 +35,7 @@ class StaleRead:
     latest: str
 
 
-def _error(code: ErrorCode, text: str) -> Body:
+def _error_reply(code: ErrorCode, text: str) -> Body:
     return {"type": "error", "code": code.value, "text": text}
 
 
@@ -45,23 +45,23 @@ def _apply(cell: Cell, request: Message, *, cas_creates: bool = True) -> tuple[C
     if request.type == "write":
         return (body.get("value"),), {"type": "write_ok"}
     if request.type not in ("read", "cas"):
-        return cell, _error(ErrorCode.NOT_SUPPORTED, "expected the type read, write or cas")
+        return cell, _error_reply(ErrorCode.NOT_SUPPORTED, "expected the type read, write or cas")
     if not cell:
         if not (request.type == "cas" and cas_creates and body.get("create_if_not_exists")):
-            return cell, _error(ErrorCode.KEY_DOES_NOT_EXIST, "key does not exist")
+            return cell, _error_reply(ErrorCode.KEY_DOES_NOT_EXIST, "key does not exist")
     elif request.type == "read":
         return cell, {"type": "read_ok", "value": cell[0]}
     elif (current := to_json(cell[0])) != (expected := to_json(body.get("from"))):
         text = f"current value {current} is not {expected}"
-        return cell, _error(ErrorCode.PRECONDITION_FAILED, text)
+        return cell, _error_reply(ErrorCode.PRECONDITION_FAILED, text)
     return (body.get("to"),), {"type": "cas_ok"}
 
 
-def _cell(data: Mapping[str, Any], key: str) -> Cell:
+def _lookup_cell(data: Mapping[str, Any], key: str) -> Cell:
     return (data[key],) if key in data else ()
 
 
-def _text(cell: Cell) -> str:
+def _format_cell(cell: Cell) -> str:
     return to_json(cell[0]) if cell else "no value"
 
 
@@ -92,7 +92,7 @@ class LinearizableStore(Service):
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
         key = to_json(request.body.get("key"))
-        before = _cell(self.data, key)
+        before = _lookup_cell(self.data, key)
         after, reply = _apply(before, request)
         if after and after is not before:
             self.data = self.data.set(key, after[0])
@@ -116,10 +116,10 @@ class SequentialStore(Service):
         oldest = max(self.seen.get(caller, 0), self.version - len(self.undo))
         version = ctx.choose(range(oldest, self.version + 1))
         later = (self.undo[one] for one in range(version + 1, self.version + 1))
-        latest = _cell(self.data, key)
+        latest = _lookup_cell(self.data, key)
         old = next((cell for changed, cell in later if changed == key), latest)
         after, reply = _apply(old, request)
-        if _text(after) != _text(old):
+        if _format_cell(after) != _format_cell(old):
             after, reply = _apply(latest, request)
             version = self.version = self.version + 1
             self.undo = self.undo.set(version, (key, latest))
@@ -127,8 +127,8 @@ class SequentialStore(Service):
                 self.undo = self.undo.delete(version - SEQUENTIAL_STATES + 1)
             if after:
                 self.data = self.data.set(key, after[0])
-        elif _text(old) != _text(latest):
-            ctx.observe(StaleRead(caller, key, _text(old), _text(latest)))
+        elif _format_cell(old) != _format_cell(latest):
+            ctx.observe(StaleRead(caller, key, _format_cell(old), _format_cell(latest)))
         self.seen = self.seen.set(caller, version)
         return reply
 
@@ -165,7 +165,7 @@ class TimestampOracle(Service):
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
         if request.type != "ts":
-            return _error(ErrorCode.NOT_SUPPORTED, "expected the type ts")
+            return _error_reply(ErrorCode.NOT_SUPPORTED, "expected the type ts")
         self.issued += 1
         return {"type": "ts_ok", "ts": self.issued - 1}
 

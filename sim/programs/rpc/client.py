@@ -60,7 +60,7 @@ class Channel:
 
     async def watch_connectivity_state(self, last: int, deadline: None) -> bool:
         self._check_open()
-        await self._subchannel.until(lambda: self._subchannel.state.value[0] != last)
+        await self._subchannel.wait_until(lambda: self._subchannel.state.value[0] != last)
         return True
 
     def closing(self) -> None:
@@ -121,7 +121,7 @@ class Call(Stream):
 
     async def _open_later(self, delay: float) -> None:
         await asyncio.sleep(delay)
-        await self._subchannel.until(self._try_open)
+        await self._subchannel.wait_until(self._try_open)
 
     def _try_open(self) -> bool:
         """Make an attempt, or return False if it has to wait for the subchannel."""
@@ -219,7 +219,7 @@ class Call(Stream):
             self.loop.call_soon(callback)
 
     async def _single_response(self) -> bytes | None:
-        await self.until(lambda: self.input_ended)
+        await self.wait_until(lambda: self.input_ended)
         response = self.inbox[0] if self.inbox else None
         self.inbox.clear()
         self._finish_if_drained()
@@ -247,7 +247,7 @@ class Call(Stream):
         self, metadata: Metadata, on_open: Callable[[], None], *_: Any
     ) -> None:
         self._start(metadata)
-        await self.until(lambda: self.connection or self.input_ended)
+        await self.wait_until(lambda: self.connection or self.input_ended)
         on_open()
         await self.initial_metadata()
 
@@ -265,11 +265,11 @@ class Call(Stream):
         return cygrpc.EOF if data is None else data
 
     async def initial_metadata(self) -> Metadata | None:
-        await self.until(lambda: self._initial_metadata is not None)
+        await self.wait_until(lambda: self._initial_metadata is not None)
         return self._initial_metadata
 
     async def status(self) -> Any:
-        await self.until(self.done)
+        await self.wait_until(self.done)
         return self._status
 
     def cancel(self, details: str) -> None:

@@ -57,7 +57,7 @@ class Waitable:
         self.loop = loop
         self._waiters: dict[asyncio.Future[None], None] = {}
 
-    async def until(self, condition: Callable[[], object]) -> None:
+    async def wait_until(self, condition: Callable[[], object]) -> None:
         """Wait until ``condition`` is true. It is evaluated after each `notify`."""
         while not condition():
             waiter = self.loop.create_future()
@@ -243,13 +243,13 @@ class Stream(Waitable, ABC):
     async def writable(self) -> None:
         """Yield to other tasks, and wait while the peer has a full window of unread messages."""
         await asyncio.sleep(0)
-        await self.until(lambda: self._window > 0 or self.connection is None)
+        await self.wait_until(lambda: self._window > 0 or self.connection is None)
 
     async def next_message(self) -> bytes | None:
         """Wait for a message, or return None at the end of the input."""
         if self.inbox or self.input_ended:
             await asyncio.sleep(0)  # a real read always suspends, which lets other tasks interleave
-        await self.until(lambda: self.inbox or self.input_ended)
+        await self.wait_until(lambda: self.inbox or self.input_ended)
         if not self.inbox:
             return None
         data = self.inbox.popleft()

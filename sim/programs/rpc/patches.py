@@ -10,7 +10,7 @@ from weakref import WeakKeyDictionary
 
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
-from splitbrain.sim.programs.aio.running import outside
+from splitbrain.sim.programs.aio.running import outside_simulation
 from splitbrain.sim.programs.rpc.client import Channel, cygrpc
 from splitbrain.sim.programs.rpc.frames import Frame, describe
 from splitbrain.sim.programs.rpc.options import Environment
@@ -31,10 +31,10 @@ def patches() -> Iterator[Patch]:
         yield Patch(stub_method, "__call__", _refuse_real, _has_real_core)
     for name in ("add_insecure_port", "add_secure_port", "start"):
         yield Patch(servers.Server, name, _refuse_real, _has_real_core)
-    yield from _synchronous_api()
+    yield from _synchronous_api_patches()
 
 
-def _synchronous_api() -> Iterator[Patch]:
+def _synchronous_api_patches() -> Iterator[Patch]:
     channels, servers = import_module("grpc._channel"), import_module("grpc._server")
     for name in ("__init__", "subscribe"):
         yield Patch(channels.Channel, name, _refuse_synchronous)
@@ -47,11 +47,11 @@ def _synchronous_api() -> Iterator[Patch]:
 
 def _environment(host: Host) -> Environment:
     def label(transport: asyncio.Transport, frames: list[Frame]) -> None:
-        with outside():  # even without a trace, because faults can match a packet's text
+        with outside_simulation():  # even without a trace, because faults can match a packet's text
             text = describe(frames)
-        host.label(transport, text)
+        host.label_next_write(transport, text)
 
-    return Environment(host.rng, host.unmodelled, host.refuse, label)
+    return Environment(host.rng, host.report_unmodelled, host.refuse, label)
 
 
 def _register_call(host: Host, channel: Any, call: Any) -> None:

@@ -105,7 +105,7 @@ class Server(Waitable):
         # Clients close a connection after its last call, which may still be in flight.
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(grace or 0):
-                await self.until(lambda: not self._connections)
+                await self.wait_until(lambda: not self._connections)
         for call in list(self._calls):
             if call.connection is not None:
                 call.fail("UNAVAILABLE", "Cancelling all calls")
@@ -118,7 +118,7 @@ class Server(Waitable):
     async def wait_for_termination(self, timeout: float | None) -> bool:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(timeout):
-                await self.until(lambda: self._state == "stopped")
+                await self.wait_until(lambda: self._state == "stopped")
         return self._state != "stopped"
 
     def _receive(self, security: str, connection: Connection, frame: Frame) -> None:
@@ -141,9 +141,9 @@ class Server(Waitable):
             else:
                 self._calls[call] = None
                 call.task = self.loop.create_task(self._serve(call))
-                call.task.add_done_callback(partial(self._forget, call))
+                call.task.add_done_callback(partial(self._remove_call, call))
 
-    def _forget(self, call: ServerCall, task: object) -> None:
+    def _remove_call(self, call: ServerCall, task: object) -> None:
         del self._calls[call]
         call.task = None
         while call.callbacks:

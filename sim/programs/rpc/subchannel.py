@@ -37,7 +37,7 @@ class Subchannel(Waitable):
     def connect(self) -> None:
         """Start connecting if idle."""
         if self.state is State.IDLE:
-            self._enter(State.CONNECTING if self._addresses else State.TRANSIENT_FAILURE)
+            self._enter_state(State.CONNECTING if self._addresses else State.TRANSIENT_FAILURE)
             self._failed.clear()
             count = len(self._addresses)
             self._dialers = [self.loop.create_task(self._dial(n)) for n in range(count)]
@@ -45,11 +45,11 @@ class Subchannel(Waitable):
     def shut_down(self) -> None:
         """Stop connecting, and close the connection after its last call."""
         connection, self.connection = self.connection, None
-        self._enter(State.SHUTDOWN)
+        self._enter_state(State.SHUTDOWN)
         if connection is not None:
             connection.drain()
 
-    def _enter(self, state: State) -> None:
+    def _enter_state(self, state: State) -> None:
         self.state = state
         if state in (State.READY, State.SHUTDOWN):
             while self._dialers:
@@ -61,7 +61,7 @@ class Subchannel(Waitable):
         if index:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(index * _NEXT_ADDRESS_S):
-                    await self.until(lambda: index - 1 in self._failed)
+                    await self.wait_until(lambda: index - 1 in self._failed)
         host, port = self._addresses[index]
         seconds = self.options.seconds
         backoff = max(0.1, seconds("initial_reconnect_backoff_ms"))
@@ -75,7 +75,7 @@ class Subchannel(Waitable):
                 self.last_error = f"{host}:{port}: {type(error).__name__}"
             self._failed.add(index)
             all_failed = len(self._failed) == len(self._addresses)
-            self._enter(State.TRANSIENT_FAILURE if all_failed else self.state)
+            self._enter_state(State.TRANSIENT_FAILURE if all_failed else self.state)
             await asyncio.sleep(retry_at - self.loop.time())
             backoff = min(backoff * _BACKOFF_MULTIPLIER, longest)
 
@@ -85,7 +85,7 @@ class Subchannel(Waitable):
         )
         try:
             connection.send(Frame("settings", details=self._security))
-            await self.until(lambda: connection.closed)
+            await self.wait_until(lambda: connection.closed)
         except asyncio.CancelledError:
             if connection is not self.connection:
                 connection.drain()
@@ -95,10 +95,10 @@ class Subchannel(Waitable):
     def _receive(self, connection: Connection, frame: Frame) -> None:
         if frame.kind == "settings" and self._dialers:
             self.connection = connection
-            self._enter(State.READY)
+            self._enter_state(State.READY)
         elif frame.kind in ("goaway", "closed"):
             if connection is self.connection:
                 self.connection = None
-                self._enter(State.IDLE)
+                self._enter_state(State.IDLE)
             connection.drain()
             self.notify()

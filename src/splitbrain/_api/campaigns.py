@@ -251,7 +251,7 @@ def worker_pool(
     from splitbrain.sim.campaign.dask_pool import DaskPool
 
     pool = DaskPool(address[1] and f"tcp://{address[1]}", workers=worker_count(workers))
-    if advice := pool.advice():
+    if advice := pool.configuration_warning():
         advise(advice)
     return pool
 

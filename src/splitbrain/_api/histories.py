@@ -12,7 +12,7 @@ from splitbrain._api.errors import ArgumentError
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.durations import exact_us
-from splitbrain.sim.check.consistency import judge
+from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
 from splitbrain.sim.check.consistency_models import stronger, strongest
 from splitbrain.sim.check.linearizable import Analysis, Budget, Model, model_for
@@ -185,7 +185,7 @@ def _check(
         return HistoryResult(history, spec.name, {names[0]: analysis.result}, analysis)
     chosen = None if "all" in names else others
     bound, bound_us = _convergence_bound(within, history)
-    verdicts = judge(history, spec, chosen, budget, within=bound, within_us=bound_us)
+    verdicts = check_consistency(history, spec, chosen, budget, within=bound, within_us=bound_us)
     return HistoryResult(history, spec.name, verdicts | results)
 
 

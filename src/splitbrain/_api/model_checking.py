@@ -23,7 +23,7 @@ from splitbrain.search.model_checking.models import DRAW_LEFT_OUT, bare_scenario
 from splitbrain.search.model_checking.replay import Search, replay_path
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore import explorer
-from splitbrain.sim.explore.iterative_bounds import explore_wider
+from splitbrain.sim.explore.iterative_bounds import explore_with_growing_bounds
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property, always
 from splitbrain.sim.explore.result import CompletedBound, Exploration
@@ -247,7 +247,9 @@ class ModelChecker:
             if bounded:
                 found = explorer.explore(self.model, **options)
             else:
-                found = explore_wider(self.model, on_completed=on_completed, **options)
+                found = explore_with_growing_bounds(
+                    self.model, on_completed=on_completed, **options
+                )
         finally:
             monitor.report()
         violated = [name for name in found.paths if found.results[name].verdict == "violated"]
@@ -313,7 +315,7 @@ def _symmetric_nodes(model: Model) -> tuple[str, ...]:
     Nodes are interchangeable if they run the same process class, are not Byzantine and receive no
     client operations.
     """
-    uncalled = [n for n in model.nodes if n not in model.traitors and not model.operations.get(n)]
+    uncalled = [n for n in model.nodes if n not in model.byzantine and not model.operations.get(n)]
     classes = [type(model.nodes[node]) for node in uncalled]
     commonest = max(classes, key=classes.count, default=None)
     nodes = tuple(node for node in uncalled if type(model.nodes[node]) is commonest)

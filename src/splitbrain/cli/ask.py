@@ -83,9 +83,9 @@ def command(
     if question is None:
         if sys.stdin.isatty():
             ctx.fail("missing SQL query; --schema shows the tables")
-        from splitbrain.sim.history.text_encoding import text_of
+        from splitbrain.sim.history.text_encoding import decode_text
 
-        question = text_of(sys.stdin.buffer.read())
+        question = decode_text(sys.stdin.buffer.read())
     from splitbrain.cli.progress import progress
     from splitbrain.views.sql.cache import tables_of
     from splitbrain.views.sql.query import ask

@@ -119,7 +119,7 @@ def command(
     """
     from splitbrain._api.histories import check_history
     from splitbrain.sim.check.linearizable import ModelError
-    from splitbrain.sim.history import UNSAID, HistoryError, value_of
+    from splitbrain.sim.history import UNSAID, HistoryError, parse_literal
 
     if time_s is not None and budget is not None:
         ctx.fail("--time and --budget cannot be combined")
@@ -132,7 +132,7 @@ def command(
             within=within,
             format=format_,
             keyed=keyed,
-            initial=UNSAID if initial is None else value_of(initial),
+            initial=UNSAID if initial is None else parse_literal(initial),
             nil=nil,
             untyped=untyped,
         )

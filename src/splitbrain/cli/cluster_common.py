@@ -95,7 +95,9 @@ def with_client(
 
     async def run() -> T:
         policy = CallPolicy(attempt_s=min(2.0, timeout_s), deadline_s=timeout_s)
-        budget = RetryBudget(most=math.inf)  # the default lasts about 2 s, less than some elections
+        budget = RetryBudget(
+            max_tokens=math.inf
+        )  # the default lasts about 2 s, less than some elections
         async with KvClient(
             there.addresses, credentials=there.credentials, policy=policy, budget=budget
         ) as client:

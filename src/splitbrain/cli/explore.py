@@ -40,12 +40,12 @@ def _parse_timeouts(text: str) -> int | dict[str, int]:
     if text.isdecimal():
         return int(text)
     pairs = [part.partition("=") for part in text.split(",")]
-    if not all(node and most.isdecimal() for node, _, most in pairs):
+    if not all(node and limit.isdecimal() for node, _, limit in pairs):
         raise click.BadParameter(
             f"{text!r} is not a valid limit on timeouts; give one number for all nodes, such "
             "as 1, or a number per node, such as n2=1,n3=2"
         )
-    return {node: int(most) for node, _, most in pairs}
+    return {node: int(limit) for node, _, limit in pairs}
 
 
 def _budget(flag: str, help: str, default: int | None = 0) -> Callable[[Any], Any]:

@@ -248,7 +248,7 @@ def _classroom(
     session.run_to(session.branch.scenario.duration_us)
     if exercise:
         return session, LiveExercise(lesson)
-    return session, LiveLesson(lesson, session.course.result(judged=True), minutes, changes)
+    return session, LiveLesson(lesson, session.course.result(checked=True), minutes, changes)
 
 
 def _holds_other_class(folder: Path, session: Session) -> bool:
@@ -289,7 +289,7 @@ def _serve(
     )
     if session.branch.acts and not as_json:
         session.run_to(session.branch.scenario.duration_us)
-        _, verdict = guiding(session.branch, session.course.result(judged=True))
+        _, verdict = guiding(session.branch, session.course.result(checked=True))
         print_text(f"{verdict.says}: {verdict.why}")
 
 

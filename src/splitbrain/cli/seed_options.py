@@ -38,11 +38,13 @@ seed_option = click.option(
 )
 
 
-def seeds_option(most: int, help: str, *, counted: bool = False, **more: Any) -> Callable[[F], F]:
+def seeds_option(
+    maximum: int, help: str, *, counted: bool = False, **more: Any
+) -> Callable[[F], F]:
     """Create ``--seeds`` and ``--num-seeds``. The command receives a sequence as ``seeds``.
 
     Args:
-        most: The maximum number of seeds.
+        maximum: The maximum number of seeds.
         help: The help text of ``--seeds``.
         counted: Whether a single number is a count of seeds rather than one seed.
         **more: Further settings for the click option.
@@ -51,7 +53,7 @@ def seeds_option(most: int, help: str, *, counted: bool = False, **more: Any) ->
     def parse(ctx: click.Context, _: click.Parameter, text: str | None) -> Sequence[int] | None:
         if text is None:
             return None
-        seeds = read_seeds(text, most, counted=counted)
+        seeds = read_seeds(text, maximum, counted=counted)
         if text.isdecimal():
             one = f"seed {text} only; --num-seeds N runs seeds 1 to N"
             many = f"seeds 1 to {text}; for one seed, write --seeds {text}..{text}"
@@ -60,17 +62,17 @@ def seeds_option(most: int, help: str, *, counted: bool = False, **more: Any) ->
 
     metavar = "N|5..99|1,5" if counted else "1..20|1,5|all"
     option = click.option("--seeds", callback=parse, metavar=metavar, help=help, **more)
-    return _with_num_seeds(option, click.IntRange(1, most), lambda count: range(1, count + 1))
+    return _with_num_seeds(option, click.IntRange(1, maximum), lambda count: range(1, count + 1))
 
 
-def seed_count_option(least: int, most: int, help: str, *, default: int) -> Callable[[F], F]:
+def seed_count_option(minimum: int, maximum: int, help: str, *, default: int) -> Callable[[F], F]:
     """Create ``--seeds`` and ``--num-seeds`` for a command that takes only a count of seeds."""
 
     def record(ctx: click.Context, _: click.Parameter, count: int) -> int:
         ctx.meta[_READING] = f"--seeds {count} was read as seeds 1 to {count}"
         return count
 
-    counts = click.IntRange(least, most)
+    counts = click.IntRange(minimum, maximum)
     option = click.option(
         "--seeds",
         type=counts,
@@ -115,11 +117,11 @@ def given_seed_option(ctx: click.Context) -> str | None:
     return None if ctx.params.get("num_seeds") is None else "--num-seeds"
 
 
-def read_seeds(text: str, most: int, *, counted: bool = False) -> Sequence[int]:
+def read_seeds(text: str, maximum: int, *, counted: bool = False) -> Sequence[int]:
     """Parse a seed list such as ``5..99`` or ``1,5,9..12``, removing duplicates.
 
     The word ``all`` returns an empty tuple. Raises BadParameter if the text is invalid or lists
-    more than ``most`` seeds.
+    more than ``maximum`` seeds.
     """
     if text == "all" and not counted:
         return ()
@@ -136,6 +138,6 @@ def read_seeds(text: str, most: int, *, counted: bool = False) -> Sequence[int]:
         if not spans[-1]:
             raise click.BadParameter(f"there is no seed in {part!r}; write a range as LOW..HIGH")
     number = sum(map(len, spans))
-    if number > most:
-        raise click.BadParameter(f"{text!r} has {number:,} seeds; at most {most:,} are allowed")
+    if number > maximum:
+        raise click.BadParameter(f"{text!r} has {number:,} seeds; at most {maximum:,} are allowed")
     return spans[0] if len(spans) == 1 else tuple(dict.fromkeys(chain(*spans)))

@@ -118,7 +118,7 @@ def command(
         note(f"{limit} of {matching:,} events; --limit 0 shows all, KEY=VALUE selects some")
     elif not matching:
         note(f"no event matches ({len(trace.events):,} searched)")
-    for text in chosen.unheard(trace.events):
+    for text in chosen.unknown_name_warnings(trace.events):
         note(text)
 
 
@@ -148,7 +148,7 @@ def _events(trace: Trace, why: int | None, cone: int | None) -> Iterable[dict[st
 
     try:
         if why is not None:
-            return query.why(trace, why)
+            return query.causal_chain(trace, why)
         if cone is None:
             return trace.events
         past, future = order.light_cone(trace, cone)
@@ -173,9 +173,9 @@ def _clocks(trace: Trace, chain: Iterable[dict[str, Any]] | None) -> ClockOf:
     If ``chain`` is given, the function accepts the ids of those events. Otherwise it accepts any
     event id, but must be called in ascending id order.
     """
-    from splitbrain.sim.trace.happens_before import order_of, vector_clocks
+    from splitbrain.sim.trace.happens_before import happens_before_graph, vector_clocks
 
-    clocks = enumerate(vector_clocks(order_of(trace)))
+    clocks = enumerate(vector_clocks(happens_before_graph(trace)))
     if chain is None:
         return lambda wanted: next(clock for number, clock in clocks if number == wanted)
     numbers = {event["id"] for event in chain}

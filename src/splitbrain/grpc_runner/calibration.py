@@ -70,7 +70,7 @@ class Machine:
             raw["disk"] = {"sync": self.sync.to_value()}
         if "service" in parts and self.service is not None:
             raw["service"] = self.service.to_value()
-        link = scenario.topology.uniform
+        link = scenario.topology.uniform_link
         if "transport" in parts and self.transport is not None and link is not None:
             slower = replace(link, latency=_sum(link.latency, self.transport))
             raw["link"] = slower.to_value()
@@ -96,7 +96,7 @@ def read_machine(path: Path) -> Machine:
             str(path), f"a file with {', '.join(PARTS)}, as written by `splitbrain calibrate`"
         )
     fields = Fields(document.value, PARTS, "a calibration file")
-    found = {name: fields.need(name, parse_latency, MISSING) for name in PARTS}
+    found = {name: fields.require(name, parse_latency, MISSING) for name in PARTS}
     try:
         return fields.build(lambda: Machine(**found))
     except FieldError as error:

@@ -52,7 +52,7 @@ class ClusterExecution:
         self.nodes: dict[NodeId, _Client] = {}
         self.observers: list[Observer] = []
         self.on_complete: list[Completed] = []
-        self.trouble: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self.failure: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.conditions = NodeController(servers, self.account, self.engine)
         self.lookout = NodeMonitor(self.conditions, scenario.topology, self.streams["nemesis"])
         self.injector = Injector(
@@ -68,8 +68,8 @@ class ClusterExecution:
         self._calls: set[asyncio.Task[None]] = set()
 
     def _on_failure(self, error: BaseException) -> None:
-        if not self.trouble.done():
-            self.trouble.set_exception(error)
+        if not self.failure.done():
+            self.failure.set_exception(error)
 
     # -- interface for workloads -----------------------------------------------------------
 
@@ -174,7 +174,7 @@ class ClusterExecution:
         try:
             while self.now < end_us:
                 until = asyncio.create_task(self.engine.until(min(end_us, self.now + STEP_US)))
-                both = (self.trouble, polling)
+                both = (self.failure, polling)
                 await asyncio.wait({until, *both}, return_when=asyncio.FIRST_COMPLETED)
                 for ended in both:
                     if ended.done():

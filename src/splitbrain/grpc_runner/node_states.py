@@ -53,7 +53,7 @@ class NodeFaultState:
     torn: int = 0
     to_wipe: bool = False
     damaged: tuple[Path, int] | None = None
-    telling: asyncio.Lock = field(default_factory=asyncio.Lock)
+    update_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     turn: asyncio.Lock = field(default_factory=asyncio.Lock)  # serializes starts and kills
 
 
@@ -207,7 +207,7 @@ class NodeController:
 
     async def _push_to_node(self, node: NodeId) -> None:
         """Send one node its fault settings, under a lock so that the latest update wins."""
-        async with self.of[node].telling:
+        async with self.of[node].update_lock:
             rules = request_of(rule for some in self.rules.values() for rule in some)
             await self._call_admin(node, "SetRules", rules)
             await self._call_admin(node, "SetClock", self._clock(node))

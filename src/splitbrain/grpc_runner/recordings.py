@@ -20,7 +20,7 @@ class TimelineEntry:
 
     at_us: int
     node: NodeId
-    told: IncarnationRecord | StepRecord
+    record: IncarnationRecord | StepRecord
     effects: tuple[Effect, ...] = ()
 
 
@@ -40,7 +40,7 @@ class RecordedTimeline:
     @property
     def steps(self) -> list[TimelineEntry]:
         """The entries in which a node handled an event, without the markers of node (re)starts."""
-        return [line for line in self.lines if isinstance(line.told, StepRecord)]
+        return [line for line in self.lines if isinstance(line.record, StepRecord)]
 
 
 def read_timeline(folder: Path, account: RunLog) -> RecordedTimeline:
@@ -91,7 +91,7 @@ def node_downtimes(account: RunLog, recorded: Sequence[TimelineEntry]) -> Downti
     """
     begins: dict[NodeId, list[int]] = {}
     for line in recorded:
-        if isinstance(line.told, IncarnationRecord):
+        if isinstance(line.record, IncarnationRecord):
             begins.setdefault(line.node, []).append(line.at_us)
     found: dict[NodeId, list[tuple[int, int]]] = {}
     for one in account.happened:

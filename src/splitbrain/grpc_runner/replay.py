@@ -102,8 +102,8 @@ def replay_run(
     timeline = read_timeline(folder, account)
     cluster = Cluster(seed=account.seed, topology=scenario.topology)
     for line in timeline.lines:
-        if isinstance(line.told, IncarnationRecord) and line.node not in cluster.nodes:
-            cluster.add(line.node, line.told.process)
+        if isinstance(line.record, IncarnationRecord) and line.node not in cluster.nodes:
+            cluster.add(line.node, line.record.process)
     if trace:
         head = {**header(scenario, account.seed, plan), "on": "grpc"}
         cluster.record(Recorder(head))
@@ -160,9 +160,9 @@ class _RunReplay:
         down = node_downtimes(account, lines)
         self.happened = [_after_last_step(one, lines, down) for one in account.happened]
         steps = [
-            MessageStep(line.at_us, line.node, line.told.event, line.effects)
+            MessageStep(line.at_us, line.node, line.record.event, line.effects)
             for line in lines
-            if isinstance(line.told, StepRecord)
+            if isinstance(line.record, StepRecord)
         ]
         lossy = is_lossy(run.scenario, run.plan)
         run.fates = match_messages(steps, account.cuts, down, account.end_us, lossy=lossy)
@@ -187,14 +187,14 @@ class _RunReplay:
         for number, one in enumerate(in_order):
             if isinstance(one, FaultEvent):
                 self._replay_fault_event(one)
-            elif isinstance(one.told, IncarnationRecord):
+            elif isinstance(one.record, IncarnationRecord):
                 cause = self.recovery_causes.pop(one.node, -1)
-                self.replayer.begin(one.node, one.told.process, one.at_us, cause)
+                self.replayer.boot(one.node, one.record.process, one.at_us, cause)
             else:
-                self._step(one, one.told)
+                self._step(one, one.record)
             if self.progress is not None and not number % 1000:
                 self.progress(one.at_us, self.run.end_us)
-        self.replayer.at(self.run.end_us)
+        self.replayer.advance_to(self.run.end_us)
         if self.violation is not None:
             return self.violation
         if not self.events:
@@ -205,7 +205,7 @@ class _RunReplay:
         return Ok(why, {"steps": len(self.events), "processes": len(self.cluster.nodes)})
 
     def _replay_fault_event(self, one: FaultEvent) -> None:
-        self.replayer.at(one.at_us)
+        self.replayer.advance_to(one.at_us)
         cause = self.causes.get(one.fault, -1)
         if not one.node:
             recorder = self.cluster.recorder
@@ -219,7 +219,7 @@ class _RunReplay:
         elif one.kind == "recover":
             self.recovery_causes[one.node] = cause
         else:
-            self.cluster.note_node(one.node, one.kind, cause, **one.more)
+            self.cluster.trace_event(one.node, one.kind, cause, **one.more)
 
     def _step(self, line: TimelineEntry, record: StepRecord) -> None:
         number = len(self.events)

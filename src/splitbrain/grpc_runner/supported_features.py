@@ -39,7 +39,7 @@ def _setting_errors(scenario: Scenario) -> Iterator[FieldError]:
     if any(link.recording for link in all_links(scenario.topology)):
         allowed = "a latency: only the simulator plays recordings"
         yield FieldError("recording", allowed, path=("link",), hint="omit --on grpc")
-    if scenario.nemesis is not None and scenario.nemesis.triggered:
+    if scenario.nemesis is not None and scenario.nemesis.has_triggers:
         yield FieldError("after", _TRIGGER_MESSAGE, path=("nemesis", "kinds"))
 
 

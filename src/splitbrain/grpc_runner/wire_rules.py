@@ -25,8 +25,8 @@ def link_rules(topology: Topology) -> tuple[WireRule, ...]:
 
     A sender uses a single rule for all destinations whose routes have the same properties.
     """
-    if topology.uniform is not None:
-        return (_link_rule((topology.uniform,), None, None),)
+    if topology.uniform_link is not None:
+        return (_link_rule((topology.uniform_link,), None, None),)
     by_route: dict[tuple[LinkSpec, ...] | None, dict[NodeId, list[NodeId]]] = {}
     for src in topology.nodes:
         for dst in topology.nodes:
@@ -41,7 +41,7 @@ def link_rules(topology: Topology) -> tuple[WireRule, ...]:
 
 def client_rule(topology: Topology) -> WireRule:
     """Return the rule that emulates the links between clients and servers."""
-    return _link_rule((topology.uniform or DEFAULT_LINK,), None, None)
+    return _link_rule((topology.uniform_link or DEFAULT_LINK,), None, None)
 
 
 def _link_rule(
@@ -91,8 +91,8 @@ def _delays(latencies: Sequence[Latency]) -> tuple[tuple[int, int], tuple[int, .
 
 def all_links(topology: Topology) -> tuple[LinkSpec, ...]:
     """Return the distinct link specifications in the topology."""
-    if topology.uniform is not None:
-        return (topology.uniform,)
+    if topology.uniform_link is not None:
+        return (topology.uniform_link,)
     pairs = ((src, dst) for src in topology.nodes for dst in topology.nodes if src != dst)
     found = (topology.link(src, dst) for src, dst in pairs)
     return tuple(dict.fromkeys(link for link in found if link is not None))

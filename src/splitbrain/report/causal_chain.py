@@ -21,14 +21,14 @@ _WIDTH = 94
 
 def causes(run: RunResult, event_ids: Sequence[int]) -> Iterator[str]:
     """Yield the causal chain of the last event in ``event_ids``, newest event first."""
-    from splitbrain.sim.trace.query import why
+    from splitbrain.sim.trace.query import causal_chain
     from splitbrain.sim.trace.read import Trace
 
     recorder = run.cluster.recorder
     known = [number for number in event_ids if number >= 0]
     if recorder is None or not known:
         return
-    chain = [*fold_chain(why(Trace(recorder.header, LazyEvents(recorder), ""), known[-1]))]
+    chain = [*fold_chain(causal_chain(Trace(recorder.header, LazyEvents(recorder), ""), known[-1]))]
     if len(chain) == 1:
         return
     shown, network_effects = chain[:_MAX_CAUSES], altered_messages(run)

@@ -22,14 +22,14 @@ _MAX_NAMES = 5
 _OUTAGE_LINES = ("  unavailable for", "  no operation succeeded")
 
 
-def metric_lines(metrics: Mapping[str, Any], most: int | None = None) -> Iterator[str]:
-    """Yield a table of at most ``most`` lines for each group of metrics, such as gossip.
+def metric_lines(metrics: Mapping[str, Any], max_lines: int | None = None) -> Iterator[str]:
+    """Yield a table of at most ``threshold`` lines for each group of metrics, such as gossip.
 
     The limit does not apply to the elections and Maelstrom tables, nor to the total unavailability.
     """
     for family, found in metrics.items():
         lines = [*_FAMILIES.get(family, _generic_table)(family, found)]
-        shown = lines if family in ("elections", "maelstrom") else lines[:most]
+        shown = lines if family in ("elections", "maelstrom") else lines[:max_lines]
         shown += [line for line in lines[len(shown) :] if line.startswith(_OUTAGE_LINES)]
         yield from ("", *shown)
         if len(shown) < len(lines):
@@ -183,16 +183,17 @@ def _reasons(kinds: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
 
 def _unavailable(found: Mapping[str, Any], ok: int) -> Iterator[str]:
     windows = found["windows"]
-    gap, most = duration(found["longest_gap_us"]), duration(found["threshold_us"])
+    gap, limit = duration(found["longest_gap_us"]), duration(found["threshold_us"])
     if not ok:
         yield "  no operation succeeded"
     elif not windows and found["threshold_us"]:
-        yield f"  longest gap between successes: {gap}; more than {most} would count as unavailable"
+        rule = f"more than {limit} would count as unavailable"
+        yield f"  longest gap between successes: {gap}; {rule}"
         if 2 * found["longest_gap_us"] > found["threshold_us"]:
             yield "  the scenario key unavailable_after sets this threshold"
     elif windows:
         total = f"{duration(found['total_us'])} ({found['share']:.2%} of the time under load)"
-        yield f"  unavailable for {total}: no operation succeeded for more than {most}"
+        yield f"  unavailable for {total}: no operation succeeded for more than {limit}"
         rows = [
             [*_span(one), duration(one["to_us"] - one["from_us"]), count(one["waiting"])]
             for one in windows[:_MAX_ROWS]
@@ -205,9 +206,9 @@ def _span(one: Mapping[str, Any]) -> Iterator[str]:
     yield from (format_timestamp(one[key]) for key in ("from_us", "to_us"))
 
 
-def _truncation_note(rows: Sized, what: str, most: int = _MAX_ROWS) -> Iterator[str]:
-    if len(rows) > most:
-        yield f"  and {len(rows) - most} more {what} in result.json"
+def _truncation_note(rows: Sized, what: str, max_rows: int = _MAX_ROWS) -> Iterator[str]:
+    if len(rows) > max_rows:
+        yield f"  and {len(rows) - max_rows} more {what} in result.json"
 
 
 def _elections(_: str, found: Mapping[str, Any]) -> Iterator[str]:

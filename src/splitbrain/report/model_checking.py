@@ -48,7 +48,7 @@ def exploration(
 def _bound(value: object) -> str:
     """Format a search bound; a per-node bound looks like ``n2=1 n3=2``."""
     if isinstance(value, Mapping):
-        return " ".join(f"{node}={most}" for node, most in value.items())
+        return " ".join(f"{node}={limit}" for node, limit in value.items())
     return str(value)
 
 

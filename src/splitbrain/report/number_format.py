@@ -13,8 +13,8 @@ def duration(us: float | None) -> str:
     """Format microseconds to three significant digits: ``14.3ms``, ``2.94s``, ``17.5min``."""
     if us is None:
         return NOTHING
-    for unit, worth, most in (("us", 1, 1e3), ("ms", 1e3, 1e6), ("s", 1e6, 1e9)):
-        if abs(us) < most * 0.9995:
+    for unit, worth, limit in (("us", 1, 1e3), ("ms", 1e3, 1e6), ("s", 1e6, 1e9)):
+        if abs(us) < limit * 0.9995:
             return f"{_digits(us / worth)}{unit}"
     minutes = us / 60e6
     return f"{_digits(minutes)}min" if abs(minutes) < 600 else f"{_digits(minutes / 60)}h"

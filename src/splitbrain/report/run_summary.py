@@ -130,11 +130,11 @@ def _skipped(run: RunResult) -> Iterator[str]:
             yield f"    needs {needs}"
 
 
-def _metrics(result: Mapping[str, Any], most: int | None) -> Iterator[str]:
+def _metrics(result: Mapping[str, Any], max_lines: int | None) -> Iterator[str]:
     skipped = result.get("skipped_metrics", {})
     for family, found in result["metrics"].items():
         if found or family not in skipped:
-            yield from metric_lines({family: found}, most)
+            yield from metric_lines({family: found}, max_lines)
         if family in skipped:
             state = "incomplete" if found else "not measured"
             yield from ("", f"{family}: {state}; expected {skipped[family]}")

@@ -41,9 +41,9 @@ def join_nodes(nodes: Sequence[str]) -> str:
     return ", ".join(nodes) if more < 2 else f"{', '.join(nodes[:_NODES])} and {more} more"
 
 
-def truncate(text: str, most: int) -> str:
-    """Truncate ``text`` to ``most`` characters, ending it with "…" if it was longer."""
-    return text if len(text) <= most else f"{text[: most - 1]}…"
+def truncate(text: str, max_length: int) -> str:
+    """Truncate ``text`` to ``max_length`` characters, ending it with "…" if it was longer."""
+    return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
 
 
 def format_differences(values: Iterable[Any]) -> list[str]:

@@ -56,12 +56,12 @@ def star(
 def drop_heartbeats(chosen: Callable[[int], bool]) -> CallableRule:
     """Return a network rule that drops heartbeats whose sequence number satisfies ``chosen``."""
 
-    def judge(envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "sent" and chosen(envelope.message.sequence):  # type: ignore[attr-defined]
             return Drop("forced")
         return LET_PASS
 
-    return CallableRule(judge)
+    return CallableRule(decide)
 
 
 # -- fixed timeouts at scale ------------------------------------------------------------------

@@ -143,5 +143,5 @@ def _in_doubt(protocol: type[TwoPhaseCommit], down_us: int, **parameters: Any) -
     """Return the longest time that any participant is in doubt, in µs."""
     found = run(protocol, 3, ("n2", "n3"), down_us=down_us, inquire_us=ASK_US, **parameters)
     end_us = found.cluster.now
-    spans = in_doubt_periods(transactions(found.told), end_us)
+    spans = in_doubt_periods(transactions(found.observations), end_us)
     return max((until or end_us) - since for _, _, since, until in spans)

@@ -60,8 +60,8 @@ class ClosedLoopClients:
     The clients stop at time ``stop_us``.
     """
 
-    def __init__(self, cluster: Cluster, clients: int, most: int | None = None) -> None:
-        self.cluster, self.most = cluster, most
+    def __init__(self, cluster: Cluster, clients: int, max_operations: int | None = None) -> None:
+        self.cluster, self.max_operations = cluster, max_operations
         self.stop_us: int | None = None
         self.names = tuple(f"c{number}" for number in range(1, clients + 1))
         for name in self.names:
@@ -76,7 +76,9 @@ class ClosedLoopClients:
 
     def _call(self, client: NodeId) -> None:
         over = self.stop_us is not None and self.cluster.now >= self.stop_us
-        if not over and (self.most is None or len(self.cluster.history) < self.most):
+        if not over and (
+            self.max_operations is None or len(self.cluster.history) < self.max_operations
+        ):
             self.cluster.invoke(client, Append("log", "x"))
 
     def _on_complete(self, record: OperationRecord) -> None:
@@ -101,7 +103,7 @@ def agreement_row(*, seed: int = 1) -> Row:
     Counts the messages that servers receive in a run with one client and no faults.
     """
     cluster = make_cluster(SERVERS, LATENCY, RaftOptions(), seed)
-    waits = ClosedLoopClients(cluster, 1, most=OPERATIONS)
+    waits = ClosedLoopClients(cluster, 1, max_operations=OPERATIONS)
     cluster.start()
     cluster.run_until(2 * SECOND)
     servers = [cluster.nodes[name] for name in node_names(SERVERS)]
@@ -142,7 +144,7 @@ def run_with_partitions(
     waits.begin()
     waits.stop_us = start_us + LASTS_US
     cluster.run_until(waits.stop_us)
-    assert not injector.unused(), "a partition that blocked no message proves nothing"
+    assert not injector.unused_faults(), "a partition that blocked no message proves nothing"
     return waits
 
 

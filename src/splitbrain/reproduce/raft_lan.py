@@ -101,7 +101,7 @@ class Receipts(Rule):
         self.heard: dict[NodeId, list[NodeId]] = {}
         self.done_us: int | None = None
 
-    def judge(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         heartbeat = stage == "due" and type(envelope.message) is AppendEntries
         if heartbeat and self.done_us is None:
             self._note(envelope.src, envelope.dst)
@@ -178,8 +178,8 @@ def _make_disks(cluster: Cluster, write: Callable[[], int]) -> None:
     Candidates and leaders do not wait for the disk, because they send messages while they write.
     """
     for node in cluster.nodes.values():
-        node.own_disk().sync_us = partial(_sync_us, node, write)
-        node.refresh()
+        node.ensure_disk().sync_us = partial(_sync_us, node, write)
+        node.refresh_flags()
 
 
 def _sync_us(node: Node, write: Callable[[], int]) -> int:

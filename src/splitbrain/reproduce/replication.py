@@ -58,10 +58,10 @@ class PartialQuorumCluster:
             copy = Dynamo(me=node, members=self.members, n=n, r=r, w=w, **given)
             self.cluster.add(node, copy)
         self.cluster.add("c1", SessionClient(me="c1", servers=(self.coordinator,)))
-        self.cluster.network.rules.append(CallableRule(self.judge))
+        self.cluster.network.rules.append(CallableRule(self.decide))
         self.cluster.start()
 
-    def judge(self, envelope: Envelope, stage: str) -> Verdict:
+    def decide(self, envelope: Envelope, stage: str) -> Verdict:
         """Drop messages between the coordinator and the replicas that are not in ``reached``.
 
         Also count the Merkle tree hashes that the replicas exchange.

@@ -36,7 +36,7 @@ class Run:
     """
 
     cluster: Cluster
-    told: list[tuple[int, str, object, int]]
+    observations: list[tuple[int, str, object, int]]
 
     @property
     def messages(self) -> int:
@@ -46,7 +46,7 @@ class Run:
     @property
     def forced(self) -> int:
         """The number of log records forced to disk."""
-        return sum(isinstance(seen, Forced) for _, _, seen, _ in self.told)
+        return sum(isinstance(seen, Forced) for _, _, seen, _ in self.observations)
 
     @property
     def committed(self) -> bool:
@@ -66,7 +66,9 @@ class Run:
     @property
     def _decided(self) -> list[tuple[int, str, bool]]:
         return [
-            (at, node, seen.commit) for at, node, seen, _ in self.told if isinstance(seen, Decided)
+            (at, node, seen.commit)
+            for at, node, seen, _ in self.observations
+            if isinstance(seen, Decided)
         ]
 
 

@@ -30,7 +30,7 @@ from typing import Any, Literal, NamedTuple
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import Transaction, name_of, transactions
+from splitbrain.sim.check.commit import Transaction, format_tx_id, transactions
 from splitbrain.sim.check.step_watchers import watch
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import PASS, Drop, Envelope, Rule, Stage, Verdict
@@ -131,7 +131,7 @@ class CrashPointRule(Rule):
         for node in cluster.nodes.values():
             watch(node, self.after_step)
 
-    def judge(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         """Count the moment before this send as a possible crash point.
 
         Drop the message if its sender has crashed.
@@ -228,7 +228,14 @@ def crash_map(
     times, descriptions, _ = zip(*points, strict=True)
     examples = tuple(search.examples.items()) if crashes > 1 else ()
     return CrashMap(
-        scenario.name, seed, name_of(last.tx), descriptions, times, tuple(rows), crashes, examples
+        scenario.name,
+        seed,
+        format_tx_id(last.tx),
+        descriptions,
+        times,
+        tuple(rows),
+        crashes,
+        examples,
     )
 
 
@@ -284,7 +291,7 @@ def _fate(run: RunResult, wanted: Transaction) -> Fate:
         return "nothing"
     if len({commit for _, _, commit, _ in one.decided}) > 1:
         return "split"
-    if any(run.cluster.nodes[n].up and one.settled_us(n) is None for n in one.yes):
+    if any(run.cluster.nodes[n].up and one.durably_decided_us(n) is None for n in one.yes):
         return "blocked"  # a live node voted yes and does not know the decision
     if not one.decided:
         return "nothing"

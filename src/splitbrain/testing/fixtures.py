@@ -82,7 +82,7 @@ class ScenarioRunner:
         }
         return properties if run.digest is None else {**properties, "splitbrain_digest": run.digest}
 
-    def judge(self, run: RunResult) -> None:
+    def require_pass(self, run: RunResult) -> None:
         """Fail the test unless all checks hold. An inconclusive verdict also fails it."""
         verdict = run.verdict
         if verdict.verdict == "ok":

@@ -12,16 +12,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import pytest
 
 from splitbrain._compat import finder
+from splitbrain._compat.keywords import translate_keywords
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.explore.result import Exploration
 
+T = TypeVar("T")
 MARK = "splitbrain"
 _SEED = "splitbrain_seed"
 
@@ -129,10 +131,10 @@ def splitbrain_seed(request: pytest.FixtureRequest) -> int:
 def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[..., RunResult]:
     """Provide a function that runs a scenario with this test's seed and returns the run.
 
-    ``simulate(scenario=None, *, seed=None, judge=True, trace=True, **changes)``: the scenario
+    ``simulate(scenario=None, *, seed=None, must_pass=True, trace=True, **changes)``: the scenario
     defaults to the mark's. ``changes`` override its values, with ``__`` for dots (``nodes=7``,
-    ``link__loss="5%"``). The test fails unless all checks hold; pass ``judge=False`` to make your
-    own assertions instead.
+    ``link__loss="5%"``). The test fails unless all checks hold; pass ``must_pass=False`` to make
+    your own assertions instead.
     """
     marked = _mark_arguments(request.node)
 
@@ -140,7 +142,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         scenario: object = None,
         *,
         seed: int | None = None,
-        judge: bool = True,
+        must_pass: bool = True,
         trace: bool = True,
         **changes: object,
     ) -> RunResult:
@@ -155,18 +157,18 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         result = runs.run(wanted, number, trace, _overrides(changes, marked.get("mistake")))
         # The record_property fixture does the same, but warns under the default junit_family.
         request.node.user_properties.extend(runs.properties(result).items())
-        if judge:
-            runs.judge(result)
+        if must_pass:
+            runs.require_pass(result)
         return result
 
-    return simulate
+    return _accepting_former_keywords(simulate)
 
 
 @pytest.fixture
 def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
     """Provide a function that model-checks a small system, by default the mark's scenario.
 
-    ``explore(what=None, *, judge=True, nodes=None, **options)``: ``what`` is a
+    ``explore(what=None, *, must_pass=True, nodes=None, **options)``: ``what`` is a
     `splitbrain.Model`, a scenario, or a protocol (``raft`` or ``module:Class``, on 3 nodes by
     default). ``options`` are arguments of `splitbrain.sim.explore.explore` (``strategy``,
     ``states``, ``time_s`` …), fields of `Model` (``crashes``, ``timeouts``, ``properties`` …), or
@@ -176,16 +178,20 @@ def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
     marked = _mark_arguments(request.node)
 
     def explore(
-        what: object = None, *, judge: bool = True, nodes: int | None = None, **options: object
+        what: object = None, *, must_pass: bool = True, nodes: int | None = None, **options: object
     ) -> Exploration:
         from splitbrain.testing.fixtures import assert_holds, run_exploration
 
         wanted = marked.get("scenario") if what is None else what
         mistake = marked.get("mistake")
         found = run_exploration(request.node, wanted, nodes, mistake, options)
-        return assert_holds(request.node, found) if judge else found
+        return assert_holds(request.node, found) if must_pass else found
 
-    return explore
+    return _accepting_former_keywords(explore)
+
+
+def _accepting_former_keywords(function: Callable[..., T]) -> Callable[..., T]:
+    return cast("Callable[..., T]", translate_keywords(function, {"judge": "must_pass"}))
 
 
 def _overrides(changes: Mapping[str, object], mistake: object) -> dict[str, object]:

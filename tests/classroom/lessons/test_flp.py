@@ -17,7 +17,7 @@ def run_of(seed: int, *changes: str) -> Scene:
 
 def decided(scene: Scene) -> tuple[int, int]:
     """Return the time (µs) of the last decision and the decided value."""
-    found = scene.told("Decided")
+    found = scene.observations("Decided")
     assert len(found) == 4
     (value,) = {seen.value for _, _, seen, _ in found}
     return found[-1][0], value
@@ -48,4 +48,4 @@ def test_servers_decide_quickly_without_an_adversary() -> None:
         assert all(decided(run_of(seed, *quiet, change))[0] < 4_000_000 for seed in range(1, 6))
     for node in ("n1", "n4"):
         scene = run_of(1, f"faults=[{{at: 0s, crash: {node}}}]")
-        assert len(scene.told("Decided")) == 3
+        assert len(scene.observations("Decided")) == 3

@@ -24,7 +24,7 @@ def start_session(name: str, *changes: str) -> Session:
 
 def guide_and_finding(guiding: GuideFactory, session: Session) -> tuple[Guide, Finding]:
     session.run_to(session.branch.scenario.duration_us)
-    run = session.course.result(judged=True)
+    run = session.course.result(checked=True)
     guide, finding = guiding(session.branch, run)
     assert run.checks  # the page has something to say at its top
     return guide, finding
@@ -33,7 +33,7 @@ def guide_and_finding(guiding: GuideFactory, session: Session) -> tuple[Guide, F
 @pytest.fixture(scope="module")
 def figure_8() -> tuple[Session, LiveLesson]:
     session = start_session("raft-figure-8")
-    return session, LiveLesson(lesson("raft-figure-8"), session.course.result(judged=True), 15)
+    return session, LiveLesson(lesson("raft-figure-8"), session.course.result(checked=True), 15)
 
 
 def test_unmodified_live_run_gets_the_original_guide(figure_8: tuple[Session, LiveLesson]) -> None:
@@ -49,7 +49,7 @@ def test_unmodified_live_run_gets_the_original_guide(figure_8: tuple[Session, Li
 @pytest.mark.parametrize("name", NAMES)
 def test_a_live_run_shows_the_claim_as_well(name: str) -> None:
     """A live run gives a lesson the same data as a headless run, including metrics."""
-    found = check_claim(lesson(name), Scene(start_session(name).course.result(judged=True)))
+    found = check_claim(lesson(name), Scene(start_session(name).course.result(checked=True)))
     assert found.verdict == "ok", found.why
 
 
@@ -102,7 +102,7 @@ def test_claim_check_rejects_lookalike_outcomes(
     session = start_session(name)
     session.act(act, last_event_before(session, us))
     session.run_to(session.branch.scenario.duration_us)
-    found = check_claim(lesson(name), Scene(session.course.result(judged=True)))
+    found = check_claim(lesson(name), Scene(session.course.result(checked=True)))
     assert (found.verdict, why in found.why) == ("unknown", True), found.why
 
 
@@ -113,7 +113,7 @@ def test_exercise_starts_after_all_nodes_are_up() -> None:
     found, _ = guide_and_finding(LiveExercise(one), session)
     begins = found.chapters[0].event
     assert begins is not None
-    up = Scene(session.course.result(judged=False)).events[: begins + 1]
+    up = Scene(session.course.result(checked=False)).events[: begins + 1]
     assert {event["kind"] for event in up} == {"start"}
     assert {event["node"] for event in up} >= set(session.branch.scenario.nodes)
 

@@ -221,7 +221,7 @@ def test_operations_are_called_by_clients_and_at_nodes() -> None:
     gossip = session(RUMOR, until=SECOND)
     gossip.act({"invoke": "Publish", "node": "n2", "with": {"rumor": "b"}})
     gossip.run_to(3 * SECOND)
-    seen = gossip.course.result(judged=False).observations
+    seen = gossip.course.result(checked=False).observations
     assert [n for _, n, told, _ in seen if getattr(told, "rumor", "") == "b"][:1] == ["n2"]
     gossip.act({"invoke": "Publish", "node": "n3", "with": "{rumor: c}"}, 5)  # as one writes it
     assert gossip.branch.scenario.workload[-1].arguments == {"rumor": "c"}

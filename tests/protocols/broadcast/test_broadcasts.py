@@ -109,7 +109,7 @@ def test_all_nodes_deliver_the_same_messages_in_the_guaranteed_order(cls, events
     )
     group.play(events, lambda number: Broadcast(f"text {number}"))
     group.settle()
-    told = check.steps(group.told)
+    told = check.extract_steps(group.told)
     sent = sum(step.sent for step in told)
     assert len(told) == sent + 3 * sent
     for demand in (check.integrity, *CLAIMS[cls]):

@@ -25,7 +25,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.sim.check.replicated_log import RULES
 from splitbrain.sim.check.replicated_log.adapter import OPTIONAL_RULES
 from splitbrain.sim.explore.explorer import explore
-from splitbrain.sim.explore.history_properties import agree, linearizable
+from splitbrain.sim.explore.history_properties import agreement_property, linearizable
 from splitbrain.sim.explore.history_variables import Entry
 from splitbrain.sim.explore.log_invariants import with_replicated_log
 from splitbrain.sim.explore.model import Model
@@ -135,7 +135,11 @@ def test_entries_that_differ_outside_command_do_not_pass() -> None:
 
 def explored(cls: type, script: Script, check: str) -> Any:
     model = Model(nodes={node: cls(me=node) for node in ("n1", "n2")}, timeouts=len(script))
-    model = model.but(properties=(agree(),)) if check == "agreement" else with_replicated_log(model)
+    model = (
+        model.but(properties=(agreement_property(),))
+        if check == "agreement"
+        else with_replicated_log(model)
+    )
     with patch.object(Actor, "script", lambda self: script):
         return explore(model).verdict
 

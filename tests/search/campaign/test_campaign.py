@@ -51,7 +51,7 @@ def test_stopping_late_keeps_the_first_seeds(campaign: Campaign, tmp_path: Path)
 class StalledPool(InlinePool):
     """A pool whose first chunk never completes, while later ones do."""
 
-    slots, most = 2, 10
+    slots, max_chunk_size = 2, 10
     begun = False
 
     def submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:

@@ -4,7 +4,11 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.machines.kv import Get, Put
-from splitbrain.sim.explore.history_properties import commit_alike, consistent, counted
+from splitbrain.sim.explore.history_properties import (
+    atomic_commit_property,
+    consistent,
+    snapshot_property,
+)
 from splitbrain.sim.explore.log_invariants import with_replicated_log
 from splitbrain.sim.validation import FieldError
 from tests.scenarios.checks.scripted import Actor, Mixed, Raft, value
@@ -43,22 +47,22 @@ def verdict(monkeypatch):
 @pytest.mark.parametrize(("other", "expected"), [(False, "ok"), (True, "violated")])
 def test_commit_needs_began_but_no_transaction_id(verdict, other, expected):
     decisions = ("n1", Decided(False)), ("n2", Decided(other))
-    assert verdict(commit_alike(), *decisions) == "unknown"
-    assert verdict(commit_alike(), ("n1", Began()), *decisions) == expected
+    assert verdict(atomic_commit_property(), *decisions) == "unknown"
+    assert verdict(atomic_commit_property(), ("n1", Began()), *decisions) == expected
 
 
 def test_unreadable_decision_is_an_error(verdict):
     with pytest.raises(FieldError, match="global-commit"):
-        verdict(commit_alike(), ("n1", Began()), ("n2", Decided("global-commit")))
+        verdict(atomic_commit_property(), ("n1", Began()), ("n2", Decided("global-commit")))
 
 
 def test_snapshot_needs_every_node(verdict):
-    assert verdict(counted(NODES, 0), ("n1", Recorded()), ("n1", Recorded())) == "unknown"
-    assert verdict(counted(NODES, 0), ("n1", Recorded()), ("n2", Recorded())) == "ok"
+    assert verdict(snapshot_property(NODES, 0), ("n1", Recorded()), ("n1", Recorded())) == "unknown"
+    assert verdict(snapshot_property(NODES, 0), ("n1", Recorded()), ("n2", Recorded())) == "ok"
 
 
 def test_commit_needs_a_participants_decision(verdict):
-    assert verdict(commit_alike(), ("n1", Began()), ("n1", Decided(False))) == "unknown"
+    assert verdict(atomic_commit_property(), ("n1", Began()), ("n1", Decided(False))) == "unknown"
 
 
 def test_false_pair_is_no_witness(verdict):
@@ -173,7 +177,9 @@ def test_one_complete_commit_history_does_not_excuse_the_others(
 ):
     monkeypatch.setattr("splitbrain.sim.explore.parallel.MIN_STATES_PER_WORKER", 1)
     nodes = {node: TwoPhase(me=node, flaws=flaws) for node in NODES}
-    model = sb.Model(nodes=nodes, timeouts=1, properties=(commit_alike(failure_free=True),))
+    model = sb.Model(
+        nodes=nodes, timeouts=1, properties=(atomic_commit_property(failure_free=True),)
+    )
     verdict = sb.explore(model, workers=workers).verdict
     assert verdict.verdict == expected
     assert why in verdict.why

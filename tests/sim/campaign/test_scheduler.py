@@ -26,7 +26,7 @@ class Scripted:
     If ``kills`` returns True for a chunk, all chunks in flight are lost, as in a process pool.
     """
 
-    most = 1000
+    max_chunk_size = 1000
 
     def __init__(
         self, slots: int = 2, kills: Callable[[Sequence[int]], bool] = lambda keys: False
@@ -155,6 +155,14 @@ def test_chunks_grow_with_quick_jobs_and_shrink_towards_the_end() -> None:
     assert max(sizes) > 100
     assert sizes[-1] <= 2
     assert sum(sizes) == 5000
+
+
+def test_a_pool_may_give_its_chunk_limit_under_the_former_name(monkeypatch) -> None:
+    monkeypatch.delattr(Scripted, "max_chunk_size")
+    monkeypatch.setattr(Scripted, "most", 7, raising=False)
+    pool = Scripted(2)
+    drive(pool, range(500))
+    assert max(map(len, pool.chunks)) == 7
 
 
 def test_a_chunk_without_keys_is_refused() -> None:

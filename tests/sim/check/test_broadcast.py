@@ -6,9 +6,9 @@ from splitbrain.protocols.broadcast.observations import Delivered, Sent
 from splitbrain.sim.check.broadcast import (
     all_deliver,
     causal_order,
+    extract_steps,
     fifo_order,
     integrity,
-    steps,
     total_order,
 )
 
@@ -24,7 +24,7 @@ def broadcast_steps(*lines):
             node, _, message = line.partition(":")
             seen = Delivered(message[0], int(message[1:]), message)
             telling.append((at, node, seen, at))
-    return steps(telling)
+    return extract_steps(telling)
 
 
 def wrong(result):

@@ -40,7 +40,7 @@ def test_a_leadership_lasts_until_its_leader_steps_down_or_the_run_ends() -> Non
         Leadership(2, "b", 50, 100, ""),
     )
     assert found.leaderless == [(0, 10), (40, 50)]
-    assert found.several == []
+    assert found.several_leaders == []
 
 
 @pytest.mark.parametrize(("what", "ended"), [("crash", "crashed"), ("leave", "left")])
@@ -63,7 +63,7 @@ def test_a_crash_of_another_node_or_while_not_leading_changes_nothing() -> None:
 def test_deposed_leader_overlaps_its_successor_until_stepping_down() -> None:
     found = of((10, "a", UP, 1), (30, "b", UP, 2), (45, "a", DOWN, 1))
     a, b = found.leaderships
-    assert found.several == [((30, 45), (a, b))]
+    assert found.several_leaders == [((30, 45), (a, b))]
     assert found.leading_at(40) == [a, b]
     assert found.leading_at(46) == [b]
     assert found.leading_at(0, 20) == [a]
@@ -82,7 +82,7 @@ def test_a_leader_that_is_elected_again_begins_a_new_leadership() -> None:
 
 
 def test_terms_without_a_leader_count_as_failed_elections() -> None:
-    assert of((10, "a", UP, 2), (20, "b", UP, 5)).unled_terms == 3  # 1, 3 and 4
+    assert of((10, "a", UP, 2), (20, "b", UP, 5)).leaderless_terms == 3  # 1, 3 and 4
 
 
 def test_metrics_convert_to_json() -> None:
@@ -146,7 +146,7 @@ def test_every_moment_has_no_leader_one_or_several(telling: list[LeaderEvent]) -
     led = leaderships(telling, [], 100)
     found = Elections(tuple(led), 100)
     none = {t for start, end in found.leaderless for t in range(start, end)}
-    many = {t for (start, end), _ in found.several for t in range(start, end)}
+    many = {t for (start, end), _ in found.several_leaders for t in range(start, end)}
     for t in range(100):
         count = sum(one.from_us <= t < one.to_us for one in led)
         assert (t in none, t in many) == (count == 0, count > 1)

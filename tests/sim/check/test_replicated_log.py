@@ -357,7 +357,7 @@ def run(cluster: Any, act: Any, until_us: int) -> None:
 
 def _only_note(rule: Rule) -> Rule:
     def judge(step: Any) -> str | None:
-        rule.judge(step)
+        rule.check(step)
         return None
 
     return replace(rule, judge=judge)
@@ -379,7 +379,7 @@ def test_correct_server_passes_all_rules(name: str) -> None:
 def test_fast_path_finds_the_same_violations_as_the_full_rules(name: str) -> None:
     server, act, options = wrong(name) if name in WRONG else (RaftServer, None, {})
     cluster, _ = build(server, **options)
-    one_by_one = tuple(replace(rule, judge=partial(rule.judge)) for rule in RULES)
+    one_by_one = tuple(replace(rule, judge=partial(rule.check)) for rule in RULES)
     swift, thorough = (ReplicatedLogInvariants(cluster, rules) for rules in (RULES, one_by_one))
     run(cluster, act, 3 * SECOND)
     assert swift.result() == thorough.result()
@@ -404,7 +404,7 @@ def test_commit_that_never_became_durable_is_ignored() -> None:
     """A single server elects itself and commits in one step, which a crash may undo."""
     cluster = Cluster(seed=1, topology=Topology.full_mesh(("n1",), LinkSpec(Uniform(MS, 3 * MS))))
     cluster.add("n1", RaftServer(me="n1", members=("n1",)))
-    cluster.nodes["n1"].own_disk().sync_us = lambda: 5 * MS
+    cluster.nodes["n1"].ensure_disk().sync_us = lambda: 5 * MS
     invariants = ReplicatedLogInvariants(cluster)
     cluster.start()
     while not cluster.nodes["n1"].process.commit_index:
@@ -431,7 +431,7 @@ def test_logs_of_byzantine_nodes_are_not_checked() -> None:
     topology = Topology.full_mesh(("n1",), LinkSpec(Uniform(MS, 3 * MS)))
     cluster = Cluster(seed=1, topology=topology)
     cluster.add("n1", RaftServer(me="n1", members=("n1",)))
-    cluster.traitors = {"n1": None}
+    cluster.byzantine = {"n1": None}
     result = ReplicatedLogInvariants(cluster).result()
     assert (result.verdict, result.why) == (
         "unknown",
@@ -470,7 +470,7 @@ def test_leaders_of_old_terms_need_not_hold_what_a_newer_term_committed() -> Non
     at = who_leads(cluster)
     late = cluster.nodes[next(node for node in NODES if node != at)]
     state = invariants.states[late.id]._replace(role=Role.LEADER, log=Log(), process=object())
-    judge = BY_NAME["leader completeness"].judge
+    judge = BY_NAME["leader completeness"].check
     led = state.term
     assert judge(Step(late, None, state._replace(term=led - 1), invariants.known)) is None
     assert judge(Step(late, None, state._replace(term=led), invariants.known)) is None

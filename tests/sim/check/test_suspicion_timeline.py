@@ -30,7 +30,7 @@ def test_transitions_must_be_in_time_order():
 
 def test_permanent_crash_may_coincide_with_the_last_downtime():
     both = pair((60, S), downs=((10, 20), (50, 100)), crash_us=50)
-    assert both.target_downs()[:1] == [(10, 20)]
+    assert both.target_downtimes()[:1] == [(10, 20)]
     assert measure(both) == measure(pair((60, S), downs=((10, 20),), crash_us=50))
     with pytest.raises(ValueError, match="'pair', 'target' or 'run'"):
         pool([both], by="node")

@@ -20,7 +20,7 @@ def test_a_clock_offset_shows_in_now_and_drift_also_in_timers() -> None:
             local.append((t, o.local))
 
     cluster.observers.append(note)
-    clock = cluster.nodes["n2"].own_clock()
+    clock = cluster.nodes["n2"].ensure_clock()
     clock.step(0, 7 * SECOND)
     clock.drift(0, 100_000)  # gains 10 %
     cluster.start()

@@ -49,7 +49,10 @@ def test_only_a_class_that_assigns_undeclared_attributes_is_validated_at_every_s
         def tick(self) -> None:
             self.clock = 1
 
-    assert [spec_of(type(one)).wary for one in (Fields(), Undeclared())] == [False, True]
+    assert [spec_of(type(one)).validate_every_step for one in (Fields(), Undeclared())] == [
+        False,
+        True,
+    ]
 
 
 @sb.timer

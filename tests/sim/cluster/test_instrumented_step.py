@@ -127,9 +127,9 @@ def begun(plan: tuple[f.Fault, ...], seed: int, way: str, recorder: Recorder) ->
     if way in ("recorded", "held"):
         cluster.record(recorder)
     for node in cluster.nodes.values() if way != "direct" else ():
-        cluster.careful(node.id)
+        cluster.instrument(node.id)
         if way == "held":
-            node.own_disk()
+            node.ensure_disk()
     Injector(cluster, plan)
     told: list[Any] = []
     cluster.observers.append(lambda t, n, o: told.append((t, n, o)))

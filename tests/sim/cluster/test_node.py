@@ -201,7 +201,7 @@ def test_invalid_field_is_detected_by_the_end_of_the_run() -> None:
     cluster = talkers(mesh(2))
     cluster.start()
     cluster.run_until(SECOND)
-    cluster.look_over()
+    cluster.validate_final_states()
     cluster.nodes["n2"].process.pongs = [1]
     with pytest.raises(RunError, match=r"pongs = \[1\]: a list is mutable.*node n2, t = 1000000"):
-        cluster.look_over()
+        cluster.validate_final_states()

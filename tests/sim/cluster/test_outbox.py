@@ -13,7 +13,7 @@ def test_response_is_sent_after_fsync_and_lost_in_an_earlier_crash(
     crashes: bool,
 ) -> None:
     cluster = talkers(mesh(2))
-    cluster.nodes["n2"].own_disk().sync_us = lambda: 30 * MS
+    cluster.nodes["n2"].ensure_disk().sync_us = lambda: 30 * MS
     cluster.start()
     asks_us = cluster.nodes["n1"].timers[Due()].due
     cluster.run_until(asks_us + 34 * MS)  # 5 ms to n2, which notes the ping on its disk: 30 ms

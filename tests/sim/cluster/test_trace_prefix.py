@@ -32,7 +32,7 @@ def test_reusing_a_prefix_gives_an_identical_trace(
     recorder = PrefixRecorder({"seed": seed}, earlier)
     cluster = begun((*plan, *more), seed, way, recorder)
     cluster.run_until(moment - 1)
-    recorder.speak(cluster)
+    recorder.start_recording(cluster)
     cluster.run_until(END_US)
     whole = run((*plan, *more), seed, way)
     assert lines(cluster) == lines(whole)
@@ -50,4 +50,4 @@ def test_diverging_prefix_is_detected() -> None:
         cluster = begun((crash,), 1, "recorded", recorder)
         cluster.run_until(2 * SECOND)
         with pytest.raises(PrefixMismatchError, match=why):
-            recorder.speak(cluster)
+            recorder.start_recording(cluster)

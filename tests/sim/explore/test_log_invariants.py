@@ -12,7 +12,7 @@ from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.log_invariants import (
     LogHistory,
     _first_difference,
-    _record,
+    _record_step,
     has_log,
     with_replicated_log,
 )
@@ -48,10 +48,10 @@ def test_conflicting_commits_are_reported() -> None:
         assert server.role is Role.FOLLOWER
         return server
 
-    history = _record(LogHistory(), Step("deliver", "n1", None, after=committed("n1", "a")))
+    history = _record_step(LogHistory(), Step("deliver", "n1", None, after=committed("n1", "a")))
     assert dict(history.committed.items()) == {1: (1, "a", 1)}
     assert not history.problem
-    history = _record(history, Step("deliver", "n2", None, after=committed("n2", "b")))
+    history = _record_step(history, Step("deliver", "n2", None, after=committed("n2", "b")))
     assert "state machine safety" in history.problem
 
 

@@ -27,15 +27,15 @@ Seen = tuple[set[int], set[int], dict[str, str], int, int]
 def seen(model: Model, *, reduction: bool) -> Seen:
     """Search a model; return local states, terminal states, verdicts, and state and step counts."""
     run = _Run(model, "bfs", Budget())
-    look, visited = run.judge.look, set()
+    look, visited = run.checker.check_state, set()
 
     def looks(code):
         visited.update(code[1])
         return look(code)
 
-    run.judge.look = looks  # type: ignore[method-assign]
-    run.judge._always.append(always("anything", lambda state: True))  # so that it is asked
-    run.judge.counts["anything"] = 0
+    run.checker.check_state = looks  # type: ignore[method-assign]
+    run.checker._always.append(always("anything", lambda state: True))  # so that it is asked
+    run.checker.counts["anything"] = 0
     found = run.execute(reduction=reduction)
     assert found.exhausted
     space = run.space
@@ -195,12 +195,12 @@ def test_persistent_set_includes_potential_senders() -> None:
     """Initially the transaction manager may send an abort to any node, so all are dependent."""
     space = StateSpace(two_phase(2))
     code = space.initial()[0]
-    moves = [(s, p, o) for s, p, outcomes in space.candidates(code) for o in outcomes]
-    assert _PersistentSets(space).nodes(code, moves) == {0, 1, 2}
+    moves = [(s, p, o) for s, p, outcomes in space.enabled_transitions(code) for o in outcomes]
+    assert _PersistentSets(space).smallest(code, moves) == {0, 1, 2}
     # Once it has aborted, nobody sends anything that matters any more: one RM is enough.
     aborted = next(after for step, after in space.moves(code) if space.steps[step].node == "tm")
-    moves = [(s, p, o) for s, p, outcomes in space.candidates(aborted) for o in outcomes]
-    assert _PersistentSets(space).nodes(aborted, moves) in ({1}, {2})
+    moves = [(s, p, o) for s, p, outcomes in space.enabled_transitions(aborted) for o in outcomes]
+    assert _PersistentSets(space).smallest(aborted, moves) in ({1}, {2})
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from itertools import combinations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.explore.shrink import ddmin, least
+from splitbrain.sim.explore.shrink import ddmin, minimize_integer
 
 
 @given(st.lists(st.integers(0, 30), unique=True, min_size=1), st.data())
@@ -55,5 +55,5 @@ def test_ddmin_may_return_an_empty_list() -> None:
 def test_least_finds_the_minimum_within_the_grain(low: int, more: int, grain: int) -> None:
     high = low + more
     for border in {low, (low + high) // 2, high}:
-        found = least(low, high, lambda n, border=border: n >= border, grain)
+        found = minimize_integer(low, high, lambda n, border=border: n >= border, grain)
         assert border <= found <= min(high, border + grain)

@@ -72,7 +72,7 @@ def test_successors_agree_with_moves(name: str) -> None:
         if code[0] in seen:
             continue
         seen.add(code[0])
-        assert code == space.coded(*code[1:])
+        assert code == space.encode_state(*code[1:])
         quick = space.successors(code, ())
         plain = [after for _, after in space.moves(code)]
         assert quick == plain

@@ -99,7 +99,7 @@ def test_counting_as_stateright_does() -> None:
         return symmetry._fingerprint(code, order)
 
     search = SearchState(space, PropertyChecker(space), Budget(), representative)
-    search.budget.begin()
+    search.budget.start_timer()
     depth_first(search)
     assert len(search.parents) == 665
 

@@ -33,7 +33,7 @@ def run(
     injector = Injector(cluster, plan)
     cluster.start()
     cluster.run_until(until)
-    return cluster, [usage.touched for usage in injector.settle()]
+    return cluster, [usage.touched for usage in injector.collect_usage()]
 
 
 def process(cluster: Cluster, node: str) -> Any:
@@ -349,7 +349,7 @@ def test_role_rack_zone_region_and_random_targets() -> None:
         "n2": {"region": "eu", "zone": "a", "rack": "r2"},
         "n3": {"region": "us", "zone": "b", "rack": "r3"},
     }
-    topology = Topology.full_mesh(nodes(3), mesh(3).uniform, attributes=places)  # type: ignore[arg-type]
+    topology = Topology.full_mesh(nodes(3), mesh(3).uniform_link, attributes=places)  # type: ignore[arg-type]
 
     def hit(*targets: f.Target) -> set[str]:
         cluster, _ = run(f.Crash(at_us=SECOND, targets=targets), topology=topology)
@@ -368,11 +368,11 @@ def test_disk_lose_unsynced_torn_full_wipe_corrupt_slow() -> None:
     def boots(*plan: f.Fault, sync_us: int = 0) -> tuple[Cluster, list[int], int]:
         cluster = talkers(mesh(3))
         for node in cluster.nodes.values():
-            node.own_disk().sync_us = lambda: sync_us
+            node.ensure_disk().sync_us = lambda: sync_us
         injector = Injector(cluster, plan)
         cluster.start()
         cluster.run_until(10 * SECOND)
-        return cluster, [u.touched for u in injector.settle()], process(cluster, "n1").boots
+        return cluster, [u.touched for u in injector.collect_usage()], process(cluster, "n1").boots
 
     crash = f.Crash(at_us=3 * SECOND, until_us=4 * SECOND, targets=at("n1"))
     _, _, honest = boots(crash)
@@ -409,9 +409,9 @@ def test_a_disk_is_wiped_while_its_node_is_down() -> None:
     injector = Injector(cluster, (crash, wipe))
     cluster.start()
     cluster.run_until(4 * SECOND - 1)
-    assert cluster.nodes["n1"].own_disk().stored["boots"] == 1
+    assert cluster.nodes["n1"].ensure_disk().stored["boots"] == 1
     cluster.run_until(10 * SECOND)
-    assert all(usage.touched for usage in injector.settle())
+    assert all(usage.touched for usage in injector.collect_usage())
     assert process(cluster, "n1").boots == 1  # counted from 0 again
 
 
@@ -455,7 +455,7 @@ def test_messages_leave_only_after_the_sync_and_in_order() -> None:
         return 30 * MS
 
     for name, node in cluster.nodes.items():
-        node.own_disk().sync_us = partial(sync_us, name)
+        node.ensure_disk().sync_us = partial(sync_us, name)
     cluster.start()
     cluster.run_until(10 * SECOND)
     for name, node in cluster.nodes.items():
@@ -469,7 +469,7 @@ def test_an_unused_fault_is_reported() -> None:
     injector = Injector(cluster, (silent, f.Recover(at_us=SECOND, targets=at("n1"))))
     cluster.start()
     cluster.run_until(10 * SECOND)
-    assert [usage.index for usage in injector.unused()] == [0, 1]
+    assert [usage.index for usage in injector.unused_faults()] == [0, 1]
 
 
 def test_a_client_operation_at_a_paused_node_waits() -> None:

@@ -240,7 +240,7 @@ def test_liveness_mode_heals_all_faults_on_time(spec: NemesisSpec, count: int, s
 
 @given(both_modes, seeds)
 def test_under_a_limit_no_node_is_in_two_downtimes_at_once(spec: NemesisSpec, seed: int) -> None:
-    if spec.most_down(len(NODES)) is None:
+    if spec.down_limit(len(NODES)) is None:
         return
     assert not overlapping_twice(drawn(spec, seed))
 
@@ -275,7 +275,9 @@ def test_each_kind_generates_only_its_own_fault_type(name: str, seed: int) -> No
     spec = NemesisSpec(kinds=(name,), mode=mode, budget=4, stop_us=30 * S, intensity=1.0)
     words = {NAMES[type(fault)] for fault in drawn(spec, seed)}
     opposites = {"recover": "crash", "resume": "pause", "release": "hold"}
-    assert words == {kind.word} | ({opposites[kind.word]} if kind.word in opposites else set())
+    assert words == {kind.keyword} | (
+        {opposites[kind.keyword]} if kind.keyword in opposites else set()
+    )
 
 
 @given(seeds)
@@ -337,7 +339,7 @@ def _effect(fault: Link) -> str:
 
 def test_300_liveness_seeds_cover_every_fault_without_permanent_effects() -> None:
     left_out = {*EXCLUDED_FROM_LIVENESS, "twin"}  # the latter unless it is asked for
-    healing = {kind.word for name, kind in KINDS.items() if name not in left_out}
+    healing = {kind.keyword for name, kind in KINDS.items() if name not in left_out}
     assert set().union(*words_of(LIVENESS)) == healing
     assert healing == {
         *("crash", "crash_loop", "pause", "slow", "clock_offset", "partition", "link", "hold"),

@@ -70,7 +70,7 @@ def voters(sync_us: int = 0) -> Cluster:
     for node in nodes(3):
         made = cluster.add(node, Voter(me=node))
         if sync_us:
-            made.own_disk().sync_us = lambda: sync_us
+            made.ensure_disk().sync_us = lambda: sync_us
     return cluster
 
 
@@ -109,7 +109,7 @@ def up_at(end: int, *plan: f.Fault) -> tuple[Cluster, list[int]]:
     injector = Injector(cluster, plan)
     cluster.start()
     cluster.run_until(end)
-    return cluster, [usage.touched for usage in injector.settle()]
+    return cluster, [usage.touched for usage in injector.collect_usage()]
 
 
 def test_the_end_of_one_crash_does_not_undo_another() -> None:
@@ -234,7 +234,7 @@ def test_drifts_that_add_up_never_stop_the_clock() -> None:
     clock.drift(0, -600_000)
     clock.drift(0, -600_000)
     assert clock.local(10 * SECOND) >= 0
-    assert clock.true_delay(1) > 0
+    assert clock.global_delay(1) > 0
     clock.drift(0, 600_000)
     assert clock.local(10 * SECOND) == 4 * SECOND
 
@@ -277,7 +277,7 @@ def served_at(plan: tuple[f.Fault, ...], service_us: int | None = 10 * MS) -> li
     cluster = voters()
     node = cluster.nodes["n1"]
     node.service = None if service_us is None else lambda: service_us
-    node.refresh()
+    node.refresh_flags()
     Injector(cluster, plan)
     cluster.start()
     ask(cluster, "n2", 90 * MS)
@@ -366,7 +366,7 @@ def test_a_message_fault_is_over_when_it_is_used_up() -> None:
     injector = Injector(cluster, (lost, never))
     cluster.start()
     cluster.run_until(3 * SECOND)
-    first, second = injector.settle()
+    first, second = injector.collect_usage()
     assert first.used_up_us is not None and SECOND < first.used_up_us < 2 * SECOND
     assert second.used_up_us is None
     assert cluster.recorder is not None

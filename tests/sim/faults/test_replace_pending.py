@@ -25,29 +25,29 @@ def test_active_faults_end_as_planned_and_pending_ones_are_replaced() -> None:
     injector = Injector(cluster, [never, begun, cut])
     cluster.start()
     cluster.run_until(2 * SECOND)
-    assert injector.coming() == [never]
-    injector.replace_coming([f.Crash(at_us=3 * SECOND, targets=at("n3"))])
-    injector.replace_coming([f.Crash(at_us=3 * SECOND, targets=at("n4"))])
-    assert [usage.fault for usage in injector.begun()] == [begun, cut]
+    assert injector.upcoming_faults() == [never]
+    injector.replace_upcoming([f.Crash(at_us=3 * SECOND, targets=at("n3"))])
+    injector.replace_upcoming([f.Crash(at_us=3 * SECOND, targets=at("n4"))])
+    assert [usage.fault for usage in injector.started_faults()] == [begun, cut]
     cluster.run_until(5 * SECOND)
     assert cluster.lifecycle == [
         (SECOND, "n1", "crash"),
         (3 * SECOND, "n4", "crash"),
         (4 * SECOND, "n1", "recover"),
     ]
-    usage = injector.settle()
+    usage = injector.collect_usage()
     assert [one.index for one in usage] == [0, 1, 2]
     assert all(one.touched for one in usage)  # messages that the partition stopped, too
     with pytest.raises(ValueError, match="time must be at least"):
-        injector.replace_coming([begun])
+        injector.replace_upcoming([begun])
 
 
 def test_pending_twins_determine_the_byzantine_nodes() -> None:
     cluster = talkers(mesh(4), 1)
     injector = Injector(cluster, [f.Twin(at_us=SECOND, targets=at("n1"))])
-    assert "n1" in cluster.traitors
-    injector.replace_coming([f.Twin(at_us=SECOND, targets=at("n2"))])
-    assert "n1" not in cluster.traitors and "n2" in cluster.traitors
+    assert "n1" in cluster.byzantine
+    injector.replace_upcoming([f.Twin(at_us=SECOND, targets=at("n2"))])
+    assert "n1" not in cluster.byzantine and "n2" in cluster.byzantine
 
 
 @pytest.mark.parametrize("kinds", [("crash", "pause"), ("crash", "recover", "resume", "link")])

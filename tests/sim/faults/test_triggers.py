@@ -178,7 +178,7 @@ def test_late_duplicates_arrive_seconds_late_but_before_healing() -> None:
 @pytest.mark.parametrize("name", KINDS)
 def test_every_kind_honours_the_options_that_it_accepts(name: str) -> None:
     options = {"targets": "n2", "for": "3ms", "after": ELECTED}
-    options = {key: value for key, value in options.items() if KINDS[name].accepts(key)}
+    options = {key: value for key, value in options.items() if KINDS[name].accepts_option(key)}
     for plan in plans({"kind": name, **options}):
         fault = plan.faults[0]
         assert "targets" not in options or "n2" in describe(fault)

@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.history import History, HistoryError, Operation, parse_history
-from splitbrain.sim.history.alternative_parses import by_key, looks_keyed, untyped
+from splitbrain.sim.history.alternative_parses import looks_keyed, normalize_types, split_keys
 
 
 def edn(*events: str) -> bytes:
@@ -61,14 +61,14 @@ def test_result_for_another_key_is_an_error() -> None:
 @pytest.mark.parametrize(("value", "read"), [((1, (2, 3)), (2, 3)), ((1, 2, 3), (2, 3))])
 def test_keyed_cas_is_split_into_key_and_arguments(value: Any, read: Any) -> None:
     history = History((Operation(0, "c", 0, 1, "ok", "cas", None, value, True),))
-    (operation,) = by_key(history)
+    (operation,) = split_keys(history)
     assert (operation.key, operation.value, operation.result) == (1, read, True)
     assert not looks_keyed(history)
 
 
 def test_untyped_coerces_strings() -> None:
     operation = Operation(0, "c", 0, 1, "ok", "write", ":k", ("3", ":a", "x1"), "2.5")
-    (read,) = untyped(History((operation,)))
+    (read,) = normalize_types(History((operation,)))
     assert (read.key, read.value, read.result) == ("k", (3, "a", "x1"), 2.5)
 
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.history import HistoryError, Operation, parse_history, value_of
+from splitbrain.sim.history import HistoryError, Operation, parse_history, parse_literal
 from splitbrain.sim.history.csv_format import shell_literal
 from splitbrain.sim.history.operations import MixedKeyMap
 
@@ -97,8 +97,8 @@ def test_errors_name_line_and_column(text: str, says: str) -> None:
     ],
 )
 def test_literals_are_parsed(text: str, value: Any) -> None:
-    assert value_of(text) == value
-    assert type(value_of(text)) is type(value)
+    assert parse_literal(text) == value
+    assert type(parse_literal(text)) is type(value)
 
 
 scalars = st.one_of(st.none(), st.booleans(), st.integers(), st.text("ab1 .:\"'\\n", max_size=4))
@@ -118,12 +118,12 @@ def test_shell_literals_round_trip(value: Any) -> None:
     import shlex
 
     (typed,) = shlex.split(shell_literal(value))
-    assert value_of(typed) == value
+    assert parse_literal(typed) == value
 
 
 def test_null_is_none_in_a_collection_but_literal_in_a_string() -> None:
-    assert value_of('[["r", "z", null]]') == (("r", "z", None),)
-    assert value_of('["null", "a null"]') == ("null", "a null")
+    assert parse_literal('[["r", "z", null]]') == (("r", "z", None),)
+    assert parse_literal('["null", "a null"]') == ("null", "a null")
 
 
 def test_times_may_have_thousands_separators() -> None:

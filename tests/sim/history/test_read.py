@@ -10,7 +10,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from splitbrain.sim.history import History, HistoryError, Operation, parse_history, read_history
-from splitbrain.sim.history.read import detect
+from splitbrain.sim.history.read import detect_format
 
 JSONL = b"""\
 {"splitbrain_history": 1, "model": "kv"}
@@ -101,7 +101,7 @@ def test_independent_keys_are_split() -> None:
 def test_format_is_detected_in_plain_and_gzipped_files(
     tmp_path: Path, data: bytes, kind: str
 ) -> None:
-    assert detect(data.decode()) == kind
+    assert detect_format(data.decode()) == kind
     plain, packed = tmp_path / "plain", tmp_path / "packed"
     plain.write_bytes(data)
     packed.write_bytes(gzip.compress(data))
@@ -197,7 +197,7 @@ def test_events_out_of_order_are_put_in_order() -> None:
 def test_stack_trace_is_not_detected_as_a_log() -> None:
     error = b':error [["jepsen.util$timeout" "util.clj" 1]]}'
     events = INVOKE + INVOKE.replace(b":invoke", b":info").replace(b"}", b" " + error)
-    assert detect(events.decode()) == "edn"
+    assert detect_format(events.decode()) == "edn"
 
 
 def test_binary_jepsen_file_gets_a_specific_error() -> None:

@@ -7,7 +7,7 @@ import codecs
 import pytest
 
 from splitbrain.sim.history import HistoryError, parse_history
-from splitbrain.sim.history.text_encoding import text_of
+from splitbrain.sim.history.text_encoding import decode_text
 
 TEXT = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n0\t:invoke\t:read\tnil\n0\t:ok\t:read\t1\n"
 
@@ -25,10 +25,10 @@ TEXT = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n0\t:invoke\t:read\tnil\n0\t:ok
     ],
 )
 def test_all_supported_encodings_decode_to_the_same_text(data: bytes) -> None:
-    assert text_of(data) == TEXT
+    assert decode_text(data) == TEXT
     assert parse_history(data).operations == parse_history(TEXT.encode()).operations
 
 
 def test_another_encoding_is_refused_with_the_line() -> None:
     with pytest.raises(HistoryError, match=r"line 2: this is not UTF-8.*allowed: UTF-8 or UTF-16"):
-        text_of("a\né".encode("latin-1"))
+        decode_text("a\né".encode("latin-1"))

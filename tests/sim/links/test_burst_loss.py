@@ -25,7 +25,7 @@ CHANNELS = [
 
 def losses(spec: GilbertElliott, n: int, seed: int) -> list[bool]:
     state = GilbertElliottState(spec, random.Random(seed))
-    return [state.lost() for _ in range(n)]
+    return [state.draw_loss() for _ in range(n)]
 
 
 @pytest.mark.parametrize("spec", CHANNELS, ids=repr)
@@ -34,7 +34,7 @@ def test_burst_loss_rate(spec: GilbertElliott) -> None:
     d = loss_bad - loss_good, the covariance at lag k is d^2 b (1-b) x^k, so
     n Var(mean) = q(1-q) + 2 d^2 b (1-b) x/(1-x). The bound is 5 standard errors.
     """
-    q, b = spec.loss_rate, spec.bad_share
+    q, b = spec.loss_rate, spec.bad_state_probability
     x, d = 1 - spec.p_good_to_bad - spec.p_bad_to_good, spec.loss_bad - spec.loss_good
     variance = (q * (1 - q) + 2 * d * d * b * (1 - b) * x / (1 - x)) / N
     seen = sum(losses(spec, N, seed=11)) / N
@@ -53,7 +53,7 @@ def test_burst_length_of_the_simple_channel_is_geometric() -> None:
 def test_mean_burst_length_by_following_a_run(spec: GilbertElliott) -> None:
     """E[length] = sum of P(length >= k), the two states carried along from the start of a run."""
     p, r, g, b = spec.p_good_to_bad, spec.p_bad_to_good, spec.loss_good, spec.loss_bad
-    bad = spec.bad_share
+    bad = spec.bad_state_probability
     arrived = ((1 - bad) * (1 - g), bad * (1 - b))
 
     def then_lost(good: float, bad: float) -> tuple[float, float]:
@@ -69,7 +69,7 @@ def test_mean_burst_length_by_following_a_run(spec: GilbertElliott) -> None:
 
 def test_analytic_loss_rate_and_burst_length() -> None:
     spec = GilbertElliott(0.01, 0.24, loss_good=0.001, loss_bad=0.5)
-    assert spec.bad_share == pytest.approx(0.04)
+    assert spec.bad_state_probability == pytest.approx(0.04)
     assert spec.loss_rate == pytest.approx(0.96 * 0.001 + 0.04 * 0.5)
     assert GilbertElliott(0.0, 1.0).mean_burst_length == 0.0
     assert GilbertElliott(1.0, 1.0, 1.0, 1.0).mean_burst_length == float("inf")
@@ -86,5 +86,5 @@ def test_from_loss() -> None:
 def test_the_chain_starts_stationary() -> None:
     """The first message is lost as often as any: 20,000 links, rate 0.2, 5 standard errors."""
     spec, n, rng = GilbertElliott.from_loss(0.2, 50), 20_000, random.Random(1)
-    lost = sum(GilbertElliottState(spec, rng).lost() for _ in range(n))
+    lost = sum(GilbertElliottState(spec, rng).draw_loss() for _ in range(n))
     assert abs(lost / n - 0.2) <= 5 * sqrt(0.2 * 0.8 / n)

@@ -22,7 +22,7 @@ LINK = LinkSpec(Constant(7))
 def test_full_mesh_shares_one_link_and_never_lists_pairs() -> None:
     mesh = Topology.full_mesh(nodes(100_000), LINK)  # 10^10 pairs
     assert mesh.link("n1", "n99999") is LINK
-    assert mesh.uniform is LINK
+    assert mesh.uniform_link is LINK
     assert mesh.path("n5", "n2") == ("n5", "n2")
     assert mesh.route("n5", "n2") == (LINK,)
     assert len(mesh.neighbours("n2")) == 99_999
@@ -59,7 +59,7 @@ def test_mode_links_lets_only_neighbours_talk() -> None:
     for ask in (topology.link, topology.path, topology.route):
         assert ask("0", "2") is None
     assert topology.neighbours("1") == ("0", "2")
-    assert topology.uniform is None
+    assert topology.uniform_link is None
 
 
 def test_attributes_of_graphs() -> None:
@@ -103,8 +103,8 @@ def test_domains_in_node_order() -> None:
     assert topology.members("zone", "z2") == ("n1", "n4")
     assert topology.members("rack", "r1") == ("n1", "n2")
     assert topology.members("rack", "z2/r1") == ("n1",)
-    assert topology.names("zone") == ("z2", "z1")
-    assert topology.names("region") == ()
+    assert topology.domain_names("zone") == ("z2", "z1")
+    assert topology.domain_names("region") == ()
     assert dict(topology.attributes("n3")) == {}
     with pytest.raises(FieldError, match="a zone of this topology: z2, z1; did you mean 'z1'"):
         topology.members("zone", "z11")
@@ -147,4 +147,4 @@ def test_topologies_survive_pickling() -> None:
         topology = parse_topology(value, nodes(3))
         again = pickle.loads(pickle.dumps(topology))
         assert again.link("n1", "n2") == topology.link("n1", "n2")
-        assert again.names("region") == topology.names("region")
+        assert again.domain_names("region") == topology.domain_names("region")

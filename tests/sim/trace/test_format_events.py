@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 
 from splitbrain.sim.trace.format_events import format_chain, format_event, format_value
-from splitbrain.sim.trace.query import why
+from splitbrain.sim.trace.query import causal_chain
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import KINDS
 from tests.sim.synthetic_traces import traces
@@ -119,7 +119,7 @@ def test_values_nested_deeper_than_any_reader_allows_end_in_dots() -> None:
 
 
 def test_format_chain() -> None:
-    assert format_chain(why(small(), 3)) == (
+    assert format_chain(causal_chain(small(), 3)) == (
         "#3 3ms n1 timer Tick()\n  because #1 1ms n1 timer Tick()\n  because #0 0s n1 timer Tick()"
     )
 

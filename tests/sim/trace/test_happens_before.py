@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 
-from splitbrain.sim.trace.happens_before import light_cone, order_of
+from splitbrain.sim.trace.happens_before import happens_before_graph, light_cone
 from splitbrain.sim.trace.happens_before import vector_clocks as clocks_in_turn
 from splitbrain.sim.trace.read import Trace
 from tests.sim.synthetic_traces import Settings, make_trace, traces
@@ -24,12 +24,12 @@ def trace_of(*events: tuple[str | None, str, int | None]) -> Trace:
 
 
 def processes(trace: Trace, *, forget_at_crash: bool = False) -> list[str | None]:
-    return order_of(trace, forget_at_crash=forget_at_crash).processes
+    return happens_before_graph(trace, forget_at_crash=forget_at_crash).processes
 
 
 def vector_clocks(trace: Trace, *, forget_at_crash: bool = False) -> list[dict[str, int]]:
     """Collect the vector clocks, which must not change after they are yielded."""
-    order = order_of(trace, forget_at_crash=forget_at_crash)
+    order = happens_before_graph(trace, forget_at_crash=forget_at_crash)
     in_turn = [(clock, dict(clock)) for clock in clocks_in_turn(order)]
     assert all(now == then for now, then in in_turn)
     return [then for _, then in in_turn]

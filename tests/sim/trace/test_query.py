@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 import splitbrain.sim.trace.query
 from splitbrain.sim.trace.format_events import format_event
-from splitbrain.sim.trace.query import Filter, FilterError, why
+from splitbrain.sim.trace.query import Filter, FilterError, causal_chain
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.validation import FieldError
 from tests.sim.synthetic_traces import Settings, make_trace, traces
@@ -46,13 +46,13 @@ def small() -> Trace:
 
 
 def test_why_goes_from_the_event_to_the_root() -> None:
-    assert [event["id"] for event in why(small(), 6)] == [6, 3, 1, 0]
-    assert [event["id"] for event in why(small(), 0)] == [0]
+    assert [event["id"] for event in causal_chain(small(), 6)] == [6, 3, 1, 0]
+    assert [event["id"] for event in causal_chain(small(), 0)] == [0]
 
 
 def test_unknown_events_are_refused() -> None:
     with pytest.raises(ValueError, match="no event has the id 7; valid ids are 0 to 6"):
-        why(small(), 7)
+        causal_chain(small(), 7)
 
 
 # -- filters ----------------------------------------------------------------------------------
@@ -143,8 +143,15 @@ def test_the_example_in_the_documentation() -> None:
 
 def test_unmatched_names_are_reported_with_a_suggestion() -> None:
     kind = next(event["value"]["$"] for event in TRACE.events if event["kind"] == "message")
-    assert Filter.parse(f"node=n1,n2 src=n3 type={kind} t=5s text=zz").unheard(TRACE.events) == []
-    assert Filter.parse(f"node=n1,n22 type={kind}x field=zzz").unheard(TRACE.events) == [
+    assert (
+        Filter.parse(f"node=n1,n2 src=n3 type={kind} t=5s text=zz").unknown_name_warnings(
+            TRACE.events
+        )
+        == []
+    )
+    assert Filter.parse(f"node=n1,n22 type={kind}x field=zzz").unknown_name_warnings(
+        TRACE.events
+    ) == [
         "node=n22 matches no event; did you mean 'n2'?",
         f"type={kind}x matches no event; did you mean {kind!r}?",
         "field=zzz matches no event",

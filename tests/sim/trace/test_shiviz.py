@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.trace.happens_before import order_of, vector_clocks
+from splitbrain.sim.trace.happens_before import happens_before_graph, vector_clocks
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.shiviz import PARSER, shiviz_log, shiviz_text
 from tests.sim.synthetic_traces import Settings, make_trace, traces
@@ -66,7 +66,7 @@ def test_the_log_obeys_the_rules_of_shiviz(trace: Trace, environment: bool) -> N
 @given(traces())
 def test_the_clocks_are_the_vector_clocks_of_the_trace(trace: Trace) -> None:
     off_node = ("fault", "heal", "drop", "duplicate", "delay", "hold", "corrupt")
-    clocks = vector_clocks(order_of(trace))
+    clocks = vector_clocks(happens_before_graph(trace))
     expected = [c for c, e in zip(clocks, trace.events, strict=True) if e["kind"] not in off_node]
     log = parse(body("".join(shiviz_text(trace))), PARSER)
     assert [entry.clock for entry in log] == expected

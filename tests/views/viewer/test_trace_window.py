@@ -34,10 +34,10 @@ def test_the_events_of_a_span_are_found(run: RunResult) -> None:
 def test_long_run_is_truncated_around_the_point_of_interest(run: RunResult) -> None:
     trace = source_of(run).trace
     for at in (0, 150, 10**6):
-        part = select_window(trace, None, {"event": at}, most=100)
+        part = select_window(trace, None, {"event": at}, max_events=100)
         assert part.last - part.first == 100
         assert part.first <= at < part.last or at == 10**6
-    assert select_window(trace, None, {}, most=10**6).first == 0
+    assert select_window(trace, None, {}, max_events=10**6).first == 0
 
 
 def test_windowed_page_is_marked_as_partial() -> None:

@@ -39,21 +39,21 @@ def libc() -> ctypes.CDLL:
     return library
 
 
-def _failure(call: str) -> Unsupported:
+def _unsupported_error(call: str) -> Unsupported:
     return Unsupported(f"cannot be traced ({call}: {os.strerror(ctypes.get_errno())})")
 
 
 def ptrace(request: int, thread: int, data: object) -> None:
     """Make a ptrace request for a stopped thread."""
     if libc().ptrace(request, thread, None, data):
-        raise _failure("ptrace")
+        raise _unsupported_error("ptrace")
 
 
 def open_pidfd(pid: int) -> int:
     """Open a pidfd. Python builds for old C libraries lack ``os.pidfd_open``."""
     pidfd: int = libc().syscall(_PIDFD_OPEN, pid, 0)
     if pidfd < 0:
-        raise _failure("pidfd_open")
+        raise _unsupported_error("pidfd_open")
     return pidfd
 
 
@@ -61,7 +61,7 @@ def copy_descriptor(pidfd: int, descriptor: int) -> int | None:
     """Duplicate a child's file descriptor, or return None if it is not open."""
     copy: int = libc().syscall(_PIDFD_GETFD, pidfd, descriptor, 0)
     if copy < 0 and ctypes.get_errno() != errno.EBADF:
-        raise _failure("pidfd_getfd")
+        raise _unsupported_error("pidfd_getfd")
     return copy if copy >= 0 else None
 
 

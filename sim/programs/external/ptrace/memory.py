@@ -52,7 +52,7 @@ class Memory:
         base = self._auxv[_AT_SYSINFO_EHDR]
         table, entry_size, entries = unpack("<40xQ10xHH", self.read(base, 62))
         self._offset = base + table
-        functions = _replacements(self._counter, self._offset)
+        functions = _vdso_replacements(self._counter, self._offset)
         if entry_size * entries < 8 + _SLOT * len(functions):
             raise Unsupported("has a vDSO with no space for a virtual clock")
         self.write(self._offset, bytes(8))
@@ -74,7 +74,7 @@ class Memory:
             self.write(self._offset, pack("q", wall_offset_ns))
 
 
-def _replacements(counter: int, offset: int) -> dict[str, bytes]:
+def _vdso_replacements(counter: int, offset: int) -> dict[str, bytes]:
     wall_mask = sum(1 << clock for clock in WALL_CLOCKS)
     clock_gettime = (
         b"\x48\xb9" + pack("Q", counter),  # mov rcx, counter
@@ -92,13 +92,13 @@ def _replacements(counter: int, offset: int) -> dict[str, bytes]:
     return {
         "clock_gettime": b"".join(clock_gettime),
         "getrandom": b"\x48\xc7\xc0\xda\xff\xff\xff\xc3",  # mov rax, -ENOSYS; ret
-        "gettimeofday": _system_call(96),
-        "time": _system_call(201),
-        "getcpu": _system_call(309),
+        "gettimeofday": _system_call_stub(96),
+        "time": _system_call_stub(201),
+        "getcpu": _system_call_stub(309),
     }
 
 
-def _system_call(number: int) -> bytes:
+def _system_call_stub(number: int) -> bytes:
     return b"\xb8" + pack("I", number) + b"\x0f\x05\xc3"  # mov eax, number; syscall; ret
 
 

@@ -47,4 +47,4 @@ def _probe() -> list[str]:
         instance.stdin += b"hello\n"
         if wake_ns := instance.advance(10 * _NS, 5 * _NS):
             instance.advance(wake_ns, 5 * _NS)
-        return instance.stdout.take()
+        return instance.stdout.take_lines()

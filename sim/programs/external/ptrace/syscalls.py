@@ -75,19 +75,19 @@ class SystemCalls:
         self.now_ns = self.memory.now_ns()
         return self.now_ns
 
-    def _tick(self, clock: int) -> int:
+    def _read_clock(self, clock: int) -> int:
         now, offset = self.now() + CLOCK_TICK_NS, self.memory.wall_offset_ns
         self.memory.set_clock(now, offset)
         return now + offset * (clock in WALL_CLOCKS)
 
-    def _duration(self, address: int, unit_ns: int = 1) -> float:
+    def _read_duration(self, address: int, unit_ns: int = 1) -> float:
         if not address:
             return inf
         seconds, fraction = unpack("qq", self.memory.read(address, 16))
         return int(seconds * _NS + fraction * unit_ns)
 
-    def _remaining(self, address: int, wall: bool) -> float:
-        return self._duration(address) - self.memory.wall_offset_ns * wall - self.now()
+    def _time_until_deadline(self, address: int, wall: bool) -> float:
+        return self._read_duration(address) - self.memory.wall_offset_ns * wall - self.now()
 
     def _sleep(self, thread: Thread, duration_ns: float) -> int:
         if duration_ns > 0:
@@ -99,16 +99,16 @@ class SystemCalls:
         return 0
 
     def clock_gettime(self, thread: Thread, clock: int, out: int, *_: int) -> int:
-        self.memory.write(out, pack("qq", *divmod(self._tick(clock), _NS)))
+        self.memory.write(out, pack("qq", *divmod(self._read_clock(clock), _NS)))
         return 0
 
     def gettimeofday(self, thread: Thread, out: int, *_: int) -> int:
         if out:
-            self.memory.write(out, pack("qq", *divmod(self._tick(0) // 1000, 10**6)))
+            self.memory.write(out, pack("qq", *divmod(self._read_clock(0) // 1000, 10**6)))
         return 0
 
     def time(self, thread: Thread, out: int, *_: int) -> int:
-        seconds = self._tick(0) // _NS
+        seconds = self._read_clock(0) // _NS
         if out:
             self.memory.write(out, pack("q", seconds))
         return seconds
@@ -116,18 +116,18 @@ class SystemCalls:
     def times(self, thread: Thread, out: int, *_: int) -> int:
         if out:
             self.memory.write(out, bytes(32))
-        return self._tick(1) // 10**7
+        return self._read_clock(1) // 10**7
 
     def getrusage(self, thread: Thread, who: int, out: int, *_: int) -> int:
         self.memory.write(out, bytes(144))
         return 0
 
     def nanosleep(self, thread: Thread, duration: int, *_: int) -> int:
-        return self._sleep(thread, self._duration(duration))
+        return self._sleep(thread, self._read_duration(duration))
 
     def clock_nanosleep(self, thread: Thread, clock: int, flags: int, time: int, *_: int) -> int:
         if flags & 1:  # TIMER_ABSTIME
-            return self._sleep(thread, self._remaining(time, clock in WALL_CLOCKS))
+            return self._sleep(thread, self._time_until_deadline(time, clock in WALL_CLOCKS))
         return self.nanosleep(thread, time)
 
     def sched_yield(self, thread: Thread, *_: int) -> int:
@@ -189,7 +189,7 @@ class SystemCalls:
         return self._receive(thread, descriptor, flags=rest[1])
 
     def epoll_wait(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
-        return self._poll(thread, [(descriptor, select.POLLIN)], _milliseconds(rest[2]))
+        return self._poll(thread, [(descriptor, select.POLLIN)], _timeout_ms_to_ns(rest[2]))
 
     def _poll_array(self, thread: Thread, array: int, count: int, timeout_ns: float) -> int | None:
         entries = iter_unpack("iH2x", self.memory.read(array, 8 * count))
@@ -197,10 +197,10 @@ class SystemCalls:
         return self._poll(thread, [one for one in entries if one[0] >= 0], timeout_ns, revents)
 
     def poll(self, thread: Thread, array: int, count: int, timeout: int, *_: int) -> int | None:
-        return self._poll_array(thread, array, count, _milliseconds(timeout))
+        return self._poll_array(thread, array, count, _timeout_ms_to_ns(timeout))
 
     def ppoll(self, thread: Thread, array: int, count: int, timeout: int, *_: int) -> int | None:
-        return self._poll_array(thread, array, count, self._duration(timeout))
+        return self._poll_array(thread, array, count, self._read_duration(timeout))
 
     def pselect(self, thread: Thread, count: int, *rest: int, unit_ns: int = 1) -> int | None:
         *sets, timeout = rest
@@ -211,7 +211,7 @@ class SystemCalls:
                 bits = int.from_bytes(self.memory.read(address, size), "little")
                 wanted += [(number, events) for number in range(count) if bits >> number & 1]
         cleared = [(address, size) for address in sets if address] + [(timeout, 16)]
-        return self._poll(thread, wanted, self._duration(timeout, unit_ns), cleared)
+        return self._poll(thread, wanted, self._read_duration(timeout, unit_ns), cleared)
 
     def select(self, thread: Thread, *arguments: int) -> int | None:
         return self.pselect(thread, *arguments, unit_ns=1000)
@@ -236,9 +236,9 @@ class SystemCalls:
         thread.futex, thread.futex_value = word, pack("I", value)
         thread.futex_ticket = self._tickets = self._tickets + 1
         if operation == _WAIT or not arg:
-            self._sleep(thread, self._duration(arg))
+            self._sleep(thread, self._read_duration(arg))
         else:
-            self._sleep(thread, self._remaining(arg, bool(flags & _FUTEX_CLOCK_REALTIME)))
+            self._sleep(thread, self._time_until_deadline(arg, bool(flags & _FUTEX_CLOCK_REALTIME)))
         return -errno.ETIMEDOUT
 
     def remove(self, thread: Thread) -> None:
@@ -295,7 +295,7 @@ class SystemCalls:
         self.kill(thread, *rest)
 
     def sigtimedwait(self, thread: Thread, signals: int, info: int, timeout: int, *_: int) -> int:
-        self._sleep(thread, self._duration(timeout))
+        self._sleep(thread, self._read_duration(timeout))
         return -errno.EAGAIN
 
     def alarm(self, thread: Thread, seconds: int, *_: int) -> None:
@@ -309,7 +309,7 @@ class SystemCalls:
         self.setitimer(thread, *rest)
 
 
-def _milliseconds(timeout: int) -> float:
+def _timeout_ms_to_ns(timeout: int) -> float:
     return inf if timeout & 1 << 31 else (timeout & _INT) * 10**6
 
 

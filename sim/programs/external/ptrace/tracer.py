@@ -100,7 +100,7 @@ class TracedInstance(Instance):
         self._calls.pidfd = kernel.open_pidfd(self._pid)
         self._cleanup.callback(os.close, self._calls.pidfd)
         self._after_exec(0)
-        self._cleanup.enter_context(MONITOR.watch(self._inspect))
+        self._cleanup.enter_context(MONITOR.watch(self._check_for_hang))
 
     def _after_exec(self, wall_offset_ns: int) -> None:
         calls, executable = self._calls, Path(f"/proc/{self._pid}/exe")
@@ -144,7 +144,7 @@ class TracedInstance(Instance):
             raise Unsupported("exceeds the time limit of a step") from None
         except (Misbehaviour, Unsupported, OSError) as error:
             with suppress(Misbehaviour):
-                self._drain()
+                self._drain_output()
             if self._failure is None and isinstance(error, OSError):
                 raise Unsupported(f"cannot be traced ({error})") from None
             raise self._failure or error from None
@@ -158,13 +158,13 @@ class TracedInstance(Instance):
         while wake_ns <= now_ns + _SLACK_NS:
             calls.now_ns = max(calls.now(), int(wake_ns))
             calls.memory.set_clock(calls.now_ns, wall_offset_ns)
-            self._feed()
+            self._feed_stdin()
             while True:
                 ready = [one for one in threads if one.deadline_ns <= calls.now_ns]
                 ready = ready or [one for one in threads if one.poller and one.poller.poll(0)]
                 if ready:
                     self._run(self._scheduler.choice(ready) if len(ready) > 1 else ready[0])
-                elif not (self._drain() or self._feed()):
+                elif not (self._drain_output() or self._feed_stdin()):
                     break
             wake_ns = min(one.deadline_ns for one in threads)
         if self._failure is not None:
@@ -234,7 +234,7 @@ class TracedInstance(Instance):
 
     # -- streams --------------------------------------------------------------------------
 
-    def _feed(self) -> bool:
+    def _feed_stdin(self) -> bool:
         if not self.stdin:
             return False
         try:
@@ -243,7 +243,7 @@ class TracedInstance(Instance):
             return False
         return True
 
-    def _drain(self, timeout_ms: int = 0) -> bool:
+    def _drain_output(self, timeout_ms: int = 0) -> bool:
         with self._lock:
             ready = self._poller.poll(timeout_ms)
             for descriptor, _ in ready:
@@ -255,7 +255,7 @@ class TracedInstance(Instance):
 
     # -- in the monitor thread ------------------------------------------------------------
 
-    def _inspect(self) -> None:
+    def _check_for_hang(self) -> None:
         with self._lock, suppress(OSError):  # the thread may just have exited
             if self._running is None or self._failure is not None:
                 return
@@ -287,9 +287,9 @@ class TracedInstance(Instance):
         task, stop = Path(f"/proc/{self._pid}/task/{thread.id}"), self._stops
         if stop != self._seen_stop or b"\nState:\tS" not in (task / "status").read_bytes():
             self._seen_stop, self._blocked_s = stop, 0.0
-        elif self._drain():
+        elif self._drain_output():
             self._blocked_s = 0.0
-            while stop == self._stops and self._drain(timeout_ms=2):
+            while stop == self._stops and self._drain_output(timeout_ms=2):
                 self._check_spin()
         else:
             self._blocked_s += INTERVAL_S

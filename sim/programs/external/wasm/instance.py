@@ -95,7 +95,7 @@ class WasmInstance(Instance):
     def __init__(self, program: Program, seed: int) -> None:
         super().__init__(program)
         self._compiled = load_module(program.argv[0])
-        self._wasi = Wasi(self, seed, self._view, self._suspend)
+        self._wasi = Wasi(self, seed, self._memory_view, self._suspend)
         self._thread = threading.Thread(target=self._main, name="wasm", daemon=True)
         self._resumes: SimpleQueue[bool] = SimpleQueue()  # False: end the instance
         self._results: SimpleQueue[int | Exception | None] = SimpleQueue()
@@ -166,7 +166,7 @@ class WasmInstance(Instance):
         self._executing = True
         self._store.set_epoch_deadline(1)
 
-    def _view(self, address: int, size: int) -> memoryview:
+    def _memory_view(self, address: int, size: int) -> memoryview:
         address &= 0xFFFFFFFF  # i32 arguments arrive signed
         end = address + (size & 0xFFFFFFFF)
         if end > len(self._bytes):  # the memory may have grown

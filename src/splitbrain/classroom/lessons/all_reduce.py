@@ -13,7 +13,7 @@ from splitbrain.classroom.lessons.lesson import (
     Step,
     join_node_names,
 )
-from splitbrain.classroom.lessons.scene import Scene, at_end, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.sim.check.all_reduce import collective_times
 from splitbrain.sim.check.result import Ok, Result, Unknown
@@ -24,7 +24,7 @@ _HANG_US = 500_000
 
 def hung_ranks(scene: Scene) -> list[str]:
     """Return the live ranks that have been in a collective for long when the run ends."""
-    entered = {node: at_us for at_us, node, _, _ in scene.told("Contributed")}
+    entered = {node: at_us for at_us, node, _, _ in scene.observations("Contributed")}
     return [
         node.id
         for node in scene.run.cluster.nodes.values()
@@ -34,7 +34,7 @@ def hung_ranks(scene: Scene) -> list[str]:
 
 def facts(scene: Scene) -> Facts:
     """Compute the waiting times and the hung ranks for the lesson text."""
-    require_nth(scene.told("Reduced"), "no collective completes")
+    require_nth(scene.observations("Reduced"), "no collective completes")
     waits = [rank["wait_us"] for rank in collective_times(scene.run.observations)["ranks"].values()]
     return {
         "least": round(min(waits) / 1e3),
@@ -49,7 +49,7 @@ def holds(scene: Scene) -> Result:
     live = [node.id for node in nodes if node.up]
     if not live or hung_ranks(scene) != live:
         return Unknown("the lesson expects a fault after which every live rank hangs")
-    straggler = scene.told("Contributed")[: len(nodes)][-1][1]
+    straggler = scene.observations("Contributed")[: len(nodes)][-1][1]
     if collective_times(scene.run.observations)["waits_least"] != straggler:
         return Unknown("no rank is a straggler; the lesson expects one that computes for longer")
     return Ok(f"the straggler {straggler} waits least, and in the end {join_node_names(live)} hang")
@@ -77,7 +77,7 @@ LESSON = Lesson(
             """Four GPUs train one model. Each is a *rank* and computes a gradient. Before the next
             step, all need the sum: a *collective* called *all-reduce*. Three ranks are ready now.
             n3, a *straggler*, is still computing.""",
-            tells("Contributed", 3),
+            observes("Contributed", 3),
             path=5,
             nodes=("n3",),
             question=Question(
@@ -93,14 +93,14 @@ LESSON = Lesson(
             """Each gradient is split into four chunks. In *reduce-scatter*, each rank adds its part
             to a chunk and passes it on. After three hops, each holds one complete sum. In
             *all-gather*, three more hops copy the sums to everyone.""",
-            tells("Reduced"),
+            observes("Reduced"),
             window_us=200_000,
         ),
         Step(
             "The straggler waits least",
             """The straggler spends {least} ms in each collective, and the healthy ranks up to
             {most} ms. Replacing the rank with the slowest all-reduce removes a healthy GPU.""",
-            tells("Reduced", 3),
+            observes("Reduced", 3),
             path=5,
             nodes=("n3",),
             window_us=300_000,
@@ -147,7 +147,7 @@ LESSON = Lesson(
         """These ranks have a seeded bug: they assume that chunks arrive in order. Find one message
         fault that makes a sum wrong.""",
         ("mistake=reduces-in-arrival-order", "faults=[]", "checks=[all-reduce]"),
-        most=1,
+        max_faults=1,
         faults=("message",),
         hint="A chunk takes 10 ms. Can the next one on the same link overtake it?",
         solution="""\

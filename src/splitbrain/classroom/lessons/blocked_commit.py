@@ -164,7 +164,7 @@ LESSON = Lesson(
         one fault after which one participant has committed a transaction and another has aborted
         it.""",
         ("mistake=aborts-in-doubt", "faults=[]", "parameters.inquire=200ms"),
-        most=1,
+        max_faults=1,
         hint="n1 decides at 1.02 s. Who must learn the decision, and who must not?",
         solution="""\
 faults:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, Number, Step
-from splitbrain.classroom.lessons.scene import Scene, at_end, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.sim.check.result import Ok, Result, Unknown, violation
 from splitbrain.views.viewer.guide import Question
@@ -20,7 +20,7 @@ def leaders(scene: Scene) -> list[str]:
 def facts(scene: Scene) -> Facts:
     """Compute the two leaders and the duration of the split brain for the lesson text."""
     first, second = require_nth([leaders(scene)[:2]], "there is one leader")
-    began_us = require_nth(scene.told("BecameLeader")[::-1], "no leader is elected")[0]
+    began_us = require_nth(scene.observations("BecameLeader")[::-1], "no leader is elected")[0]
     seconds = (scene.run.end_us - began_us) / 1e6
     return {"new": first, "old": second, "seconds": f"{seconds:.0f}"}
 
@@ -102,7 +102,7 @@ LESSON = Lesson(
             "Two leaders",
             """n3 announces to n1 and n2 that it is the coordinator. On the other side, n4 and n5
             have noticed nothing, and n5 still leads.""",
-            tells("BecameLeader"),
+            observes("BecameLeader"),
             path=5,
             nodes=("n3", "n5"),
             question=Question(
@@ -167,7 +167,7 @@ LESSON = Lesson(
             "faults=[]",
             "checks=[{finally: {that: 'splitbrain.protocols.election.leading:all_follow_one'}}]",
         ),
-        most=1,
+        max_faults=1,
         faults=("crash",),
         hint="When does a leader receive such an announcement, even though the network is healthy?",
         solution="""\

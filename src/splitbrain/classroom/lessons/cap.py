@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, Number, Step
-from splitbrain.classroom.lessons.scene import Scene, at_end, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.protocols.machines.kv import Get
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.sim.check.result import Ok, Result, Unknown, violation
@@ -33,7 +33,7 @@ def facts(scene: Scene) -> Facts:
 
 def holds(scene: Scene) -> Result:
     """Check that client c2 reads a stale value and that some read returns conflicting versions."""
-    if answer(scene) != "old" or not scene.told("SiblingsRead"):
+    if answer(scene) != "old" or not scene.observations("SiblingsRead"):
         return Unknown(
             "client c2 does not read a stale value, or no read returns conflicting versions from "
             "the two sides of the partition; the lesson expects both a stale read and a conflict"
@@ -139,7 +139,7 @@ LESSON = Lesson(
             replicas (*hinted handoff*), giving *eventual consistency*. Vector clocks show that the
             two writes were concurrent, so both remain as *siblings*. This store returns the later
             one, *{last}*.""",
-            tells("SiblingsRead"),
+            observes("SiblingsRead"),
             window_us=100_000,
         ),
     ),
@@ -168,7 +168,7 @@ LESSON = Lesson(
         """Without faults, every read is up to date. Use at most two crashes, and no partition, to
         make c2 read *old* after the write of *new* was acknowledged.""",
         ("faults=[]",),
-        most=2,
+        max_faults=2,
         faults=("crash",),
         hint="""When c2 reads at 4 s, the nodes that have *new* must be down, and one that has *old*
         must be up.""",

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, Number, Step
-from splitbrain.classroom.lessons.scene import Scene, at_end, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, at_end, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.views.viewer.guide import Question
@@ -20,8 +20,8 @@ def stamped(scene: Scene, node: str, heard: str = "") -> Any:
 
     If ``heard`` names a node, use the first receipt of a message from that node instead.
     """
-    told = (seen for _, who, seen, _ in scene.told("Stamped") if who == node)
-    fits = (seen for seen in told if (seen.heard[0] if seen.heard else "") == heard)
+    stamps = (seen for _, who, seen, _ in scene.observations("Stamped") if who == node)
+    fits = (seen for seen in stamps if (seen.heard[0] if seen.heard else "") == heard)
     return require_nth(
         fits, f"{node} does not hear from {heard}" if heard else f"{node} sends nothing"
     )
@@ -32,7 +32,7 @@ def beside(text: Callable[[Any], str]) -> Callable[[Scene], Mapping[int, str]]:
 
     ``text`` formats the timestamps of one event as its label.
     """
-    return lambda scene: {event: text(seen) for _, _, seen, event in scene.told("Stamped")}
+    return lambda scene: {event: text(seen) for _, _, seen, event in scene.observations("Stamped")}
 
 
 def wall(seen: Any) -> str:
@@ -55,7 +55,7 @@ def facts(scene: Scene) -> Facts:
     """Compute the physical and logical message timestamps that the lesson text quotes."""
     question, answer, other = (stamped(scene, node) for node in ("n1", "n2", "n3"))
     arrived = stamped(scene, "n3", "n2")
-    sent = [at for at, _, seen, _ in scene.told("Stamped") if seen in (question, answer)]
+    sent = [at for at, _, seen, _ in scene.observations("Stamped") if seen in (question, answer)]
     took_us = sent[1] - sent[0]
     return {
         "took": f"{took_us / 1e6:.1f}",
@@ -134,7 +134,7 @@ LESSON = Lesson(
             """n1 sends n2 a question, and n2 will send the answer to n3. Each node timestamps its
             events with its own *wall clock*. The clocks disagree: n2's is one second behind. This
             difference is *clock skew*.""",
-            tells("Stamped"),
+            observes("Stamped"),
             path=5,
             nodes=("n1",),
             beside=beside(wall),
@@ -152,7 +152,7 @@ LESSON = Lesson(
             and a send before its receipt. The *happened-before* relation is transitive, so it leads
             from the question to the answer. Events that it orders in neither direction are
             *concurrent*.""",
-            tells("Stamped"),
+            observes("Stamped"),
             nodes=("n1", "n2"),
             beside=beside(wall),
         ),
@@ -161,7 +161,7 @@ LESSON = Lesson(
             """A *Lamport clock* is a counter that a node increments at each event. Messages carry
             the sender's counter. The receiver first takes the maximum of that and its own, then
             increments. The answer has timestamp {answer}.""",
-            tells("Stamped"),
+            observes("Stamped"),
             path=5,
             nodes=("n2", "n3"),
             beside=beside(lambda seen: str(seen.lamport)),
@@ -178,7 +178,7 @@ LESSON = Lesson(
             "Timestamps {other} and {answer}",
             """Before the answer arrives, n3 sends an unrelated message. It has Lamport timestamp
             {other}, and n2's answer has {answer}.""",
-            tells("Stamped"),
+            observes("Stamped"),
             nodes=("n3", "n2"),
             beside=beside(lambda seen: str(seen.lamport)),
             question=Question(
@@ -237,7 +237,7 @@ LESSON = Lesson(
         """The wall clocks now agree, but the nodes have a bug: their hybrid clock is just the wall
         clock. Find one clock fault that violates the clock condition.""",
         ("clocks={}", "mistake=trusts-its-wall-clock"),
-        most=1,
+        max_faults=1,
         faults=("clock_step", "clock_offset", "clock_drift"),
         hint="""n2 receives the question at 1.8 s. Which clock must be wrong then, and in which
         direction?""",

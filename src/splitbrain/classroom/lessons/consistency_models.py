@@ -165,7 +165,7 @@ LESSON = Lesson(
             "{at: 1200ms, node: n1, invoke: Get, with: {key: y}}, "
             "{at: 1200ms, node: n2, invoke: Get, with: {key: x}}]",
         ),
-        most=1,
+        max_faults=1,
         faults=("hold",),
         hint="""If n1 misses y, its read must be ordered before n2's write. What if n2 also misses
         x?""",

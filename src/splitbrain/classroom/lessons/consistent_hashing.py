@@ -48,7 +48,7 @@ def longest(scene: Scene, nth: int) -> float:
     return max(waits, default=0) / 1e6
 
 
-def most_wait(nth: int) -> Find:
+def slowest_response(nth: int) -> Find:
     """Return a function that finds the trace event of the slowest response to a page request.
 
     Only requests that follow the ``nth`` remapping of keys to cache servers are considered.
@@ -143,7 +143,7 @@ LESSON = Lesson(
             """Each dot is a request; higher means slower. Every remapped page is a *cache miss*
             that the database must serve. It handles 25 pages a second and is asked for about 40, so
             a queue builds up. The slowest request takes {wait} s.""",
-            most_wait(1),
+            slowest_response(1),
             path=5,
             window_us=16_000_000,
         ),
@@ -218,7 +218,7 @@ LESSON = Lesson(
             "with: {page: 'p{i}'}}]",
             "duration=24s",
         ),
-        most=1,
+        max_faults=1,
         faults=("crash",),
         hint="""A cache restarts empty. How many misses does it take to overload the database? A
         fault can name several nodes: `crash: [a, b]`.""",

@@ -191,7 +191,7 @@ _REMOVE_FIRST = Lesson(
         """The cart is a last-writer-wins register, and milk is written last. Find one clock fault
         after which all replicas converge on something else.""",
         ("faults=[]", "parameters.kind=last-write", "workload.1.at=3s"),
-        most=1,
+        max_faults=1,
         faults=("clock_offset", "clock_drift", "clock_step"),
         broken=latest_lost,
         hint="Each replica timestamps writes with its own wall clock.",

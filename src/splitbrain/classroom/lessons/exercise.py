@@ -52,9 +52,9 @@ def starter_yaml(lesson: Lesson) -> str:
 def rules(exercise: Exercise) -> list[str]:
     """Describe which keys an attempt may change and which faults it may use."""
     found = [f"changes to {', '.join(exercise.may)}"]
-    if exercise.most:
+    if exercise.max_faults:
         kinds = f" ({', '.join(exercise.faults)})" if exercise.faults else ""
-        found.append(f"at most {exercise.most} fault{'s' * (exercise.most > 1)}{kinds}")
+        found.append(f"at most {exercise.max_faults} fault{'s' * (exercise.max_faults > 1)}{kinds}")
     return found
 
 
@@ -154,8 +154,8 @@ def _fault_limit_errors(exercise: Exercise, faults: object) -> list[FieldError]:
     if not isinstance(faults, list):
         return []
     errors = []
-    if len(faults) > exercise.most:
-        allowed = f"at most {exercise.most}"
+    if len(faults) > exercise.max_faults:
+        allowed = f"at most {exercise.max_faults}"
         errors.append(FieldError(f"{len(faults)} faults", allowed, path=("faults",)))
     for place, fault in enumerate(faults):
         words = [word for word in FAULT_SYNTAX if isinstance(fault, Mapping) and word in fault]

@@ -214,7 +214,7 @@ LESSON = Lesson(
         """n1 retries once if it gets no reply within a second, and servers do not deduplicate. Find
         one fault that makes a server execute a request twice.""",
         ("faults=[]", "parameters.attempts=2"),
-        most=1,
+        max_faults=1,
         hint="Which must be lost, the request or the reply?",
         solution="""\
 faults:

@@ -10,8 +10,8 @@ from splitbrain.classroom.lessons.scene import (
     at_end,
     happens,
     last_start_event,
+    observes,
     require_nth,
-    tells,
 )
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
@@ -40,7 +40,9 @@ def facts(scene: Scene) -> Facts:
     They describe the period in which messages are delayed, and the consensus decision that follows.
     """
     calm = calm_us(scene)
-    at_us, _, decided, _ = require_nth(scene.told("Decided"), "no server ever decides a value")
+    at_us, _, decided, _ = require_nth(
+        scene.observations("Decided"), "no server ever decides a value"
+    )
     arrived = [event for event in scene.select("kind=message") if event["t"] < calm]
     return {
         "seconds": calm // 1_000_000,
@@ -53,7 +55,7 @@ def facts(scene: Scene) -> Facts:
 
 def holds(scene: Scene) -> Result:
     """Check that nodes decide only after the delays end, with no crashes or dropped messages."""
-    calm, decided = calm_us(scene), scene.told("Decided")
+    calm, decided = calm_us(scene), scene.observations("Decided")
     if any(True for _ in scene.select("kind=crash")) or scene.run.cluster.network.drops():
         return Unknown(
             "a server crashes or a message is lost, but the lesson needs a run with message "
@@ -90,7 +92,7 @@ def rows(quick: bool) -> Iterator[Row]:
     scenario = scenario_of(LESSON, (COIN,))
     runs = 200 if quick else 2_000
     rounds = [
-        min(seen.round for _, _, seen, _ in Scene(run).told("Decided"))
+        min(seen.round for _, _, seen, _ in Scene(run).observations("Decided"))
         for run in (run_scenario(scenario, seed, trace=False) for seed in range(1, runs + 1))
     ]
     source = Source("derived: n4 joins the others in each round with chance 1/2, so 1 + 2")
@@ -99,7 +101,7 @@ def rows(quick: bool) -> Iterator[Row]:
 
 def leader_in_time(scene: Scene) -> Result:
     """Check whether a leader is elected despite the added message delays."""
-    won = scene.told("BecameLeader")
+    won = scene.observations("BecameLeader")
     if won:
         at_us, node, _, _ = won[0]
         return Ok(f"{node} is elected leader after {at_us / 1e6:.3f} s")
@@ -215,7 +217,7 @@ LESSON = Lesson(
             that tolerates one crash in an *asynchronous* system, where delays are unbounded. Some
             initial state is bivalent, and the network can always deliver messages in an order that
             keeps it so.""",
-            tells("Decided", nth=4),
+            observes("Decided", nth=4),
             path=5,
             window_us=500_000,
         ),
@@ -251,8 +253,8 @@ LESSON = Lesson(
                 """In each round, n4 flips 1 with probability one half. Then all four hold 1, and no
                 delay can change the outcome.""",
             ),
-            lambda scene: 0 < scene.told("Decided")[-1][0] < calm_us(scene),
-            tells("Decided"),
+            lambda scene: 0 < scene.observations("Decided")[-1][0] < calm_us(scene),
+            observes("Decided"),
             title="Try Ben-Or's coin",
         ),
     ),
@@ -270,7 +272,7 @@ LESSON = Lesson(
             "metrics=[elections]",
             "duration=5s",
         ),
-        most=1,
+        max_faults=1,
         faults=("link", "hold"),
         hint="How long does a candidate wait for votes before it starts a new term?",
         solution="""\

@@ -21,7 +21,7 @@ def faults_have_ended(scene: Scene) -> bool:
 def two_leaders_in_a_term(scene: Scene) -> Result:
     """Report a violation of election safety."""
     leaders: dict[int, str] = {}
-    for at_us, node, won, event in scene.told("BecameLeader"):
+    for at_us, node, won, event in scene.observations("BecameLeader"):
         if node in scene.run.scenario.nodes and leaders.setdefault(won.term, node) != node:
             first = leaders[won.term]
             why = f"{first} and {node} both lead term {won.term}"
@@ -32,7 +32,7 @@ def two_leaders_in_a_term(scene: Scene) -> Result:
 def two_values_chosen(scene: Scene) -> Result:
     """Report a violation if Paxos chooses two different values."""
     learners: dict[str, str] = {}
-    for at_us, node, chosen, event in scene.told("Chosen"):
+    for at_us, node, chosen, event in scene.observations("Chosen"):
         learners.setdefault(chosen.value, node)
         if len(learners) > 1:
             why = ", but ".join(f"{who} learns {value}" for value, who in learners.items())
@@ -43,7 +43,7 @@ def two_values_chosen(scene: Scene) -> Result:
 def mixed_outcome(scene: Scene, nodes: tuple[str, ...]) -> Result:
     """Report a violation if one of ``nodes`` commits a transaction that another one aborts."""
     deciders: dict[Hashable, dict[bool, str]] = {}
-    for at_us, node, decided, event in scene.told("Decided"):
+    for at_us, node, decided, event in scene.observations("Decided"):
         if node in nodes:
             sides = deciders.setdefault(decided.tx, {})
             sides[decided.commit] = node

@@ -15,7 +15,7 @@ from splitbrain.classroom.lessons.lesson import (
     Step,
     join_node_names,
 )
-from splitbrain.classroom.lessons.scene import Find, Scene, happens, tells
+from splitbrain.classroom.lessons.scene import Find, Scene, happens, observes
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
 from splitbrain.sim.trace.validate import Event
@@ -24,7 +24,7 @@ from splitbrain.views.viewer.guide import Question
 
 def informed(scene: Scene) -> list[str]:
     """Return the nodes in the order in which they learned the rumor."""
-    return [node for _, node, _, _ in scene.told("Learned")]
+    return [node for _, node, _, _ in scene.observations("Learned")]
 
 
 def missed(scene: Scene) -> list[str]:
@@ -34,7 +34,7 @@ def missed(scene: Scene) -> list[str]:
 
 def half(scene: Scene, after: int) -> Event | None:
     """Find the event at which half of the nodes know the rumor."""
-    return tells("Learned", len(scene.run.scenario.nodes) // 2)(scene, -1)
+    return observes("Learned", len(scene.run.scenario.nodes) // 2)(scene, -1)
 
 
 def last_push(scene: Scene, after: int) -> Event | None:
@@ -50,7 +50,7 @@ def reaches(node: str) -> Find:
 
 def facts(scene: Scene) -> Facts:
     """Compute the uninformed nodes and the dissemination times for the lesson text."""
-    learned = [at_us for at_us, _, _, _ in scene.told("Learned")]
+    learned = [at_us for at_us, _, _, _ in scene.observations("Learned")]
     end = last_push(scene, -1)
     half_us = learned[len(scene.run.scenario.nodes) // 2 - 1] - learned[0]
     return {
@@ -128,7 +128,7 @@ LESSON = Lesson(
             """In *rumor mongering*, a gossip or *epidemic* protocol, a node with a new update is
             *infective*: every second, it *pushes* the update to a random peer. A *susceptible*
             peer, one that lacked it, becomes infective too. n1 starts.""",
-            tells("Learned"),
+            observes("Learned"),
             path=5,
             nodes=("n1",),
             panels=("topology",),
@@ -193,7 +193,7 @@ LESSON = Lesson(
         """With k = 3, all nodes get the update. Find one temporary fault, not a crash, after which
         the rumor dies out without reaching n7. How short can it be?""",
         ("parameters.k=3", "duration=25s"),
-        most=1,
+        max_faults=1,
         faults=("partition", "pause", "link", "hold"),
         hint="When is the last infective node removed?",
         solution="""\

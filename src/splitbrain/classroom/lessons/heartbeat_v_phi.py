@@ -32,7 +32,7 @@ def mistakes(scene: Scene, detector: str) -> list[int]:
     down_us = next((t for t, _, kind in scene.run.cluster.lifecycle if kind == "crash"), 1 << 62)
     return [
         at_us
-        for at_us, _, seen, _ in scene.told("Suspect")
+        for at_us, _, seen, _ in scene.observations("Suspect")
         if seen.detector == detector and (seen.peer != CRASHED or at_us < down_us)
     ]
 
@@ -42,7 +42,7 @@ def noticed(scene: Scene, detector: str) -> float:
     crash = require_nth(scene.select("kind=crash"), "no node crashes")
     found = [
         at_us
-        for at_us, _, seen, _ in scene.told("Suspect")
+        for at_us, _, seen, _ in scene.observations("Suspect")
         if seen.detector == detector and seen.peer == CRASHED and at_us > crash["t"]
     ]
     if not found:
@@ -52,7 +52,11 @@ def noticed(scene: Scene, detector: str) -> float:
 
 def facts(scene: Scene) -> Facts:
     """Compute each detector's false suspicions and detection time for the lesson text."""
-    first = ((node, seen) for _, node, seen, _ in scene.told("Suspect") if seen.detector == "fixed")
+    first = (
+        (node, seen)
+        for _, node, seen, _ in scene.observations("Suspect")
+        if seen.detector == "fixed"
+    )
     observer, seen = require_nth(first, "the fixed-timeout detector never suspects a node")
     return {
         "observer": observer,
@@ -225,7 +229,7 @@ LESSON = Lesson(
         """The network is always fast, and phi has adapted to it. Without a crash, find one fault,
         as short as you can, that makes phi suspect a live node.""",
         ("faults=[]",),
-        most=1,
+        max_faults=1,
         faults=("pause", "slow", "link", "hold", "partition", "message"),
         hint="How long a silence takes phi to 8? Look at the lesson's chart around the crash.",
         solution="""\

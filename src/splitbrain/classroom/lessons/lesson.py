@@ -95,7 +95,7 @@ class Exercise:
 
     Attributes:
         changes: Overrides applied to the lesson's scenario before the attempt is merged in.
-        most: The maximum number of faults.
+        max_faults: The maximum number of faults.
         solution: A sample solution for the teacher.
         may: The scenario keys that the attempt may change.
         faults: The permitted fault kinds. Empty permits all.
@@ -104,7 +104,7 @@ class Exercise:
 
     task: str
     changes: tuple[str, ...]
-    most: int
+    max_faults: int
     solution: str
     hint: str
     may: tuple[str, ...] = ("faults",)

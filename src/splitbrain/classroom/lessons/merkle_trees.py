@@ -189,7 +189,7 @@ LESSON = Lesson(
         """Without faults, the replicas are equal when the run ends at 9 s. Find one fault that is
         over before then, but leaves them different at the end.""",
         ("faults=[]",),
-        most=1,
+        max_faults=1,
         hint="Each replica starts a comparison every two seconds. When is the last one?",
         solution="""\
 faults:

@@ -23,7 +23,7 @@ def numbers(scene: Scene) -> int:
 
 def facts(scene: Scene) -> Facts:
     """Compute the highest ballot and the duration of the livelock for the lesson text."""
-    begun = require_nth(scene.told("Proposed"), "no node proposes a value")[0]
+    begun = require_nth(scene.observations("Proposed"), "no node proposes a value")[0]
     return {"numbers": numbers(scene), "seconds": f"{(scene.run.end_us - begun) / 1e6:g}"}
 
 
@@ -34,7 +34,7 @@ def holds(scene: Scene) -> Result:
             "a server crashes or a message is lost, but the lesson needs a livelock without such "
             "faults"
         )
-    chosen = scene.told("Chosen")
+    chosen = scene.observations("Chosen")
     if chosen:
         at_us, _, seen, _ = chosen[0]
         return Unknown(
@@ -195,7 +195,7 @@ LESSON = Lesson(
                 """n1's promise reported red, so n5 had to adopt it. The winning ballot need not
                 carry its proposer's own value.""",
             ),
-            lambda scene: {seen.value for _, _, seen, _ in scene.told("Chosen")} == {"red"},
+            lambda scene: {seen.value for _, _, seen, _ in scene.observations("Chosen")} == {"red"},
             happens("node=n5 text=Chosen("),
             title="Try a longer backoff",
         ),
@@ -211,7 +211,7 @@ LESSON = Lesson(
             "faults=[]",
             "checks=[agreement]",
         ),
-        most=1,
+        max_faults=1,
         hint="""n1 learns at 1.04 s that red is chosen, and the others 10 ms later. What if they
         never do? Messages in flight survive their sender's crash, but not a partition.""",
         solution="""\

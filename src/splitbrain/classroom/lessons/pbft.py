@@ -216,7 +216,7 @@ LESSON = Lesson(
         tolerates one among four. Use two, so that the correct replicas n3 and n4 execute different
         requests at the same sequence number.""",
         ("faults=[]",),
-        most=2,
+        max_faults=2,
         faults=("twin",),
         hint="""Let n3 hear one copy of each Byzantine replica, and n4 the other. The clients c1 and
         c2 write different values: which copies should each reach?""",

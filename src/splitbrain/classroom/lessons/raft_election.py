@@ -14,7 +14,7 @@ from splitbrain.classroom.lessons.lesson import (
     Step,
     join_node_names,
 )
-from splitbrain.classroom.lessons.scene import Scene, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.sim.trace.validate import Event
@@ -24,7 +24,7 @@ from splitbrain.views.viewer.guide import Question
 def facts(scene: Scene) -> Facts:
     """Compute the candidates, leaders and re-election time for the lesson text."""
     crash = require_nth(scene.select("kind=crash"), "no server crashes")
-    leaders = scene.told("BecameLeader")
+    leaders = scene.observations("BecameLeader")
     _, first, won, _ = require_nth(leaders, "no leader is elected")
     at_us, second, next_won, _ = require_nth(leaders, f"no new leader is elected after {first}", 2)
     candidates = [
@@ -48,7 +48,7 @@ def split_at_first(scene: Scene, after: int) -> Event | None:
     That event is the fourth election timeout. Returns None if term 1 has a winner or no leader is
     ever elected.
     """
-    won = scene.told("BecameLeader")
+    won = scene.observations("BecameLeader")
     together = happens("kind=timer type=ElectionTimeout", nth=4)
     return together(scene, after) if won and won[0][2].term > 1 else None
 
@@ -57,7 +57,7 @@ def holds(scene: Scene) -> Result:
     """Check that electing a new leader after the leader's crash takes at least three terms."""
     values = facts(scene)
     crash = next(scene.select("kind=crash"))
-    if crash["node"] != values["first"] or crash["t"] > scene.told("BecameLeader")[1][0]:
+    if crash["node"] != values["first"] or crash["t"] > scene.observations("BecameLeader")[1][0]:
         return Unknown(
             f"{values['second']} is elected, but the election was not caused by a crash of the "
             "first leader; the lesson expects the first leader to crash before its successor is "
@@ -125,7 +125,7 @@ LESSON = Lesson(
 
             Any two quorums share a server, which votes only once per term. So no term has two
             leaders: this is *election safety*.""",
-            tells("BecameLeader"),
+            observes("BecameLeader"),
             nodes=("{first}",),
             window_us=200_000,
             panels=("quorums",),
@@ -151,7 +151,7 @@ LESSON = Lesson(
             """{second} wins after {terms} terms. Randomized timeouts work only if the first
             candidate's requests arrive before the others time out. Their range should be about ten
             times the network latency, or more.""",
-            tells("BecameLeader"),
+            observes("BecameLeader"),
             path=5,
             nodes=("{second}",),
             window_us=4_000_000,
@@ -175,7 +175,7 @@ LESSON = Lesson(
                 timeout costs far less than repeated split votes.""",
             ),
             lambda scene: int(str(facts(scene)["terms"])) <= 2,
-            tells("BecameLeader", nth=2),
+            observes("BecameLeader", nth=2),
             title="Try a wider timeout range",
         ),
     ),
@@ -188,7 +188,7 @@ LESSON = Lesson(
             "faults=[]",
             "parameters.election_timeout=[150ms, 300ms]",
         ),
-        most=1,
+        max_faults=1,
         hint="Quorums of two need not intersect. How can you keep two of them apart?",
         solution="""\
 faults:

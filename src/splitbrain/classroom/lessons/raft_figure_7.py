@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from splitbrain.classroom.lessons.lesson import Exercise, Knob, Lesson, Number, Step
 from splitbrain.classroom.lessons.raft_logs import Logs, logs_after, logs_become
-from splitbrain.classroom.lessons.scene import Scene, happens, tells
+from splitbrain.classroom.lessons.scene import Scene, happens, observes
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.views.viewer.guide import Question
@@ -111,7 +111,7 @@ LESSON = Lesson(
             """n3, n6 and n7 voted for n1. With its own vote, that is a majority of four; the other
             three servers are paused. As leader, n1 appends a no-op entry of term 8 and starts
             replicating it.""",
-            tells("BecameLeader"),
+            observes("BecameLeader"),
             nodes=("n1",),
             window_us=200_000,
         ),
@@ -191,7 +191,7 @@ LESSON = Lesson(
             "faults=[]",
             f"parameters.logs={{{', '.join(f'n{n}: {TOP}' for n in range(1, 8))}}}",
         ),
-        most=0,
+        max_faults=0,
         may=("parameters.logs",),
         hint="""The leader has ten entries and sends the eleventh. What if a follower's tenth
         differs?""",

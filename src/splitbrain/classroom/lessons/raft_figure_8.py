@@ -14,7 +14,7 @@ from splitbrain.classroom.lessons.lesson import (
     join_node_names,
 )
 from splitbrain.classroom.lessons.raft_logs import holders, logs_after, logs_become
-from splitbrain.classroom.lessons.scene import Scene, from_start, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, from_start, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
 from splitbrain.views.viewer.guide import Question
@@ -32,10 +32,10 @@ def facts(scene: Scene) -> Facts:
     They are the first two leaders, their terms, and the servers that store the term-2 log entry
     when the first leader crashes.
     """
-    leaders = [node for _, node, _, _ in scene.told("BecameLeader")]
+    leaders = [node for _, node, _, _ in scene.observations("BecameLeader")]
     first = require_nth(leaders, "no leader is elected")
     second = require_nth(leaders, f"no new leader is elected after {first}", 2)
-    terms = [won.term for _, _, won, _ in scene.told("BecameLeader")]
+    terms = [won.term for _, _, won, _ in scene.observations("BecameLeader")]
     crash = require_nth(
         scene.select(f"kind=crash node={first}"), f"{first}, the first leader, does not crash"
     )
@@ -164,7 +164,7 @@ LESSON = Lesson(
             "The election",
             """{second} wins term {next_term}, with the votes of servers that store the entry of
             term 2. Voters do not know how widely an entry is replicated.""",
-            tells("BecameLeader"),
+            observes("BecameLeader"),
             nodes=("{second}",),
             window_us=1_000_000,
         ),
@@ -207,7 +207,7 @@ LESSON = Lesson(
                 more up-to-date than n5's, so n5 cannot win.""",
             ),
             lambda scene: (
-                "n5" not in [node for _, node, _, _ in scene.told("BecameLeader")]
+                "n5" not in [node for _, node, _, _ in scene.observations("BecameLeader")]
                 and len(holders(logs_after(scene, scene.events[-1]["id"]), *OLD)) == 5
             ),
             title="Try a no-op entry",
@@ -218,7 +218,7 @@ LESSON = Lesson(
         Find at most three faults after which two servers have committed different entries at index
         2.""",
         ("mistake=commits-old-terms", "faults=[]"),
-        most=3,
+        max_faults=3,
         hint="Who must be down while the old entry spreads, and who afterwards?",
         solution="""\
 faults:

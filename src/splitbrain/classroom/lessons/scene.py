@@ -31,6 +31,7 @@ __all__ = [
     "from_start",
     "happens",
     "last_start_event",
+    "observes",
     "require_nth",
     "tells",
 ]
@@ -66,9 +67,11 @@ class Scene:
         """Yield the events after id ``after`` that match the trace filter ``terms``."""
         return Filter.parse(terms).select(self.events[after + 1 :])
 
-    def told(self, kind: str) -> list[tuple[int, str, Any, int]]:
+    def observations(self, kind: str) -> list[tuple[int, str, Any, int]]:
         """Return (time in µs, node, observation, event id) for observations of class ``kind``."""
         return [seen for seen in self.run.observations if type(seen[2]).__name__ == kind]
+
+    told = observations  # the former name
 
 
 Find = Callable[[Scene, int], Event | None]
@@ -88,14 +91,14 @@ def happens(terms: str, nth: int = 1) -> Find:
     return find
 
 
-def tells(kind: str, nth: int = 1) -> Find:
+def observes(kind: str, nth: int = 1) -> Find:
     """Return a function that finds the ``nth`` event emitting an observation of class ``kind``.
 
     The function searches forward from a given event id.
     """
 
     def find(scene: Scene, after: int) -> Event | None:
-        found = [event for _, _, _, event in scene.told(kind) if event > after]
+        found = [event for _, _, _, event in scene.observations(kind) if event > after]
         return scene.events[found[nth - 1]] if len(found) >= nth else None
 
     return find
@@ -119,3 +122,6 @@ def last_start_event(scene: Scene) -> Event:
 def at_end(scene: Scene, after: int) -> Event | None:
     """Find the last event of the run."""
     return scene.events[-1]
+
+
+tells = observes  # the former name

@@ -14,7 +14,7 @@ from splitbrain.classroom.lessons.lesson import (
     Step,
     join_node_names,
 )
-from splitbrain.classroom.lessons.scene import Scene, at_end, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown, violation
 from splitbrain.views.viewer.guide import Question
@@ -22,18 +22,18 @@ from splitbrain.views.viewer.guide import Question
 
 def sums(scene: Scene) -> tuple[int, int]:
     """Return two totals of the account balances: polled simultaneously, and polled one by one."""
-    told = [
+    recorded = [
         record.outcome.value
         for record in scene.run.history
         if type(record.call).__name__ == "Balance" and record.outcome is not None
     ]
-    require_nth(told, "the lesson needs every node's balance to be polled twice", nth=6)
-    return sum(told[:3]), sum(told[3:6])
+    require_nth(recorded, "the lesson needs every node's balance to be polled twice", nth=6)
+    return sum(recorded[:3]), sum(recorded[3:6])
 
 
 def parts(scene: Scene) -> dict[str, Any]:
     """Return each node's local snapshot, sorted by node."""
-    found = {node: seen for _, node, seen, _ in scene.told("Recorded")}
+    found = {node: seen for _, node, seen, _ in scene.observations("Recorded")}
     require_nth(found, "no snapshot is completed", nth=len(scene.run.scenario.nodes))
     return dict(sorted(found.items()))
 
@@ -116,7 +116,7 @@ def rows(quick: bool) -> Iterator[Row]:
 def wrong_total(scene: Scene) -> Result:
     """Report a violation if the snapshot completes and does not add up to 300."""
     nodes = scene.run.scenario.nodes
-    if len(scene.told("Recorded")) < len(nodes):
+    if len(scene.observations("Recorded")) < len(nodes):
         return Ok("the snapshot does not complete, so it has no total")
     total = sum(part.balance + part.arrived for part in parts(scene).values())
     if total == 300:
@@ -191,7 +191,7 @@ LESSON = Lesson(
             "The sum",
             """A marker has arrived on every channel, so the snapshot is complete. It has the
             balances {noted}, plus {arrived} in the channels: {total} in total.""",
-            tells("Recorded", nth=3),
+            observes("Recorded", nth=3),
             beside=noted,
             window_us=2_200_000,
             question=Question(
@@ -244,7 +244,7 @@ LESSON = Lesson(
             "workload=[{at: 1s, node: n2, invoke: Pay, with: {to: n3, amount: 40}}, "
             "{at: 3s, node: n1, invoke: Snapshot}]",
         ),
-        most=1,
+        max_faults=1,
         faults=("hold", "pause", "slow"),
         hint="The payment must stay in flight for longer, without being lost.",
         solution="""\

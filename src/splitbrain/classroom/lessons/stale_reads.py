@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, Number, Step
-from splitbrain.classroom.lessons.scene import Scene, from_start, happens, require_nth, tells
+from splitbrain.classroom.lessons.scene import Scene, from_start, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.sim.cluster import OperationRecord
@@ -31,7 +31,7 @@ def facts(scene: Scene) -> Facts:
 
     They are the old leader, the new leader, and how out of date client c1's read is.
     """
-    old, new = [node for _, node, _, _ in scene.told("BecameLeader")][:2]
+    old, new = [node for _, node, _, _ in scene.observations("BecameLeader")][:2]
     written, read = calls(scene)
     late_us = (read.completed_us or 0) - (written.completed_us or 0)
     return {"old": old, "new": new, "late": f"{late_us / 1e6:.2f}"}
@@ -48,7 +48,7 @@ def stale(scene: Scene) -> bool:
 
 def holds(scene: Scene) -> Result:
     """Check that a second leader is elected and client c1 gets a stale read."""
-    if len(scene.told("BecameLeader")) < 2 or not stale(scene):
+    if len(scene.observations("BecameLeader")) < 2 or not stale(scene):
         return Unknown(
             "client c1 does not read a stale value from a deposed leader; the lesson expects the "
             "old leader to answer c1 with an outdated value after a new leader is elected"
@@ -93,7 +93,7 @@ LESSON = Lesson(
             """A partition separates the Raft leader {old} and one follower from the rest. The other
             three form a *quorum*, a majority, and have elected {new} in a higher term. {old} is now
             a *deposed leader*, but does not know it. Clients still reach all servers.""",
-            tells("BecameLeader", nth=2),
+            observes("BecameLeader", nth=2),
             path=5,
             nodes=("{old}", "{new}"),
             question=Question(
@@ -183,7 +183,7 @@ LESSON = Lesson(
         """Without faults, every read is up to date despite the bug. Find one fault that causes a
         stale read without losing a message: hold messages back, or pause or slow a server.""",
         ("faults=[]",),
-        most=1,
+        max_faults=1,
         faults=("hold", "pause", "slow"),
         hint="The leader must be deposed, and must not learn of it before c1 reads at 3.5 s.",
         solution="""\

@@ -34,7 +34,7 @@ def accused(scene: Scene) -> dict[str, list[str]]:
     """
     down = {event["node"] for event in scene.select("kind=crash")}
     found: dict[str, list[str]] = {}
-    for _, node, seen, _ in scene.told("Suspect"):
+    for _, node, seen, _ in scene.observations("Suspect"):
         if node != BUSY and seen.peer not in (BUSY, *down):
             found.setdefault(seen.peer, []).append(node)
     return found
@@ -43,8 +43,8 @@ def accused(scene: Scene) -> dict[str, list[str]]:
 def all_know(scene: Scene, after: int) -> Event | None:
     """Find the last event in which a node declares the crashed node dead; None if no node does."""
     dead = crashed(scene)["node"]
-    told = [event for _, _, seen, event in scene.told("Suspect") if seen.peer == dead]
-    return scene.events[told[-1]] if told else None
+    suspicions = [event for _, _, seen, event in scene.observations("Suspect") if seen.peer == dead]
+    return scene.events[suspicions[-1]] if suspicions else None
 
 
 def accused_by_busy(scene: Scene) -> list[str]:
@@ -54,13 +54,13 @@ def accused_by_busy(scene: Scene) -> list[str]:
     """
     back = require_nth(scene.select("kind=heal"), f"the overload of {BUSY} never ends")
     down = [event["node"] for event in scene.select("kind=crash")]
-    told = [
+    suspicions = [
         (node, seen.peer)
-        for at_us, node, seen, _ in scene.told("Suspect")
+        for at_us, node, seen, _ in scene.observations("Suspect")
         if at_us < back["t"] - 500_000  # long enough to be visible in a chart
     ]
     nodes = scene.run.scenario.nodes
-    return [node for node in nodes if (BUSY, node) in told and node not in down]
+    return [node for node in nodes if (BUSY, node) in suspicions and node not in down]
 
 
 def facts(scene: Scene) -> Facts:
@@ -115,7 +115,7 @@ def healthy_one_is_dead(scene: Scene) -> Result:
             "a node has crashed, but the exercise asks for a false suspicion in a run without "
             "crashes"
         )
-    for at_us, node, seen, _ in scene.told("Suspect"):
+    for at_us, node, seen, _ in scene.observations("Suspect"):
         why = f"{node} falsely declares the live node {seen.peer} dead at {at_us / 1e6:.2f} s"
         return Violated(why, Counterexample((node, seen.peer), at_us, (), why))
     return Ok("no node declares another node dead")
@@ -247,7 +247,7 @@ LESSON = Lesson(
         """All nodes use Lifeguard. Without a crash, find one fault after which a live node is
         declared dead. How short can it be?""",
         ("protocol=lifeguard", "faults=[]"),
-        most=1,
+        max_faults=1,
         faults=("partition", "pause", "link", "hold", "slow"),
         hint="""The node must be unable to refute until the suspicion times out. That takes four
         seconds if several nodes confirm it, and longer otherwise.""",

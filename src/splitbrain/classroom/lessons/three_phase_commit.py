@@ -14,7 +14,7 @@ from splitbrain.views.viewer.guide import Question
 
 def sides(scene: Scene) -> tuple[list[str], list[str]]:
     """Return the nodes that committed the lesson's transaction and the nodes that aborted it."""
-    decided = {node: seen for _, node, seen, _ in scene.told("Decided") if seen.tx[2] == 2}
+    decided = {node: seen for _, node, seen, _ in scene.observations("Decided") if seen.tx[2] == 2}
     return (
         sorted(node for node, seen in decided.items() if seen.commit),
         sorted(node for node, seen in decided.items() if not seen.commit),
@@ -154,7 +154,7 @@ LESSON = Lesson(
             "faults=[]",
             "checks=[atomic-commit]",
         ),
-        most=2,
+        max_faults=2,
         faults=("crash",),
         hint="""Votes reach n1 between 1.012 and 1.019 s. Every node that learns of the commit must
         crash. With `escape: 1`, one of n1's messages still gets out as it crashes.""",

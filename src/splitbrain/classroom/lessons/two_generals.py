@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from splitbrain.classroom.lessons.lesson import Exercise, Knob, Lesson, Number, Step
-from splitbrain.classroom.lessons.scene import Scene, at_end, happens, tells
+from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.views.viewer.guide import Question
@@ -112,7 +112,7 @@ LESSON = Lesson(
             """n1 attacks alone, which violates *agreement*. Both knew the plan, and each knew that
             the other knew. But they need *common knowledge*: this chain continued without end. Each
             acknowledgement adds only one level.""",
-            tells("Decided"),
+            observes("Decided"),
             path=5,
             nodes=("n1",),
             question=Question(
@@ -168,7 +168,7 @@ LESSON = Lesson(
         """The protocol now has eight messages. Drop one so that a general attacks alone. Which one
         must it be, and can you choose who attacks?""",
         ("faults=[]", "parameters.messages=8", "parameters.dawn=9s", "duration=10s"),
-        most=1,
+        max_faults=1,
         faults=("message",),
         hint="Message i is sent after i - 1 seconds. Which one is never acknowledged?",
         solution="""\

@@ -47,7 +47,7 @@ class BranchRun:
             assert isinstance(recorder, PrefixRecorder)
             try:
                 run.cluster.run_until(from_us - 1)
-                recorder.speak(run.cluster)
+                recorder.start_recording(run.cluster)
             except PrefixMismatchError:  # for example, a disk is now instrumented throughout
                 run.cluster.close()
             except BaseException:
@@ -111,13 +111,13 @@ class BranchRun:
         """Return the time of an event in µs, or -1 for a negative event id."""
         return -1 if event < 0 else int(_decode(self.lines()[event])["t"])
 
-    def result(self, *, judged: bool) -> RunResult:
+    def result(self, *, checked: bool) -> RunResult:
         """Return the result of the run so far.
 
-        If ``judged`` is true, also run the checks and compute the metrics.
+        If ``checked`` is true, also run the checks and compute the metrics.
         """
         found = self._run.result()
-        if judged:
+        if checked:
             found.checks = evaluate_checks(found)
             found.metrics = measure(found)
         return found

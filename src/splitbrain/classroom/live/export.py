@@ -37,11 +37,11 @@ class SessionStore:
     """Saves a live session to ``folder`` without overwriting the user's files.
 
     If a file name is taken, or the file was edited after it was saved, a numbered name is used
-    instead. The ``told`` callback receives one warning per such file.
+    instead. The ``warn`` callback receives one warning per such file.
     """
 
-    def __init__(self, folder: Path, told: Callable[[str], object] = lambda text: None) -> None:
-        self.folder, self._warn = folder, told
+    def __init__(self, folder: Path, warn: Callable[[str], object] = lambda text: None) -> None:
+        self.folder, self._warn = folder, warn
         self.name = os.urandom(8).hex()
         """The unique id of this classroom session."""
         self.files: dict[str, Path] = {}

@@ -52,7 +52,7 @@ class RunSnapshot(NamedTuple):
             quick = not self.course.error
             page = page_data(Source(b"".join((*self.lines, end))), quick=quick)
             return LivePayload(version, run, page, None, None)
-        result = self.course.result(judged=True)
+        result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.end_line(result.end_us)))
         page = page_data(Source(trace, result.to_json(), first_failure_summary(result)))

@@ -34,16 +34,16 @@ class Answers:
     def __init__(self) -> None:
         self._by_page: dict[str, dict[str, int]] = {}
 
-    def take(self, told: object) -> None:
+    def take(self, body: object) -> None:
         """Replace one browser's answers, raising FieldError if the submission is malformed.
 
         Example: ``{"page": "7k2", "answers": {"The vote": 1}}``.
         """
         try:
-            given = msgspec.convert(told, _Submission)
+            given = msgspec.convert(body, _Submission)
         except msgspec.ValidationError as error:
             allowed = f'{{"page": "7k2", "answers": {{"The vote": 1}}}} ({error})'
-            raise FieldError(told, allowed) from None
+            raise FieldError(body, allowed) from None
         self._by_page.pop(given.page, None)
         self._by_page[given.page] = given.answers
         if len(self._by_page) > MAX_RESPONDENTS:

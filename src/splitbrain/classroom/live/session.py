@@ -187,7 +187,7 @@ class Session:
 
     def _scene(self, scenario: Scenario, at_us: int) -> ActionContext:
         course = self.course
-        seen = course.result(judged=False)
+        seen = course.result(checked=False)
 
         def cluster() -> Cluster:
             stopped = BranchRun(scenario, self.seed, course, at_us).cluster

@@ -158,14 +158,14 @@ class Room:
     def _newer(self, known: Mapping[str, int]) -> list[str]:
         return [name for name, serial in self._serial.items() if serial > known.get(name, 0)]
 
-    def answer(self, told: object) -> None:
+    def answer(self, body: object) -> None:
         """Record a student's quiz answers (:mod:`splitbrain.classroom.live.quiz_answers`).
 
         This does not wake the threads that send updates to browsers, because a whole class may
         answer at once. Those threads pick up the answers when they next poll.
         """
         with self._lock:
-            self._answers.take(told)
+            self._answers.take(body)
             self._serial["answers"] += 1
             if self._disclosures:
                 self._serial["revealed"] += 1
@@ -262,7 +262,7 @@ class Room:
         if not isinstance(command, Mapping) or not isinstance(word, str) or word not in _KEYS:
             raise unknown_name(word, _KEYS, 'a command such as {"do": "run"}', ("do",))
         read = Fields(command, ("do", *_KEYS[word]), word)
-        read.done()
+        read.raise_errors()
         given = {key: command.get(key) for key in _KEYS[word]}
         done: dict[str, Any] = getattr(self, f"_do_{word}")(**given)
         return done

@@ -68,11 +68,11 @@ class _Output(StringIO):
 class Lab:
     """Executes the commands that the browser lab's page sends.
 
-    The ``tell`` callback is called with progress updates and verdicts, encoded as JSON.
+    The ``on_update`` callback is called with progress updates and verdicts, encoded as JSON.
     """
 
-    def __init__(self, tell: UpdateCallback = lambda text: None) -> None:
-        self._send = tell
+    def __init__(self, on_update: UpdateCallback = lambda text: None) -> None:
+        self._send = on_update
         self._room: TabRoom | None = None
 
     def answer(self, command: str) -> str:
@@ -188,7 +188,7 @@ class Lab:
         scenario = from_value(read_attempt(one, attempt.encode())) if exercise else scenario_of(one)
         session = Session(scenario, one.seed)
         session.run_to(session.branch.scenario.duration_us)
-        run = session.course.result(judged=True)
+        run = session.course.result(checked=True)
         guiding = LiveExercise(one) if exercise else LiveLesson(one, run, minutes)
         self._room = TabRoom(session, guiding)
         return {"page": self._room.page()}

@@ -19,5 +19,5 @@ EXAMPLES = {
 
 def fault_examples(exercise: Exercise) -> dict[str, str]:
     """Return the templates of the faults that the exercise permits, by kind."""
-    kinds = (exercise.faults or EXAMPLES) if exercise.most else ()
+    kinds = (exercise.faults or EXAMPLES) if exercise.max_faults else ()
     return {kind: text for kind, text in EXAMPLES.items() if kind in kinds}

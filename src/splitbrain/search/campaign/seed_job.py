@@ -121,8 +121,8 @@ def _nemesis_kinds(scenario: Scenario) -> list[str]:
     if spec is None:
         return []
     with suppress(FieldError):  # no kind applies; each seed will report that
-        kinds = possible_kinds(spec, nodes, spec.most_down(nodes))
-        return list(dict.fromkeys(label for kind in kinds for label in kind.labels))
+        kinds = possible_kinds(spec, nodes, spec.down_limit(nodes))
+        return list(dict.fromkeys(label for kind in kinds for label in kind.coverage_labels))
     return []
 
 

@@ -16,14 +16,17 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.process.class_loading import import_object, invariant_of
 from splitbrain.scenarios.runs.failed_admin_operations import ADMINISTRATIVE
 from splitbrain.sim.check.linearizable import ModelError
-from splitbrain.sim.check.mutual_exclusion import one_inside, some_inside
+from splitbrain.sim.check.mutual_exclusion import (
+    any_in_critical_section,
+    at_most_one_in_critical_section,
+)
 from splitbrain.sim.check.snapshots import is_amount, total_balance
 from splitbrain.sim.explore.history_properties import (
-    agree,
-    commit_alike,
+    agreement_property,
+    atomic_commit_property,
     consistent,
-    counted,
     linearizable,
+    snapshot_property,
 )
 from splitbrain.sim.explore.history_variables import Entry, step_entries
 from splitbrain.sim.explore.log_invariants import with_replicated_log
@@ -83,18 +86,18 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "converged":
         yield from _convergence(model, scenario, spec.parameters.get("field", "data"))
     elif spec.id == "agreement":
-        yield agree()
+        yield agreement_property()
     elif spec.id == "mutual-exclusion":
-        yield always(spec.id, one_inside)
-        yield witness("somebody is inside", some_inside)
+        yield always(spec.id, at_most_one_in_critical_section)
+        yield witness("somebody is inside", any_in_critical_section)
     elif spec.id == "snapshots":
         processes = [model.nodes[node] for node in scenario.nodes]
         if not any(is_amount(getattr(process, "balance", None)) for process in processes):
             raise ModelError("no node has a numeric field `balance`")
-        yield counted(scenario.nodes, total_balance(processes))
+        yield snapshot_property(scenario.nodes, total_balance(processes))
     elif spec.id == "atomic-commit":
         failure_free = not (model.crashes or model.drops or model.partitions)
-        yield commit_alike(failure_free=failure_free, bundled=is_bundled(scenario))
+        yield atomic_commit_property(failure_free=failure_free, bundled=is_bundled(scenario))
     elif spec.id == "atomic-transactions":
         yield linearizable(TRANSACTIONS, name=spec.id, read=_calls_of(Transact))
     elif spec.id in ("linearizable", "sequential", "causal"):

@@ -19,11 +19,11 @@ Calls = dict[NodeId, tuple[Any, ...]]
 _TRIES = 1_000
 
 
-def workload_calls_by_node(scenario: Scenario, most: int | None = None) -> tuple[Calls, int]:
+def workload_calls_by_node(scenario: Scenario, max_calls: int | None = None) -> tuple[Calls, int]:
     """Return the workload's operations per node in time order, and the number omitted.
 
     Operations that target a random node or a role are assigned to nodes round-robin, and are
-    treated as coming from a single client. ``most`` limits the operations per client. If it is
+    treated as coming from a single client. ``max_calls`` limits the operations per client. If it is
     None, only repeating operations are limited, to `DEFAULT_CALLS_PER_CLIENT`.
     """
     due = [
@@ -35,10 +35,10 @@ def workload_calls_by_node(scenario: Scenario, most: int | None = None) -> tuple
     taken: dict[Any, int] = {}
     round_robin = 0
     for _, item, number in sorted(due, key=lambda call: call[0]):
-        one_off = most is None and item.times == 1
+        one_off = max_calls is None and item.times == 1
         if not one_off:
             taken[item.node] = taken.get(item.node, 0) + 1
-            if taken[item.node] > (DEFAULT_CALLS_PER_CLIENT if most is None else most):
+            if taken[item.node] > (DEFAULT_CALLS_PER_CLIENT if max_calls is None else max_calls):
                 continue
         operation = operation_class(scenario.kinds, item.invoke, item.node)
         nodes = nodes_handling(scenario.kinds, operation)
@@ -49,7 +49,9 @@ def workload_calls_by_node(scenario: Scenario, most: int | None = None) -> tuple
     return by_node, len(due) - sum(map(len, by_node.values()))
 
 
-def traffic_calls_by_client(traffic: Traffic, clients: int, most: int | None, seed: int) -> Calls:
+def traffic_calls_by_client(
+    traffic: Traffic, clients: int, max_calls: int | None, seed: int
+) -> Calls:
     """Return the operations that each client invokes during model checking.
 
     If the scenario scripts its client calls, those are used. Otherwise operations are drawn for
@@ -60,14 +62,14 @@ def traffic_calls_by_client(traffic: Traffic, clients: int, most: int | None, se
         listed: Calls = {}
         for call in sorted(traffic.calls, key=lambda call: call.at_us):
             mine = listed.get(call.client, ())
-            listed[call.client] = mine if len(mine) == most else (*mine, call.command)
+            listed[call.client] = mine if len(mine) == max_calls else (*mine, call.command)
         return listed
     rng = Random(seed)
     few = replace(traffic, keys=2 if traffic.machine == "bank" else 1)
     callers = {n: few.caller(n, few, Random(rng.getrandbits(64))) for n in few.names[:clients]}
     machine = few.initial_machine()
     drawn: Calls = dict.fromkeys(callers, ())
-    for _ in range(DEFAULT_CALLS_PER_CLIENT if most is None else most):
+    for _ in range(DEFAULT_CALLS_PER_CLIENT if max_calls is None else max_calls):
         for index, (name, caller) in enumerate(callers.items()):
             command = _draw_command(caller, read=bool(index % 2))
             if isinstance(command, machine.commands):

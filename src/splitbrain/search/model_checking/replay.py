@@ -21,7 +21,7 @@ from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.network_rules import Envelope as NetworkEnvelope
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.cluster.replay import RecordedStep, Replayer
-from splitbrain.sim.explore.counterexample_paths import follow
+from splitbrain.sim.explore.counterexample_paths import follow_path
 from splitbrain.sim.explore.history_variables import executed_effects
 from splitbrain.sim.explore.model import Model, without
 from splitbrain.sim.explore.result import Path
@@ -77,13 +77,13 @@ def replay_path(
         ValueError: If the model has no such path. Without ``strict``, the run ends early instead.
     """
     space = StateSpace(search.model(scenario)[0])
-    steps = follow(space, path, strict=strict)
+    steps = follow_path(space, path, strict=strict)
     twins = space.model.twins
     faults = Plan((*(_twin(scenario, name) for name in twins.values()), *_faults(steps)))
     cluster = Cluster(seed=1, topology=scenario.topology)
-    cluster.traitors = dict.fromkeys((*twins, *twins.values()))
+    cluster.byzantine = dict.fromkeys((*twins, *twins.values()))
     for name in space.names:
-        cluster.add(name, space.locals.fresh(name))
+        cluster.add(name, space.locals.new_process(name))
     found = {**search.to_json(), "start": path.start, "moves": path.moves}
     head = {**header(scenario, 1, faults), "on": "explorer", "explored": found}
     cluster.record(Recorder({**head, "nodes": list(space.names)}))
@@ -157,19 +157,19 @@ class _PathReplayer:
         before = steps[0][1]
         for twin, node in self.space.model.twins.items():
             self._fault(node, "fault")
-            self.cluster.note_node(twin, "join", self.causes[node], twin_of=node)
+            self.cluster.trace_event(twin, "join", self.causes[node], twin_of=node)
         for slot, name in enumerate(self.space.names):
             first = self.space.locals.initial(slot)
-            number = self.space.locals.number
+            number = self.space.locals.intern
             done = next(d for d in first if number(d.local) == before[1][slot])
-            self.replayer.begin(name, self.space.locals.fresh(name), 0)
+            self.replayer.boot(name, self.space.locals.new_process(name), 0)
             self._take(Step("start", name, Start(), done.effects, chosen=done.chosen), 0, 0)
         for position, (step, after) in enumerate(steps[1:], 1):
             assert step is not None
-            self.replayer.at(position * STEP_US)
+            self.replayer.advance_to(position * STEP_US)
             self._step(step, before, after, position * STEP_US)
             before = after
-        self.replayer.at(self.run.end_us)
+        self.replayer.advance_to(self.run.end_us)
 
     def _step(self, step: Step, before: EncodedState, after: EncodedState, at_us: int) -> None:
         node = step.node
@@ -194,7 +194,7 @@ class _PathReplayer:
             image = dict(known[before[1][slot]].images[0])
             self._fault(node, "heal")
             process = recovered(self.space.model.nodes[node], image)
-            self.replayer.begin(node, process, at_us, self.causes[node])
+            self.replayer.boot(node, process, at_us, self.causes[node])
             step = step._replace(event=Start())
         if step.event is not None:
             self._take(step, at_us, known[after[1][slot]].now_us)
@@ -221,7 +221,7 @@ class _PathReplayer:
         number = self.cluster.nodes[step.node].step_cause
         for position, effect in effects:
             if type(effect) is Send and position not in lost:
-                for dst in self.space.outcomes.copies(step.node, effect.dst):
+                for dst in self.space.outcomes.recipients(step.node, effect.dst):
                     in_flight = Envelope(step.node, dst, effect.message)
                     self.sent.setdefault(in_flight, []).append((number, position))
             elif type(effect) is Reply and id(effect) in out and effect.id in self.calls:

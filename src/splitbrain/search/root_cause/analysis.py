@@ -231,7 +231,7 @@ def steepest_span(curve: Sequence[Point]) -> tuple[Point, Point]:
     half of its total rise: for a rise from 0 to 1, the part from 0.25 to 0.75.
     """
     points = [point for point in curve if point.all_anew is not None]
-    least, most = _value(points[0]), _value(points[-1])
-    low, high = (least + part * (most - least) for part in (0.25, 0.75))
+    initial_rate, final_rate = _value(points[0]), _value(points[-1])
+    low, high = (initial_rate + part * (final_rate - initial_rate) for part in (0.25, 0.75))
     last = max(n for n, point in enumerate(points) if _value(point) <= low)
     return points[last], next(point for point in points[last:] if _value(point) >= high)

@@ -100,7 +100,7 @@ class FailingRun:
 def _check_end(run: ActiveRun) -> None:
     """Raise the errors that only the end of a complete run reveals."""
     if run.cluster.now >= run.scenario.duration_us:
-        run.cluster.look_over()
+        run.cluster.validate_final_states()
 
 
 def advance(run: ActiveRun, moment: int) -> None:
@@ -113,7 +113,7 @@ def advance(run: ActiveRun, moment: int) -> None:
         return
     if not engine.events_processed:
         cluster.start()
-    with cluster.blaming():
+    with cluster.attributing_errors():
         left = moment - 1 - engine.events_processed
         engine.run_until_us(run.scenario.duration_us, max_events=left)
 

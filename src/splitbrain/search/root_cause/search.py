@@ -208,8 +208,8 @@ class Search:
 
         More reruns are sampled until the answer is statistically significant.
         """
-        most = max(MAX_SAMPLES, EVENT_BUDGET // self.answers.run.moments)
-        while self.all_anew[after - 1].runs < most:
+        max_samples = max(MAX_SAMPLES, EVENT_BUDGET // self.answers.run.moments)
+        while self.all_anew[after - 1].runs < max_samples:
             margins = [
                 (
                     self.rise((after - 1, after)) - DECIDING_RISE,

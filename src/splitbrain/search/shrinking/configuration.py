@@ -13,7 +13,7 @@ from splitbrain.scenarios.loader import ScenarioError, from_value
 from splitbrain.scenarios.reading.draw_syntax import Dimension, Range, parse_draw
 from splitbrain.scenarios.reading.setting_paths import Raw, check_id, values_at, with_values
 from splitbrain.search.shrinking.fault_reductions import without_node
-from splitbrain.sim.explore.shrink import least
+from splitbrain.sim.explore.shrink import minimize_integer
 from splitbrain.sim.faults.plan import Plan, to_values
 from splitbrain.sim.validation import FieldError
 
@@ -43,7 +43,7 @@ class ConfigurationShrinker:
             current = dimension.index(values_at(self._origin, dimension.paths)) or 0
             fails = partial(self._try, dimension)
             if isinstance(dimension, Range):
-                least(0, current, fails, grain=max(1, len(dimension) // 16))
+                minimize_integer(0, current, fails, grain=max(1, len(dimension) // 16))
             else:
                 any(map(fails, range(current)))
 

@@ -37,7 +37,7 @@ from splitbrain.search.shrinking.cluster_reductions import (
 from splitbrain.search.shrinking.configuration import ConfigurationShrinker
 from splitbrain.search.shrinking.message_losses import with_explicit_losses
 from splitbrain.search.shrinking.workload import expand_workload
-from splitbrain.sim.explore.shrink import ddmin, least
+from splitbrain.sim.explore.shrink import ddmin, minimize_integer
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, to_values
 from splitbrain.sim.units import format_duration
@@ -183,7 +183,7 @@ class Shrinker:
             low = max(self.best.time_us, 1)
         else:
             low = min(end_us, last_event_us(self.best.raw) + self.rest_us)
-        least(low, end_us, self._try_duration, grain=max(1, end_us // 64))
+        minimize_integer(low, end_us, self._try_duration, grain=max(1, end_us // 64))
 
     def _try_duration(self, until_us: int) -> bool:
         """Try a shorter duration, removing the faults that would start after it."""
@@ -328,7 +328,7 @@ class Shrinker:
 
     def _narrow(self, index: int, length: int, try_length: Callable[[int, int], bool]) -> None:
         grain = max(1_000, length // 16)
-        least(grain, length, partial(try_length, index), grain)
+        minimize_integer(grain, length, partial(try_length, index), grain)
 
     def _ends_after(self, index: int, us: int) -> bool:
         fault = self.faults[index]

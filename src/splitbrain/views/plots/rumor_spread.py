@@ -60,8 +60,8 @@ def _spreads(run: RunView) -> dict[str, Spread]:
     informed: dict[str, list[tuple[int, str]]] = {}
     for t, node, _, seen in run.of_kind("Learned"):
         informed.setdefault(str(seen["rumor"]), []).append((t, node))
-    most = max(map(len, informed.values()), default=0)  # more than `nodes` if some have joined
-    return {r: spread(times, max(most, len(run.nodes))) for r, times in informed.items()}
+    max_informed = max(map(len, informed.values()), default=0)  # may exceed `nodes` after joins
+    return {r: spread(times, max(max_informed, len(run.nodes))) for r, times in informed.items()}
 
 
 def _steps(one: Spread, start_us: int, end_us: int) -> tuple[list[float], list[float]]:

@@ -73,7 +73,7 @@ def spacetime_figure(run: RunView, only: Filter | None = None, *, whole: bool = 
         run = run.within(_default_window(run, found))
         found = message_arrows(events, run.span, shown)
     if not found:
-        typos = [] if only is None else only.unheard(events)
+        typos = [] if only is None else only.unknown_name_warnings(events)
         hint = "; ".join(typos) or "try another --window, or fewer terms in --only"
         raise PlotError(f"no message was in flight from {_format_span(run.span)}; {hint}")
     if len(found) > MAX_MESSAGES:

@@ -230,6 +230,6 @@ def _rounded(pair: Sequence[float]) -> tuple[float, float]:
     return round(float(pair[0]), 4), round(float(pair[1]), 4)
 
 
-def truncate_label(text: str, most: int) -> str:
-    """Truncate ``text`` with an ellipsis to at most ``most`` characters."""
-    return text if len(text) <= most else text[: most - 1].rstrip() + "…"
+def truncate_label(text: str, max_length: int) -> str:
+    """Truncate ``text`` with an ellipsis to at most ``max_length`` characters."""
+    return text if len(text) <= max_length else text[: max_length - 1].rstrip() + "…"

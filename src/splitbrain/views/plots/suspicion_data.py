@@ -56,7 +56,7 @@ def levels(run: RunView) -> dict[Key, list[Level]]:
 
 
 def choose_pairs(
-    run: RunView, found: Mapping[Key, Iterable[object]], most: int = 3
+    run: RunView, found: Mapping[Key, Iterable[object]], max_pairs: int = 3
 ) -> list[tuple[str, str]]:
     """Choose the most informative (monitor, target) pairs to plot, at most one per target.
 
@@ -84,7 +84,7 @@ def choose_pairs(
     best = sorted(chosen.values(), key=rank)
     first = {what(target): (monitor, target) for monitor, target in reversed(best)}
     representatives = [first[kind] for kind in sorted(first)]
-    return [*representatives, *(pair for pair in best if pair not in representatives)][:most]
+    return [*representatives, *(pair for pair in best if pair not in representatives)][:max_pairs]
 
 
 def counts(run: RunView, detector: str, *, of_dead: bool) -> list[tuple[int, int]]:

@@ -237,7 +237,7 @@ def _check_chapters(value: object) -> None:
         raise FieldError(value, allowed, path=("Guide", "chapters"))
 
 
-def _check_int(value: object, most: int | None, allowed: str, *path: str) -> None:
+def _check_int(value: object, maximum: int | None, allowed: str, *path: str) -> None:
     whole = isinstance(value, int) and not isinstance(value, bool)
-    if not whole or value < 0 or (most is not None and value > most):  # type: ignore[operator]
+    if not whole or value < 0 or (maximum is not None and value > maximum):  # type: ignore[operator]
         raise FieldError(value, allowed, path=path)

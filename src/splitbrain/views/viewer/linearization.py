@@ -73,9 +73,11 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
 def _consistency(history: History, model: Model, linearizable: Result) -> Iterator[dict[str, str]]:
     """Yield the verdict and explanation for each consistency model."""
     budget = Budget(steps=WEAKER_MODEL_STEPS)
-    from splitbrain.sim.check.consistency import judge
+    from splitbrain.sim.check.consistency import check_consistency
 
-    verdicts = judge(history, model, DISPLAYED_MODELS, budget, linearizable=linearizable)
+    verdicts = check_consistency(
+        history, model, DISPLAYED_MODELS, budget, linearizable=linearizable
+    )
     for name, result in verdicts.items():
         why = result.counterexample.explanation if isinstance(result, Violated) else result.why
         yield {"name": name, "verdict": result.verdict, "why": why}

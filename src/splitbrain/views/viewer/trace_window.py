@@ -45,12 +45,12 @@ def select_window(
     trace: bytes | TraceLines,
     window: tuple[int, int] | None,
     middle: Mapping[str, int],
-    most: int = MAX_PAGE_EVENTS,
+    max_events: int = MAX_PAGE_EVENTS,
 ) -> TraceWindow:
     """Select the range of trace events to embed in a viewer page.
 
-    If the time range ``window`` (µs) is given, select its events. Otherwise select at most ``most``
-    events around the point of interest ``middle``.
+    If the time range ``window`` (µs) is given, select its events. Otherwise select at most
+    ``max_events`` events around the point of interest ``middle``.
     """
     trace = TraceLines.of(trace)
     end = end_of(trace)
@@ -60,11 +60,11 @@ def select_window(
         return TraceWindow(
             _event_at(trace, from_us), _event_at(trace, until_us + 1), from_us, until_us
         )
-    if count <= most:
+    if count <= max_events:
         return TraceWindow(0, count, 0, end_us)
     at = middle["event"] if "event" in middle else _event_at(trace, middle.get("us", 0))
-    first = max(0, min(count - most, at - round(most * FRACTION_BEFORE)))
-    last = first + most
+    first = max(0, min(count - max_events, at - round(max_events * FRACTION_BEFORE)))
+    last = first + max_events
     until_us = end_us if last == count else _time_of(trace, last)
     return TraceWindow(first, last, _time_of(trace, first) if first else 0, until_us)
 

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.consistency import CONSISTENCIES, judge
+from splitbrain.sim.check.consistency import CONSISTENCIES, check_consistency
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis, checker_for
 from splitbrain.sim.check.consistency.program_order import programs_of
 from splitbrain.sim.check.consistency.search import Search
@@ -47,7 +47,7 @@ def test_register_verdicts_match_brute_force(operations: list[Operation]) -> Non
     """Covers both constraint inference and the search without hints."""
     if not returned(operations):
         return
-    found = judge(operations, "kv", ["sequential", "causal"])
+    found = check_consistency(operations, "kv", ["sequential", "causal"])
     whole = is_sequential(operations, unpartitioned(KV))
     assert found["sequential"].verdict == WORDS[whole]
     assert Search(programs_of(tasks_of(operations, KV), KV), KV).run(10**6) is whole
@@ -58,13 +58,15 @@ def test_register_verdicts_match_brute_force(operations: list[Operation]) -> Non
 def test_other_data_types_match_brute_force(name: str, data: st.DataObject) -> None:
     operations = data.draw(programs(name, 5))
     if returned(operations):
-        found = judge(operations, name, ["sequential"])["sequential"]
+        found = check_consistency(operations, name, ["sequential"])["sequential"]
         assert found.verdict == WORDS[is_sequential(operations, unpartitioned(MODELS[name]))]
 
 
 @given(programs("distinct", 9))
 def test_stronger_models_imply_weaker_ones(operations: list[Operation]) -> None:
-    verdicts = {name: result.verdict for name, result in judge(operations, "kv").items()}
+    verdicts = {
+        name: result.verdict for name, result in check_consistency(operations, "kv").items()
+    }
     held = [name for name, verdict in verdicts.items() if verdict == "ok"]
     assert not [one for name in held for one in weaker(name) if verdicts[one] == "violated"]
 
@@ -91,7 +93,7 @@ def test_every_model_matches_its_definition(seed: int, histories: int) -> None:
         alone = ConsistencyAnalysis(History.of(operations), KV, Budget())
         assert {name: checker_for(name)(alone).verdict for name in DEFINITIONS} == expected
         if not number % 10:
-            found = judge(operations, "kv", [*DEFINITIONS])
+            found = check_consistency(operations, "kv", [*DEFINITIONS])
             assert {name: result.verdict for name, result in found.items()} == expected
         told.add(tuple(expected.values()))
     assert len(told) > 5  # they differ
@@ -126,7 +128,7 @@ PUBLISHED = [
 def test_published_verdicts(
     name: str, clients: tuple[str, ...], sequential: bool, causal: bool, pattern: str
 ) -> None:
-    found = judge(litmus(*clients), "kv", ["sequential", "causal"])
+    found = check_consistency(litmus(*clients), "kv", ["sequential", "causal"])
     assert [r.verdict for r in found.values()] == [WORDS[sequential], WORDS[causal]]
     assert pattern in found["causal"].why
 
@@ -160,7 +162,7 @@ CLASSIC = {
 @pytest.mark.parametrize("name", CLASSIC)
 def test_the_strongest_models_of_classic_histories(name: str) -> None:
     clients, best = CLASSIC[name]
-    found = judge(litmus(*clients), "kv")
+    found = check_consistency(litmus(*clients), "kv")
     held = [name for name, result in found.items() if result.verdict == "ok"]
     assert strongest(held) == tuple(best.split())
 
@@ -169,7 +171,7 @@ def test_sequential_consistency_allows_stale_reads() -> None:
     """The example is from Attiya and Welch, ACM TOCS 12(2), 1994."""
     old = Operation(0, "a", 0, 10, "ok", "put", "x", 1)
     late = Operation(1, "b", 20, 30, "ok", "get", "x", None, None)
-    found = judge([old, late], "kv")
+    found = check_consistency([old, late], "kv")
     assert [r.verdict for r in found.values()][:3] == ["violated", "ok", "ok"]
 
 
@@ -179,7 +181,7 @@ def test_non_linearizable_etcd_logs_are_sequentially_consistent() -> None:
     verdicts = set()
     for path in sorted(shared_data("linearizability", "etcd").glob("*.log")):
         history = read_history(path)
-        verdicts.add(tuple(r.verdict for r in judge(history).values())[:2])
+        verdicts.add(tuple(r.verdict for r in check_consistency(history).values())[:2])
         tasks = tasks_of(history.operations, model)
         search = Search(programs_of(tasks, model), model)
         assert search.run(100_000)
@@ -207,12 +209,12 @@ def explained(result: Result) -> str:
 
 
 def test_a_violation_names_the_operations() -> None:
-    found = judge(litmus("Wx1 Ry0", "Wy1 Rx0"), "kv")
+    found = check_consistency(litmus("Wx1 Ry0", "Wy1 Rx0"), "kv")
     assert explained(found["sequential"]) == (
         "ordering cycle (each operation must precede the next): c1: get('y') → None; "
         "c2: put('y', 1) → None; c2: get('x') → None; c1: put('x', 1) → None"
     )
-    found = judge(litmus("Wx1 Wy1", "Ry1 Rx0"), "kv")
+    found = check_consistency(litmus("Wx1 Wy1", "Ry1 Rx0"), "kv")
     assert explained(found["causal"]) == (
         "c2: get('x') → None, though its client must have observed c1: put('x', 1) → None"
     )
@@ -224,7 +226,7 @@ def test_search_reports_progress_when_values_are_not_unique() -> None:
         Operation(1, "b", 0, 1, "ok", "read", "x", None, (1,)),
         Operation(2, "b", 2, 3, "ok", "read", "x", None, ()),
     ]
-    found = judge(twice, "append", ["sequential", "causal"])
+    found = check_consistency(twice, "append", ["sequential", "causal"])
     assert explained(found["sequential"]) == (
         "at most 2 of the 3 completed operations can be ordered; none of these can come next: "
         "b: read('x') → ()"
@@ -238,22 +240,24 @@ def test_search_reports_progress_when_values_are_not_unique() -> None:
 
 def test_sequential_implies_causal_for_any_data_type() -> None:
     twice = [Operation(n, "ab"[n], n, n, "ok", "put", "x", 1) for n in range(2)]
-    found = judge(twice, "kv", ["causal"])["causal"]
+    found = check_consistency(twice, "kv", ["causal"])["causal"]
     assert isinstance(found, Ok) and "also linearizable" in found.why
     late = Operation(2, "c", 9, 9, "ok", "get", "x")
-    found = judge([*twice, late], "kv", ["causal"])["causal"]
+    found = check_consistency([*twice, late], "kv", ["causal"])["causal"]
     assert isinstance(found, Ok) and "also sequentially consistent" in found.why
 
 
 def test_exhausted_budget_is_unknown() -> None:
-    found = judge(litmus("Wx1 Ry0", "Wy1 Rx0"), "kv", ["sequential", "causal"], Budget(1))
+    found = check_consistency(
+        litmus("Wx1 Ry0", "Wy1 Rx0"), "kv", ["sequential", "causal"], Budget(1)
+    )
     assert found["causal"].why == "search budget of 1 steps exhausted: 0 of 2 clients checked"
     assert {r.verdict for r in found.values()} == {"unknown"}
 
 
 def test_overlapping_operations_have_no_program_order() -> None:
     clients = [Operation(n, "a", n, 9, "ok", "get", "x", None, n or None) for n in range(2)]
-    found = judge(clients, "kv", ["sequential"])["sequential"]
+    found = check_consistency(clients, "kv", ["sequential"])["sequential"]
     assert isinstance(found, Unknown) and "client a has overlapping operations" in found.why
 
 
@@ -261,7 +265,7 @@ def test_unknown_consistency_model_is_rejected() -> None:
     with pytest.raises(
         ValueError, match=f"unknown consistency model 'strict'; .* {CONSISTENCIES[0]}"
     ):
-        judge([], "kv", ["strict"])
+        check_consistency([], "kv", ["strict"])
 
 
 # -- eventual consistency -----------------------------------------------------------------------
@@ -298,10 +302,13 @@ LOST = Operation(2, "c", 0, None, "info", "put", "x", 3)
     ],
 )
 def test_eventual_consistency_verdicts(operations: list[Operation], verdict: str, why: str) -> None:
-    found = judge(operations, "kv", ["eventual"])["eventual"]
+    found = check_consistency(operations, "kv", ["eventual"])["eventual"]
     assert found.verdict == verdict and why in found.why
 
 
 def test_convergence_deadline_is_configurable() -> None:
     early = [*WRITES, *reads(1, 2, from_us=500_000)]
-    assert judge(early, "kv", ["eventual"], within=100_000)["eventual"].verdict == "violated"
+    assert (
+        check_consistency(early, "kv", ["eventual"], within=100_000)["eventual"].verdict
+        == "violated"
+    )

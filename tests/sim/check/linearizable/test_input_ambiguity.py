@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.consistency import judge
+from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.linearizable import MODELS, analyse, check
 from splitbrain.sim.check.linearizable.builtin_models import with_initial
 from splitbrain.sim.history import History, Operation, parse_history
@@ -149,7 +149,9 @@ def test_read_and_delete_arguments_may_be_keys() -> None:
 
 
 def test_weaker_models_also_report_ambiguity() -> None:
-    verdicts = judge(parse_history(LOST), None, ["linearizable", "sequential", "causal"])
+    verdicts = check_consistency(
+        parse_history(LOST), None, ["linearizable", "sequential", "causal"]
+    )
     assert {verdict.verdict for verdict in verdicts.values()} == {"unknown"}
     assert all("--nil unread" in str(verdict) for verdict in verdicts.values())
 

@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table, Text
-from splitbrain.sim.check.linearizable.strict_booleans import exact, plain
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain, to_strict
 
 small = st.integers(0, 2)
 
@@ -25,7 +25,7 @@ def test_items_behaves_like_a_list(changes: list[int | None], others: list[int])
     assert (state == other) == (held == others)
     assert hash(state) == hash(Items.of(held))
     assert state.reads_as(tuple(held)) and not state.reads_as((*held, 0))
-    assert plain(state) == tuple(held)
+    assert to_plain(state) == tuple(held)
 
 
 @given(st.lists(st.tuples(small, small, st.booleans())), st.dictionaries(small, small))
@@ -57,6 +57,6 @@ def test_text_behaves_like_a_str(pieces: list[str], others: list[str]) -> None:
 
 def test_strict_true_differs_from_one() -> None:
     value = (True, (0, frozenset({False})), "x")
-    assert exact(value) != (1, (0, frozenset({0})), "x")
-    assert plain(exact(value)) == value
-    assert type(plain(exact(True))) is bool
+    assert to_strict(value) != (1, (0, frozenset({0})), "x")
+    assert to_plain(to_strict(value)) == value
+    assert type(to_plain(to_strict(True))) is bool

@@ -169,4 +169,4 @@ def test_explanation_can_be_disabled() -> None:
     failure = analyse([write, read], "register", Budget(explain=0)).failure
     assert failure is not None
     assert (failure.operation, failure.prefix, failure.certain) == (read, None, False)
-    assert "or a later one cannot be linearized" in failure.sentence()
+    assert "or a later one cannot be linearized" in failure.summary_sentence()

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from splitbrain.sim.check.linearizable import MODELS, analyse
 from splitbrain.sim.check.linearizable.search import Search
 from splitbrain.sim.check.linearizable.search_input import SearchInput, tasks_of
-from splitbrain.sim.check.linearizable.unique_write_registers import Zones, fits_zones
+from splitbrain.sim.check.linearizable.unique_write_registers import Zones, zone_check_applies
 from splitbrain.sim.history import Operation
 from splitbrain.sim.history.operations import Kind
 from tests.sim.check.linearizable.histories import brute_force, explains
@@ -46,7 +46,7 @@ def distinct(draw: st.DrawFn, most: int = 9) -> list[Operation]:
 @given(distinct())
 def test_zones_agree_with_the_search(operations: list[Operation]) -> None:
     tasks = tasks_of(operations, REGISTER)
-    assert fits_zones(tasks, REGISTER)
+    assert zone_check_applies(tasks, REGISTER)
     zones, search = Zones(tasks, REGISTER), Search(SearchInput(tasks, REGISTER))
     assert zones.linearizable == search.run(10**6)
     if zones.linearizable:
@@ -80,7 +80,7 @@ def test_other_histories_are_left_to_the_search(
         for n, (op, value, result) in enumerate(operations)
     ]
     model = MODELS["cas-register"]
-    assert not fits_zones(tasks_of(history, model), model), why
+    assert not zone_check_applies(tasks_of(history, model), model), why
     assert analyse(history, model).parts[0].method == "search"
 
 

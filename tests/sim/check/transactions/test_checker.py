@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from splitbrain.sim.check.consistency import judge
+from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.linearizable import Budget, ModelError
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.check.transactions.anomalies import ANOMALY_DESCRIPTIONS, ISOLATIONS
@@ -20,9 +20,11 @@ WEAKEST = {name: place for place, name in enumerate(ISOLATIONS)}
 def broken(history: History, name: str | None, isolation: str | None) -> Violated | None:
     """Assert that anomaly ``name`` violates exactly ``isolation`` and the stronger levels."""
     first = len(ISOLATIONS) if isolation is None else WEAKEST[isolation]
-    for place, (each, result) in enumerate(judge(history, "txn", ISOLATIONS).items()):
+    for place, (each, result) in enumerate(check_consistency(history, "txn", ISOLATIONS).items()):
         assert result.verdict == ("violated" if place >= first else "ok"), (each, result)
-        assert judge(history, "txn", [each])[each].verdict == result.verdict, f"{each} alone"
+        assert check_consistency(history, "txn", [each])[each].verdict == result.verdict, (
+            f"{each} alone"
+        )
         assert place < first or f": {name}, {ANOMALY_DESCRIPTIONS[str(name)]}" in result.why
     return result if isinstance(result, Violated) else None
 
@@ -123,7 +125,7 @@ def test_anomaly_in_the_elle_paper_is_explained() -> None:
 def test_writing_the_same_value_twice_is_not_a_lost_update() -> None:
     """Elle's issue 28: the first transaction writes what was there already."""
     history = txns("rx2 wx2", "rx2 wx3")
-    verdicts = judge(
+    verdicts = check_consistency(
         History(history.operations, model="txn", initial=(True, 2)), "txn", ["serializable"]
     )
     assert verdicts["serializable"].verdict == "ok"
@@ -160,7 +162,7 @@ def test_verdicts_match_brute_force_on_small_histories(seeds: range) -> None:
     for seed in seeds:
         history = drawn(Random(seed), most=5, lists=seed % 2 == 0)
         if any(operation.kind == "ok" for operation in history):
-            for name, result in judge(history, "txn", [*ORACLES]).items():
+            for name, result in check_consistency(history, "txn", [*ORACLES]).items():
                 possible = ORACLES[name](history.operations)
                 assert (result.verdict == "ok") == possible, (seed, name, result)
                 seen[name, possible] = seen.get((name, possible), 0) + 1
@@ -170,7 +172,9 @@ def test_verdicts_match_brute_force_on_small_histories(seeds: range) -> None:
 def test_exhausted_budget_is_unknown() -> None:
     """With enough budget, the search finds the order of the two writes."""
     history = txns("wx1 wy1", "wx2 wy2", "rx1 ry2", "rx2 ry1")
-    verdicts = judge(history, "txn", ["serializable", "read-committed"], Budget(steps=1))
+    verdicts = check_consistency(
+        history, "txn", ["serializable", "read-committed"], Budget(steps=1)
+    )
     assert [result.verdict for result in verdicts.values()] == ["unknown", "ok"]
     assert "search budget exhausted" in verdicts["serializable"].why
 
@@ -187,7 +191,7 @@ def test_exhausted_budget_is_unknown() -> None:
 def test_ambiguous_history_is_unknown(texts: list[str], why: str) -> None:
     """Write skew on other keys rules out a serial order, which would settle every level."""
     skew = [] if texts[0].startswith("?") else ["ry wz1", "rz wy1"]
-    for result in judge(txns(*texts, *skew), "txn", ISOLATIONS[:-1]).values():
+    for result in check_consistency(txns(*texts, *skew), "txn", ISOLATIONS[:-1]).values():
         assert result.verdict == "unknown" and why in result.why
 
 
@@ -196,15 +200,15 @@ def test_isolation_levels_reject_non_transactional_histories() -> None:
     with pytest.raises(
         ModelError, match="isolation levels need a history of transactions, got model 'kv'"
     ):
-        judge(history, "kv", ["serializable"])
+        check_consistency(history, "kv", ["serializable"])
 
 
 def test_another_initial_value_may_explain_an_unwritten_read() -> None:
     history = replace(txns("rx5 wx1", "rx1"), unclear=("initial",))
-    result = judge(history, "txn", ["serializable"])["serializable"]
+    result = check_consistency(history, "txn", ["serializable"])["serializable"]
     assert result.verdict == "unknown" and "use --initial 5" in result.why
     known = replace(history, initial=(True, 5))
-    assert judge(known, "txn", ["serializable"])["serializable"].verdict == "ok"
+    assert check_consistency(known, "txn", ["serializable"])["serializable"].verdict == "ok"
 
 
 def test_a_list_that_nobody_appended_to_is_empty() -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from splitbrain.sim.check.transactions.dependency_graph import Dependency, Graph, Reason
-from splitbrain.sim.check.transactions.sat_solver import OrderSolver, reverse
+from splitbrain.sim.check.transactions.sat_solver import OrderSolver, negate
 
 WW, RW = Reason("ww", "x"), Reason("rw", "x")
 
@@ -20,7 +20,7 @@ def test_each_component_yields_its_shortest_cycle() -> None:
 
 def test_auxiliary_vertices_do_not_count_in_cycles() -> None:
     graph = Graph(3)
-    joint = graph.joint()
+    joint = graph.add_hub()
     graph.add(0, joint, RW)
     graph.add(joint, 1, None)
     graph.add(1, 2, WW)
@@ -35,10 +35,10 @@ def test_auxiliary_vertices_do_not_count_in_cycles() -> None:
 
 def test_split_graph_allows_write_skew() -> None:
     graph = Graph(2, split=True)
-    graph.add(graph.reads(0), graph.writes(1), RW)
-    graph.add(graph.reads(1), graph.writes(0), RW)
+    graph.add(graph.read_vertex(0), graph.write_vertex(1), RW)
+    graph.add(graph.read_vertex(1), graph.write_vertex(0), RW)
     assert graph.components() == []
-    graph.add(graph.writes(0), graph.reads(1), WW)
+    graph.add(graph.write_vertex(0), graph.read_vertex(1), WW)
     assert len(graph.components()) == 1
 
 
@@ -47,12 +47,12 @@ def test_solver_satisfies_or_refutes_ordering_clauses() -> None:
     ab, bc, ca = (0, 0, 1), (0, 1, 2), (0, 2, 0)
     choices = OrderSolver(doubt=lambda pair: pair[1])
     choices.add([ab, bc])
-    choices.add([reverse(ab)])
+    choices.add([negate(ab)])
     choices.add([(5, 0, 1), (5, 1, 2)])
-    taken = choices.taken(1_000)
+    taken = choices.solve(1_000)
     assert isinstance(taken, dict)
-    assert reverse(ab) in taken and bc in taken and (5, 0, 1) in taken
-    choices.add([reverse(bc), ca])
-    choices.add([reverse(bc), reverse(ca)])
-    contradiction = choices.taken(1_000)
+    assert negate(ab) in taken and bc in taken and (5, 0, 1) in taken
+    choices.add([negate(bc), ca])
+    choices.add([negate(bc), negate(ca)])
+    contradiction = choices.solve(1_000)
     assert isinstance(contradiction, list) and len(contradiction) == 4

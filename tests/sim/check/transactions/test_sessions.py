@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 import splitbrain as sb
-from splitbrain.sim.check.consistency import judge
+from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.history import History, Operation
 from tests.sim.check.transactions.histories import ORACLES, drawn, txns
@@ -45,9 +45,9 @@ def test_session_levels_agree_with_brute_force(level: str, lists: bool) -> None:
         if all(o.kind != "ok" for o in operations):
             continue
         holds, base = ORACLES[level](with_session_tokens(operations)), ORACLES[level](operations)
-        assert judge(operations, "txn", [name])[name].verdict == ("ok" if holds else "violated"), (
-            seed
-        )
+        assert check_consistency(operations, "txn", [name])[name].verdict == (
+            "ok" if holds else "violated"
+        ), seed
         if level == "serializable":
             assert sb.check_history(operations, consistency="repeatable-read").passed == base, seed
         only_sessions += base and not holds
@@ -113,5 +113,5 @@ def test_indeterminate_transactions_cause_no_search() -> None:
 
 @pytest.mark.parametrize("texts", [["wx1", "wx1", "rx1"], ["rx", "ax1", "rx1", "ax1"]])
 def test_a_linearizable_history_with_repeated_values_passes_every_level(texts: list[str]) -> None:
-    for name in judge(txns(*texts)):
+    for name in check_consistency(txns(*texts)):
         assert sb.check_history(txns(*texts), consistency=name).passed

@@ -13,7 +13,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.sim.check.linearizable import MODELS, ModelError, check
 from splitbrain.sim.check.workloads.checker import check_workload
-from splitbrain.sim.history import History, Operation, value_of
+from splitbrain.sim.history import History, Operation, parse_literal
 
 UPDATES = ("add", "remove", "append", "enqueue", "transfer", "write", "cas")
 SEEDS = 400
@@ -25,7 +25,7 @@ def serial(text: str) -> History:
     for n, step in enumerate(text.split("; ")):
         kind: Any = {"?": "info", "!": "fail"}.get(step[0], "ok")
         op, _, literal = step.lstrip("?!").partition(" ")
-        field = {"value" if op in UPDATES else "result": value_of(literal)}
+        field = {"value" if op in UPDATES else "result": parse_literal(literal)}
         operations.append(Operation(n, f"c{n}", 2 * n, 2 * n + 1, kind, op, **field))
     return History.of(operations, unit="event")
 

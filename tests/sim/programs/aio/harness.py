@@ -41,5 +41,5 @@ def simulate(function: Callable[[], Awaitable[T]], **given: Any) -> T:
         while not results:
             assert cluster.now < 3600 * SECOND, "the function has not returned after an hour"
             cluster.run_until(cluster.now + SECOND)
-        cluster.look_over()
+        cluster.validate_final_states()
     return results[0]

@@ -93,7 +93,7 @@ class Tidy(sb.Program):
         self.clean |= Path("/data/clean").exists()
         try:
             if self.mid_step:
-                running.host.halt(restart_us=100 * sb.MS)
+                running.host.crash_mid_step(restart_us=100 * sb.MS)
             await asyncio.Event().wait()
         finally:
             self.clean = True

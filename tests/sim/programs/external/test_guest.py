@@ -38,9 +38,9 @@ def test_streams_work_without_selectable_pipes_as_on_windows(monkeypatch):
 
 
 def test_exit_report_waits_for_output_that_a_thread_is_still_copying(monkeypatch):
-    copy = children._copy
+    copy = children._copy_stream
     monkeypatch.setattr(children, "_SELECTABLE_PIPES", False)
-    monkeypatch.setattr(children, "_copy", lambda *ends: (time.sleep(0.4), copy(*ends)))
+    monkeypatch.setattr(children, "_copy_stream", lambda *ends: (time.sleep(0.4), copy(*ends)))
     monkeypatch.setattr(realtime, "_DRAIN_US", 60_000_000)
     assert "stderr: gone" in str(failure("sys.exit('gone')", "real"))
 
@@ -72,7 +72,7 @@ def test_early_exit_names_the_node_and_quotes_the_output(runtime):
 @native_runtimes
 def test_missing_newline_is_diagnosed(runtime):
     with session(python("print('{}', end='', flush=True)"), runtime) as node:
-        node.wait_for(lambda: node.guest.unterminated)
+        node.wait_for(lambda: node.guest.unterminated_output)
         text = str(node.guest.silence_error("init_ok"))
     assert "lacks a newline" in text and text.endswith("stdout: {}")
 
@@ -122,7 +122,7 @@ def test_simulated_time_waits_for_a_slow_starter():
 
 def test_real_time_refuses_clock_faults_instead_of_ignoring_them():
     with session(COUNTER, "real") as node, pytest.raises(CannotRun, match="need virtual time"):
-        node.cluster.nodes["n1"].own_clock().step(0, 5)
+        node.cluster.nodes["n1"].ensure_clock().step(0, 5)
         node.ask()
 
 
@@ -136,5 +136,5 @@ def test_lines_do_not_depend_on_chunks_line_endings_or_a_byte_order_mark():
             size = rng.randrange(9)
             buffer.add(data[:size])
             data = data[size:]
-            found += buffer.take() if rng.random() < 0.5 else []
-        assert (found + buffer.take(), buffer.data) == (lines, b"rest")
+            found += buffer.take_lines() if rng.random() < 0.5 else []
+        assert (found + buffer.take_lines(), buffer.data) == (lines, b"rest")

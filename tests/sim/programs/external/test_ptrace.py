@@ -55,7 +55,7 @@ def test_seed_determines_every_source_of_randomness():
 def test_clock_jumps_spare_the_monotonic_clock_and_drift_affects_both():
     source = "for _ in sys.stdin: say(round(time.time()) - 1_700_000_000, round(time.monotonic()))"
     with session(python(source), "ptrace") as node:
-        clock = node.cluster.nodes["n1"].own_clock()
+        clock = node.cluster.nodes["n1"].ensure_clock()
         clock.step(0, -60 * SECOND)
         clock.drift(0, 500_000)
         assert node.ask() == "-60 1000"

@@ -8,7 +8,7 @@ import pytest
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.external import selection
 from splitbrain.sim.programs.external.program import Program
-from splitbrain.sim.programs.external.selection import choose_runtime, resolve
+from splitbrain.sim.programs.external.selection import choose_runtime, resolve_command
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.external.harness import python, scenario, session
 
@@ -68,7 +68,7 @@ def test_file_that_cannot_start_gives_no_verdict(tmp_path, runtime, content, mod
 
 def test_plain_python_file_runs_with_our_interpreter(tmp_path):
     path = write(tmp_path / "node.py", b"pass\n", 0o644)
-    assert resolve(Program((path, "-x"))).argv == (sys.executable, path, "-x")
+    assert resolve_command(Program((path, "-x"))).argv == (sys.executable, path, "-x")
 
 
 @posix_only
@@ -77,4 +77,4 @@ def test_version_manager_shim_is_replaced_by_its_interpreter(tmp_path, monkeypat
     monkeypatch.setenv("PATH", str(tmp_path / "shims"))
     path = write(tmp_path / "node", b"#!/usr/bin/env python3\n")
     for argv in ((path,), ("python3", path)):
-        assert resolve(Program(argv)).argv == (sys.executable, path)
+        assert resolve_command(Program(argv)).argv == (sys.executable, path)

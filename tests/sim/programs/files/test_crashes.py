@@ -70,7 +70,7 @@ def volume_with(writes):
     volume.apply(Sync(volume.root))
     for data in writes:
         volume.apply(Write(file, len(file.data), data))
-    volume.complete(volume.changes)
+    volume.mark_complete(volume.changes)
     return volume, file
 
 
