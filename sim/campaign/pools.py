@@ -56,7 +56,7 @@ class ChunkFuture(Protocol):
 class Pool(Protocol):
     """The interface of a worker pool that runs a job on chunks (batches) of keys, such as seeds.
 
-    Up to ``slots`` chunks may be in flight, each with at most ``most`` keys.
+    Up to ``slots`` chunks may be in flight, each with at most ``max_chunk_size`` keys.
     """
 
     max_chunk_size: int

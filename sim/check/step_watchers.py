@@ -19,8 +19,8 @@ def watch(node: Node, after_step: Callable[[Node], None]) -> None:
         node.watch = after_step
         return
 
-    def both(one: Node) -> None:
+    def call_both(one: Node) -> None:
         before(one)
         after_step(one)
 
-    node.watch = both
+    node.watch = call_both

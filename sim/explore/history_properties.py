@@ -65,11 +65,11 @@ def consistent(
     """
     from splitbrain.sim.check.consistency import check_consistency
 
-    def answered(entries: Entries) -> bool:
+    def has_response(entries: Entries) -> bool:
         return sum(entry.kind == "reply" for entry in entries) == calls and _any_succeeded(entries)
 
     missing = f"no execution completed all {calls} operations, at least one successfully,"
-    memory = HistoryVariable(_without_observations(read), _same_node, answered, missing)
+    memory = HistoryVariable(_without_observations(read), _same_node, has_response, missing)
     return _history_property(
         name, memory, lambda entries: check_consistency(history_of(entries), model, [name])[name]
     )
@@ -120,7 +120,7 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
     """
     kinds = ("Began", "Voted", "InDoubt", "Decided", *("Counted",) * failure_free)
 
-    def ordered(a: Entry, b: Entry) -> bool:
+    def order_matters(a: Entry, b: Entry) -> bool:
         names = {type(a.what).__name__, type(b.what).__name__}
         matters = "Began" in names or ("Decided" in names and len(names) > 1)
         return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
@@ -146,7 +146,7 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
 
     missing = "no transaction was decided with the observations that docs/contracts.md requires"
     gaps = None if bundled else partial(_commit_evidence, failure_free=failure_free)
-    memory = HistoryVariable(read, ordered, conclusive, missing, gaps)
+    memory = HistoryVariable(read, order_matters, conclusive, missing, gaps)
     return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, check)
 
 
@@ -188,7 +188,7 @@ def _validate_answer(observation: object) -> None:
 def agreement_property() -> Property:
     """Return the consensus property: only one value is chosen, and it was proposed."""
 
-    def ordered(a: Entry, b: Entry) -> bool:
+    def order_matters(a: Entry, b: Entry) -> bool:
         return type(a.what) is not type(b.what) and bool(a.what.value == b.what.value)
 
     def read(step: Step) -> Iterator[Entry]:
@@ -196,7 +196,7 @@ def agreement_property() -> Property:
         return (e for e in entries if hasattr(e.what, "value"))  # not atomic commit's Decided
 
     missing = "no value was chosen"
-    memory = HistoryVariable(read, ordered, _any_observed("Chosen", "Decided"), missing)
+    memory = HistoryVariable(read, order_matters, _any_observed("Chosen", "Decided"), missing)
     return _history_property(
         "agreement", memory, lambda entries: agreement(_observation_records(entries))
     )
@@ -211,11 +211,13 @@ def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
     def check(entries: Entries) -> Result:
         return snapshots(_observation_records(entries), nodes, total)
 
-    def complete(entries: Entries) -> bool:
+    def is_complete(entries: Entries) -> bool:
         return not isinstance(check(entries), Unknown)
 
     missing = "no snapshot was completed by all nodes"
-    memory = HistoryVariable(_observation_reader("Recorded"), lambda a, b: False, complete, missing)
+    memory = HistoryVariable(
+        _observation_reader("Recorded"), lambda a, b: False, is_complete, missing
+    )
     return _history_property("snapshots", memory, check)
 
 
@@ -242,7 +244,7 @@ def _history_property(
     """Wrap the history checker ``check`` as an invariant over all reachable histories."""
     from splitbrain.sim.check.linearizable import ModelError
 
-    def problem(entries: Entries) -> str | Unknown | None:
+    def find_violation(entries: Entries) -> str | Unknown | None:
         try:
             found = check(entries)
         except ModelError as error:
@@ -252,4 +254,4 @@ def _history_property(
             return found.counterexample.explanation or found.why
         return found if isinstance(found, Unknown) else None
 
-    return always(name, problem, stable=True, memory=memory)
+    return always(name, find_violation, stable=True, memory=memory)

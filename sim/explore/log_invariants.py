@@ -146,7 +146,7 @@ def _choices_are_final() -> Property:
             for slot in range(max(kept + 1, new.first), new.last_index + 1):
                 yield Entry("observation", step.node, Chosen(slot, new[slot]))
 
-    def problem(entries: Entries) -> str | None:
+    def find_violation(entries: Entries) -> str | None:
         first: dict[int, Any] = {}
         for entry in entries:
             slot, value = entry.what.slot, entry.what.value
@@ -155,7 +155,7 @@ def _choices_are_final() -> Property:
         return None
 
     memory = HistoryVariable(learned, lambda a, b: False, bool, "no value was chosen")
-    return always("chosen values are final", problem, stable=True, memory=memory)
+    return always("chosen values are final", find_violation, stable=True, memory=memory)
 
 
 def _record_step(history: LogHistory, step: Step) -> LogHistory:

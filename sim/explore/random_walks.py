@@ -66,13 +66,13 @@ def pct(search: SearchState, walks: Walks) -> None:
     rng = Random(walks.seed)
     space = search.space
 
-    def begin() -> Any:
+    def new_scheduler() -> Any:
         schedule = _Priorities(rng, walks)
         return lambda moves, place: schedule.choose(
             [(event_source(space.steps[step]), step, after) for step, after in moves], place
         )
 
-    _run_walks(search, walks, begin)
+    _run_walks(search, walks, new_scheduler)
 
 
 def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:

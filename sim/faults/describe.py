@@ -146,11 +146,11 @@ def _describe_crash_loop(fault: CrashLoop) -> str:
 def _verb_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
     """Return a formatter for descriptions such as ``n1 pauses at 5s and resumes at 8s``."""
 
-    def say(fault: Any) -> str:
+    def format_fault(fault: Any) -> str:
         then = _format_end(fault, fault.targets, back)
         return f"{_with_verb(fault.targets, verb)} at {t(fault.at_us)}{then}"
 
-    return say
+    return format_fault
 
 
 def _describe_restart(fault: Restart) -> str:

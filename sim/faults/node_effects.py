@@ -114,23 +114,23 @@ class NodeEffects:
         usage.targets = tuple(hit)
         live = [True]
 
-        def down(cause: int) -> None:
+        def crash(cause: int) -> None:
             if live[0]:
                 usage.touched += sum(self._keep_down(n, usage, cause) for n in hit)
-                self.cluster.engine.call_later(fault.down_us, up, cause)
+                self.cluster.engine.call_later(fault.down_us, recover, cause)
 
-        def up(cause: int) -> None:
+        def recover(cause: int) -> None:
             if live[0]:
                 for node in hit:
                     self._end_crash(node, usage, cause)
-                self.cluster.engine.call_later(fault.up_us, down, cause)
+                self.cluster.engine.call_later(fault.up_us, crash, cause)
 
         def stop(end: int) -> None:
             live[0] = False
             for node in hit:
                 self._end_crash(node, usage, end)
 
-        down(cause)
+        crash(cause)
         return stop
 
     def _restart(self, usage: Usage, cause: int) -> Undo | None:

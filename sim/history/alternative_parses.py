@@ -131,12 +131,12 @@ def normalize_types(history: History) -> History:
     Strings become the numbers or booleans they represent, and EDN keywords become their names.
     """
 
-    def spelt(operation: Operation) -> Operation:
+    def normalize(operation: Operation) -> Operation:
         key, value, result = map(_coerce, (operation.key, operation.value, operation.result))
         return replace(operation, key=key, value=value, result=result)
 
     first, initial = history.initial
-    return replace(_map_operations(history, spelt), initial=(first, _coerce(initial)))
+    return replace(_map_operations(history, normalize), initial=(first, _coerce(initial)))
 
 
 def _coerce(value: Any) -> Any:

@@ -228,15 +228,15 @@ def _fault_strategy(
 ) -> st.SearchStrategy[f.Fault]:
     cls, draw = _FAULTS[word]
 
-    def begun(at: int, parts: Parts) -> f.Fault:
+    def without_end(at: int, parts: Parts) -> f.Fault:
         return cls(at_us=at * GRAIN_US, **parts)
 
-    def lasting(at: int, length: int, parts: Parts, endless: bool) -> f.Fault:
+    def with_duration(at: int, length: int, parts: Parts, endless: bool) -> f.Fault:
         until_us = None if endless else min(at + length, last) * GRAIN_US
         return cls(at_us=at * GRAIN_US, until_us=until_us, **parts)
 
     at, parts = st.integers(first, last - 1), draw(targets)
     if cls is f.ClockStep:
-        return st.builds(begun, at, parts)
+        return st.builds(without_end, at, parts)
     endless = st.just(False) if heal else st.booleans()
-    return st.builds(lasting, at, st.integers(1, last - first), parts, endless)
+    return st.builds(with_duration, at, st.integers(1, last - first), parts, endless)

@@ -95,13 +95,13 @@ def workloads(
     policy = st.sampled_from(_POLICIES) if client is None else st.just(client)
 
     @st.composite  # with map(), Hypothesis would print the mapped function
-    def drawn(draw: st.DrawFn) -> Raw:
+    def draw_workload(draw: st.DrawFn) -> Raw:
         raw: Raw = {"clients": clients, "machine": machine}
         if waits := draw(policy):
             raw["client"] = dict(waits)
         return {**raw, "calls": _call_entries([draw(one), *filter(None, draw(more))])}
 
-    return with_time_bound(drawn(), last)
+    return with_time_bound(draw_workload(), last)
 
 
 _POLICIES: Sequence[Mapping[str, Any]] = ({}, {"timeout": "100ms"}, {"timeout": "30ms"})
@@ -213,10 +213,10 @@ def scenarios(
     links, drawn_faults = networks() if link is None else link, faults
 
     @st.composite
-    def drawn(draw: st.DrawFn) -> Raw:
+    def draw_scenario(draw: st.DrawFn) -> Raw:
         raw = {**head, "link": draw(links), "faults": to_values(draw(drawn_faults))}
         if traffic is not None:
             raw["traffic"] = {**draw(traffic)}
         return {**raw, "checks": list(checks), "duration": duration, **keys}
 
-    return drawn()
+    return draw_scenario()

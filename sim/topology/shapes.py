@@ -75,9 +75,9 @@ def _shape_parser(
         fields = Fields({} if value is None and not must else value, (*must, *may), name)
         given = [fields.require(key, *how) for key, how in must.items()]
         given += [fields.read(key, *how) for key, how in may.items()]
-        return fields.build(lambda: made(n, *given))
+        return fields.build(lambda: build_edges(n, *given))
 
-    def made(n: int, *given: Any) -> list[Edge]:
+    def build_edges(n: int, *given: Any) -> list[Edge]:
         edges = round(n * degree(n, *given) / 2)
         if edges > MAX_EDGES:
             allowed = f"at most {MAX_EDGES:,} edges; these would be {edges:,} for {n:,} nodes"

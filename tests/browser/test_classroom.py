@@ -31,8 +31,11 @@ class School:
     def __init__(self, browser: Any, folder: Path) -> None:
         self.folder, self.home = folder / "class", folder / "home"
         self.file = folder / "cut.yaml"
-        told = {"title": "The leader is cut off", "text": "Nobody hears the leader for a while."}
-        self.file.write_text(yaml_text({**RAFT, **told, "nodes": 5}))
+        reported = {
+            "title": "The leader is cut off",
+            "text": "Nobody hears the leader for a while.",
+        }
+        self.file.write_text(yaml_text({**RAFT, **reported, "nodes": 5}))
         self.start()
         self._browser = browser
         self.teachers = [self.page(self.yours, size) for size in (PROJECTOR, LAPTOP)]
@@ -48,8 +51,8 @@ class School:
             stdout=subprocess.PIPE,
         )
         assert self.process.stdout is not None
-        told = json.loads(b"".join(iter(self.process.stdout.readline, b"}\n")) + b"}")
-        self.yours, self.to_look = told["yours"], told["to_look"]
+        reported = json.loads(b"".join(iter(self.process.stdout.readline, b"}\n")) + b"}")
+        self.yours, self.to_look = reported["yours"], reported["to_look"]
 
     def stop(self, how: signal.Signals) -> None:
         self.process.send_signal(how)

@@ -37,9 +37,9 @@ def test_non_linearizable_operation_links_to_its_event(page: Any) -> None:
 
 def test_each_consistency_model_has_its_verdict(page: Any) -> None:
     """Replicas that never communicate are still causally consistent."""
-    told = page.inner_text(".summary .models")
-    assert "✗ linearizable" in told and "✓ causal" in told
-    assert "? eventual: cannot check convergence: no read of 'k" in told
+    reported = page.inner_text(".summary .models")
+    assert "✗ linearizable" in reported and "✓ causal" in reported
+    assert "? eventual: cannot check convergence: no read of 'k" in reported
 
 
 def test_clicking_an_operation_goes_to_invocation_then_completion(page: Any) -> None:

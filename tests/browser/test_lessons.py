@@ -38,8 +38,8 @@ def test_lesson_can_be_completed_by_keyboard(open_page: Any, name: str) -> None:
         if chapter.question is not None:
             assert page.locator(".guide .why").count() == 0  # nothing is told before the answer
             page.keyboard.press("PageDown")
-            told = page.locator(".guide .why").inner_text()
-            assert told.split()[0] == chapter.question.why.split()[0]
+            reported = page.locator(".guide .why").inner_text()
+            assert reported.split()[0] == chapter.question.why.split()[0]
         if chapter is not way.chapters[-1]:
             page.keyboard.press("PageDown")
     assert page.locator(".guide .claim p").first.inner_text() == way.claim.split("\n")[0]
@@ -64,6 +64,9 @@ def test_later_events_are_hidden_until_the_answer(open_page: Any) -> None:
     page.keyboard.press("PageDown")
     page.wait_for_selector(".guide .why")
     drawn(page)
-    told = [page.evaluate(COLOURS, one) for one in (DIAGRAM, OVERVIEW)]
-    assert [covered < shown / 3 for covered, shown in zip(asked, told, strict=True)] == [True, True]
+    reported = [page.evaluate(COLOURS, one) for one in (DIAGRAM, OVERVIEW)]
+    assert [covered < shown / 3 for covered, shown in zip(asked, reported, strict=True)] == [
+        True,
+        True,
+    ]
     page.close()

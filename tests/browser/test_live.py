@@ -151,8 +151,8 @@ def test_actions_are_queued_while_one_is_in_progress(browser: Any, server: Serve
     assert page.evaluate("held === document.activeElement && held.ariaChecked") == "true"
     first, second = server.room.session.branch.scenario.raw["faults"]
     assert (first, second["crash"]) == ({"at": "1.5s", "crash": "n1"}, "n2")
-    told = page.evaluate("told")
-    assert "the previous one. 1 more queued." in told[0] and told[-1] == ""
+    reported = page.evaluate("told")
+    assert "the previous one. 1 more queued." in reported[0] and reported[-1] == ""
     assert not page.troubles
 
 

@@ -82,9 +82,9 @@ def test_event_list_describes_events_as_text(page: Any) -> None:
     page.evaluate("splitbrain.visit(23)")
     rows = page.locator(".event")
     until(page, "document.querySelector('[data-event=\"23\"][aria-selected=true]')")
-    told = [" ".join(text.split()) for text in rows.all_inner_texts()]
-    at = next(i for i, text in enumerate(told) if text.startswith("#22 "))
-    assert told[at : at + 3] == [
+    reported = [" ".join(text.split()) for text in rows.all_inner_texts()]
+    at = next(i for i, text in enumerate(reported) if text.startswith("#22 "))
+    assert reported[at : at + 3] == [
         "#22 1.015000 s fault 0: n1 crashes at 1.015s and recovers at 5.015s",
         "#23 1.015000 s n1 crash (fault)",
         "#24 1.020000 s n1 drop Vote(tx=[n1, 1, 2], yes=True, found=[]) from n2 (destination down)",
@@ -147,8 +147,8 @@ def test_every_control_is_tabbable_with_visible_focus(page: Any) -> None:
 def test_help_lists_keyboard_shortcuts(page: Any) -> None:
     page.evaluate("document.activeElement.blur()")
     page.keyboard.press("?")
-    told = page.inner_text("dialog")
-    assert "Next fault" in told and "Panel: Events" in told
+    reported = page.inner_text("dialog")
+    assert "Next fault" in reported and "Panel: Events" in reported
     page.keyboard.press("Escape")
     until(page, "document.querySelector('dialog') === null")
 

@@ -129,8 +129,8 @@ def test_actions_in_a_live_exercise_are_graded(
     done = splitbrain("lesson", "failure-models", "--live", "--exercise")
     assert done.exit_code == 0
     assert done.stdout.startswith("Solved: n2 executed a single request 2 times")
-    judged = splitbrain("lesson", "failure-models", "--exercise", "mine.yaml")
-    assert judged.stdout.startswith("solved: n2 executed a single request 2 times")
+    checked = splitbrain("lesson", "failure-models", "--exercise", "mine.yaml")
+    assert checked.stdout.startswith("solved: n2 executed a single request 2 times")
     done = splitbrain("lesson", "failure-models", "--live")
     assert done.stdout.startswith("The claim holds in this run: client n1 cannot distinguish")
     monkeypatch.setattr("splitbrain.cli.lesson._at_terminal", lambda: True)

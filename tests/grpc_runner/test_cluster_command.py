@@ -132,12 +132,12 @@ def test_up_reports_the_nodes_started(
     lock = lock_directory(cluster.directory / "n1")  # this process runs n1, so to speak
     monkeypatch.setattr(cluster_start, "SETTLE_S", 0)
     try:
-        told = splitbrain("cluster", "up", "--detach").stderr
+        reported = splitbrain("cluster", "up", "--detach").stderr
     finally:
         os.close(lock)
-    assert told.splitlines()[0] == "all nodes are running already"
-    assert "starting" not in told
-    assert "`splitbrain cluster down`, then" in told  # the way out, if they are running in vain
+    assert reported.splitlines()[0] == "all nodes are running already"
+    assert "starting" not in reported
+    assert "`splitbrain cluster down`, then" in reported  # the way out, if they are running in vain
 
 
 def test_only_the_timeout_limits_retries(folder: Path) -> None:
@@ -276,9 +276,9 @@ def test_cluster_lifecycle_end_to_end(splitbrain: Splitbrain, running_cluster: P
     assert call("cas", "a", "2", "3") == (1, "")
     assert call("cas", "a", "1", "two") == (0, "")
     assert json.loads(call("get", "a", "--json")[1])["answer"] == "two"
-    told = status(splitbrain)
-    leader = told["leader"]
-    state = told["nodes"][leader]
+    reported = status(splitbrain)
+    leader = reported["leader"]
+    state = reported["nodes"][leader]
     assert (state["role"], state["voted_for"], state["staging"]) == ("leader", leader, None)
     assert sorted(state["match_index"]) == ["n1", "n2", "n3"]
     assert (
@@ -298,12 +298,12 @@ def test_cluster_lifecycle_end_to_end(splitbrain: Splitbrain, running_cluster: P
     assert call("remove", "n5") == (0, "n5 is no longer a member")
     assert call("transfer", "n4") == (0, "n4 leads")
     assert call("remove", leader) == (0, f"{leader} is no longer a member")
-    told = status(splitbrain)
-    assert (told["works"], leader in told["nodes"]) == (True, False)
+    reported = status(splitbrain)
+    assert (reported["works"], leader in reported["nodes"]) == (True, False)
     assert call("delete", "a") == (0, "")
     assert call("put", "b", "stays") == (0, "")
     assert call("down")[0] == 0
-    assert all(lock_holder(running_cluster / node) is None for node in told["nodes"])
+    assert all(lock_holder(running_cluster / node) is None for node in reported["nodes"])
     assert call("up", "--detach")[0] == 0
     assert call("get", "b") == (0, "stays")
     done = splitbrain("cluster", "transfer", "n9")

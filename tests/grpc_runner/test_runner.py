@@ -71,17 +71,17 @@ def test_the_same_scenario_runs_on_real_processes(splitbrain: Splitbrain, folder
     (folder / "short.yaml").write_text(SHORT)
     done = splitbrain("run", "short.yaml", "--on", "grpc", "--out", "kept", "--json")
     assert done.exit_code == 0, done.output
-    told = json.loads(done.stdout)
-    assert (told["verdict"], told["on"]) == ("ok", "grpc"), told["why"]
-    checks = {check["check"]: check for check in told["checks"]}
+    reported = json.loads(done.stdout)
+    assert (reported["verdict"], reported["on"]) == ("ok", "grpc"), reported["why"]
+    checks = {check["check"]: check for check in reported["checks"]}
     assert list(checks) == ["replicated-log", "linearizable", "runs-unchanged"]
     assert checks["runs-unchanged"]["evidence"]["steps"] > 300
     assert checks["replicated-log"]["evidence"]["committed"] > 30
-    assert told["metrics"]["elections"]["elected"] >= 3
-    assert told["metrics"]["operations"]["ok"] > 50
-    cut, crash = told["faults"]
+    assert reported["metrics"]["elections"]["elected"] >= 3
+    assert reported["metrics"]["operations"]["ok"] > 50
+    cut, crash = reported["faults"]
     assert cut["touched"] > 0 and crash["touched"] == 1
-    assert told["messages"]["dropped"]["partition"] > 0
+    assert reported["messages"]["dropped"]["partition"] > 0
     trace = read_trace(folder / "kept" / "trace.jsonl.gz")
     kinds = {event["kind"] for event in trace.events}
     assert kinds >= {"start", "message", "timer", "operation", "drop", "crash", "fault", "heal"}
@@ -139,13 +139,13 @@ def test_every_fault_takes_effect_on_real_processes(splitbrain: Splitbrain, fold
     (folder / "every.yaml").write_text(EVERY)
     done = splitbrain("run", "every.yaml", "--on", "grpc", "--out", "kept", "--json")
     assert done.stdout, done.stderr
-    told = json.loads(done.stdout)
-    assert {check["check"]: check["verdict"] for check in told["checks"]} == {
+    reported = json.loads(done.stdout)
+    assert {check["check"]: check["verdict"] for check in reported["checks"]} == {
         "replicated-log": "ok",
         "linearizable": "ok",
         "runs-unchanged": "ok",
     }
-    assert told["unused_faults"] == []
+    assert reported["unused_faults"] == []
     events = read_trace(folder / "kept" / "trace.jsonl.gz").events
     assert any("is damaged" in event.get("why", "") for event in events if event["kind"] == "disk")
     assert any(event.get("why") == "disk full" for event in events if event["kind"] == "crash")
@@ -284,9 +284,9 @@ def test_namespace_partitions_are_enforced_by_the_kernel(start: Start, folder: P
     out, error = child.communicate(timeout=100)
     if "network namespaces: " in error:  # it says what is missing
         pytest.skip(error)
-    told = json.loads(out)
-    assert (child.returncode, told["verdict"]) == (0, "ok"), told["why"]
-    assert told["faults"][0]["touched"] > 0
+    reported = json.loads(out)
+    assert (child.returncode, reported["verdict"]) == (0, "ok"), reported["why"]
+    assert reported["faults"][0]["touched"] > 0
 
 
 @pytest.mark.slow
@@ -299,7 +299,7 @@ def test_seeded_bug_is_detected_on_real_processes(splitbrain: Splitbrain, folder
         *("run", "short.yaml", "--on", "grpc", "--mistake", "answers-before-commit", "--json"),
         *("--set", "traffic.clients=6", "--set", "traffic.keys=1"),
     )
-    told = json.loads(done.stdout)
-    verdicts = {check["check"]: check["verdict"] for check in told["checks"]}
+    reported = json.loads(done.stdout)
+    verdicts = {check["check"]: check["verdict"] for check in reported["checks"]}
     assert verdicts["linearizable"] == "violated"
     assert verdicts["runs-unchanged"] == "ok"

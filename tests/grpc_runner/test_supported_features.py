@@ -69,7 +69,7 @@ def test_approximated_features_produce_remarks() -> None:
         faults=[{"at": "1s", "crash": "n1", "escape": 1}, {"at": "2s", "slow": "n2", "factor": 5}],
     )
     check(made, made.faults)
-    told = remarks(made, made.faults)
-    assert len(told) == 4
-    assert any("escape" in remark for remark in told)
+    reported = remarks(made, made.faults)
+    assert len(reported) == 4
+    assert any("escape" in remark for remark in reported)
     assert remarks(scenario(), made.faults.without(0).without(0)) == ()

@@ -219,10 +219,10 @@ def test_figure_7_begins_as_drawn_and_every_log_becomes_the_leaders(
 
 def test_figure_7_is_repaired_in_fewer_attempts_with_hints() -> None:
     def refusals(*changes: str) -> dict[NodeId, int]:
-        told = seen(
+        reported = seen(
             run("raft-figure-7", 1, f"protocol={HERE}:InstrumentedServer", *changes), BackedUp
         )
-        peers = [what.peer for at, _, what in told if at < SECOND]  # later ones: overtaking
+        peers = [what.peer for at, _, what in reported if at < SECOND]  # later ones: overtaking
         return {peer: peers.count(peer) for peer in ("n3", "n6", "n7")}
 
     assert refusals() == {"n3": 1, "n6": 1, "n7": 1}

@@ -57,20 +57,20 @@ def check_consistency(
         {name: analysis.verdict_or_implied(name) for name in names}
     )
 
-    def doubt(name: str, verdict: Result) -> Result:
+    def downgrade_ambiguous(name: str, verdict: Result) -> Result:
         """Downgrade a violation to Unknown if it may stem from an ambiguous history file.
 
         That is the case if the check passes under another plausible interpretation of the file.
         """
 
-        def again(meant: History, model: Model) -> Result:
+        def recheck(meant: History, model: Model) -> Result:
             return ConsistencyAnalysis(meant, model, limit, within, within_us).verdict_or_implied(
                 name
             )
 
-        return downgrade_if_ambiguous(verdict, history, chosen, again)
+        return downgrade_if_ambiguous(verdict, history, chosen, recheck)
 
-    return {name: doubt(name, verdict) for name, verdict in verdicts.items()}
+    return {name: downgrade_ambiguous(name, verdict) for name, verdict in verdicts.items()}
 
 
 def history_kind(model: Model) -> Kind:

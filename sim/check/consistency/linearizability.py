@@ -44,10 +44,12 @@ def analyse_linearizability(history: History, model: Model, budget: Budget) -> A
         if searched.result.verdict == result.verdict:
             analysis = searched
 
-    def again(history: History, model: Model) -> Result:
+    def recheck(history: History, model: Model) -> Result:
         return analyse_linearizability(history, model, replace(budget, explain=0)).result
 
-    return replace(analysis, result=downgrade_if_ambiguous(analysis.result, history, model, again))
+    return replace(
+        analysis, result=downgrade_if_ambiguous(analysis.result, history, model, recheck)
+    )
 
 
 def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> Budget:

@@ -87,7 +87,7 @@ def writes_follow_reads(analysis: ConsistencyAnalysis) -> Result:
 def _check_guarantee(
     analysis: ConsistencyAnalysis, name: str, knowledge: VisibilityRule, text: str
 ) -> Result:
-    def breach(registers: Registers, meter: BudgetMeter) -> Violated | None:
+    def find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
         why, clients = f"not {MODELS[name].title}", clients_of(registers, lost=True)
         if (strange := find_thin_air_read(registers, why)) is not None:
             return strange
@@ -103,7 +103,7 @@ def _check_guarantee(
                 return Violated(why, registers.counterexample(shown, "; ".join(reasons)))
         return None
 
-    return analysis.check_registers(name, breach)
+    return analysis.check_registers(name, find_violation)
 
 
 def _describe_operations(registers: Registers, known: RequiredWrite) -> dict[str, str]:

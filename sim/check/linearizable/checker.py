@@ -140,10 +140,12 @@ def analyse(
     analysis = _Checker(history, chosen, budget, orders).analysis()
     quick = replace(budget, explain=0)
 
-    def again(history: History, model: Model) -> Result:
+    def recheck(history: History, model: Model) -> Result:
         return _Checker(history, model, quick, orders=False).analysis().result
 
-    return replace(analysis, result=downgrade_if_ambiguous(analysis.result, history, chosen, again))
+    return replace(
+        analysis, result=downgrade_if_ambiguous(analysis.result, history, chosen, recheck)
+    )
 
 
 class _ObjectCheck:
@@ -181,10 +183,10 @@ class _ObjectCheck:
     def _longest_linearizable_prefix(self) -> int:
         """Count the completed operations in the history's longest linearizable prefix."""
 
-        def broken(returns: int) -> bool:
+        def prefix_fails(returns: int) -> bool:
             return not Zones(self.tasks, self._model, returns + 1).linearizable
 
-        return bisect_left(range(self.returned), True, key=broken)
+        return bisect_left(range(self.returned), True, key=prefix_fails)
 
     def free_search(self) -> None:
         """Free the search's memory."""

@@ -215,14 +215,14 @@ def _first_failing_prefix(
     """
     asked: dict[int, _PrefixCheck] = {}
 
-    def broken(at: int) -> bool:
+    def prefix_fails(at: int) -> bool:
         asked[at] = _PrefixCheck(past, at, model, steps)
         return asked[at].answer is not True
 
-    if broken(least):
+    if prefix_fails(least):
         return asked[least]
     last = len(past.returns) - 1
-    found = bisect_left(range(last), True, lo=least + 1, key=broken)
+    found = bisect_left(range(last), True, lo=least + 1, key=prefix_fails)
     return asked.get(found) or _PrefixCheck(past, found, model, steps)
 
 
@@ -255,11 +255,11 @@ def _legal_results(
     answers = [model.answer(states[state], call) for state in tried]
     candidates = list({(type(answer), answer): answer for answer in answers}.values())
 
-    def fits(answer: Any) -> bool | None:
+    def is_legal(answer: Any) -> bool | None:
         replaced = tasks[at]._replace(result=answer)
         return Search(SearchInput([*tasks[:at], replaced, *tasks[at + 1 :]], model)).run(steps)
 
-    verdicts = [(answer, fits(answer)) for answer in candidates[:_MAX_CANDIDATE_RESULTS]]
+    verdicts = [(answer, is_legal(answer)) for answer in candidates[:_MAX_CANDIDATE_RESULTS]]
     complete = question.answer is False and len(candidates) <= _MAX_CANDIDATE_RESULTS
     complete = complete and all(fit is not None for _, fit in verdicts)
     return tuple(answer for answer, fit in verdicts if fit), complete

@@ -147,11 +147,11 @@ class Host:
     def spawn(self, coroutine: Coroutine[Any, Any, object]) -> None:
         """Start a task whose exception ends the run."""
 
-        def ended(task: Any) -> None:
+        def on_done(task: Any) -> None:
             if not task.cancelled() and task.exception() is not None:
                 self.fail(task.exception())
 
-        self.loop.create_task(coroutine, context=Variables()).add_done_callback(ended)
+        self.loop.create_task(coroutine, context=Variables()).add_done_callback(on_done)
 
     def discard(self) -> None:
         """Release the program's objects. Call this on a dead host, through `call`."""

@@ -15,7 +15,7 @@ def neighbours(shape: Shape, nodes: Sequence[NodeId]) -> dict[NodeId, list[NodeI
     """Return each node's neighbours."""
     side = isqrt(len(nodes) - 1) + 1
 
-    def linked(low: int, high: int) -> bool:
+    def are_linked(low: int, high: int) -> bool:
         if shape == "grid":
             return high - low == side or (high - low == 1 and high % side > 0)
         if shape == "line":
@@ -23,6 +23,8 @@ def neighbours(shape: Shape, nodes: Sequence[NodeId]) -> dict[NodeId, list[NodeI
         return shape == "total" or (high - 1) // int(shape.removeprefix("tree") or 2) == low
 
     return {
-        node: [other for b, other in enumerate(nodes) if a != b and linked(min(a, b), max(a, b))]
+        node: [
+            other for b, other in enumerate(nodes) if a != b and are_linked(min(a, b), max(a, b))
+        ]
         for a, node in enumerate(nodes)
     }

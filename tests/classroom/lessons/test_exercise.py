@@ -59,5 +59,5 @@ def test_attempt_that_breaks_the_correct_protocol_does_not_count() -> None:
     """Wiping three of five disks loses committed entries even in correct Raft."""
     one = lesson("raft-figure-8")
     lost = "{at: 6s, for: 10ms, crash: [n1, n2, n3]}, {at: 6005ms, disk: [n1, n2, n3], fault: wipe}"
-    judged = grade_attempt(one, read_attempt(one, f"faults: [{lost}]".encode()))
-    assert judged.verdict == "not yet"
+    checked = grade_attempt(one, read_attempt(one, f"faults: [{lost}]".encode()))
+    assert checked.verdict == "not yet"

@@ -50,8 +50,8 @@ def test_mismatched_or_corrupt_session_is_not_restored(tmp_path: Path) -> None:
         SessionStore(tmp_path).take_up(Session(from_value({**RAFT, "faults": []})))
     with pytest.raises(SessionMismatchError):
         SessionStore(tmp_path).take_up(Session(from_value(RAFT), 2))
-    told = json.loads((tmp_path / CLASS).read_bytes())
-    for damaged in ("{", "[]", json.dumps({**told, "branches": [{"name": 1}]})):
+    reported = json.loads((tmp_path / CLASS).read_bytes())
+    for damaged in ("{", "[]", json.dumps({**reported, "branches": [{"name": 1}]})):
         (tmp_path / CLASS).write_text(damaged)
         with pytest.raises(SessionMismatchError):
             SessionStore(tmp_path).take_up(Session(from_value(RAFT)))

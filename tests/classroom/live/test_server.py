@@ -103,8 +103,8 @@ def test_action_is_applied_and_replays_with_the_same_digest(server: Server, tmp_
     (file,) = tmp_path.glob("01-*.yaml")
     assert file.read_bytes() == text
     assert load(str(file)).seeds == (1,)
-    told = json.loads((tmp_path / "branches.json").read_text())
-    assert [one["file"] for one in told["branches"]] == [None, file.name]
+    reported = json.loads((tmp_path / "branches.json").read_text())
+    assert [one["file"] for one in reported["branches"]] == [None, file.name]
     assert ask(server, "GET", "/run")[1]["version"] == version
 
 
@@ -141,8 +141,8 @@ def test_student_token_is_read_only(server: Server) -> None:
     assert server.teacher.encode() not in page
     assert ask(server, "GET", "/run", token=token)[0] == 200
     before = server.room.state()
-    status, told = do(server, {"do": "act", "act": {"crash": "n1"}, "run": 0}, token=token)
-    assert (status, told["error"]) == (403, "this token is read-only")
+    status, reported = do(server, {"do": "act", "act": {"crash": "n1"}, "run": 0}, token=token)
+    assert (status, reported["error"]) == (403, "this token is read-only")
     assert do(server, {"do": "look", "us": 7}, token=token)[0] == 403
     assert server.room.state() == before
 
@@ -192,8 +192,8 @@ def test_answer_tally_goes_only_to_the_teacher(server, events):
         assert ask(server, path="/answer", body=body, token=server.follower) == (200, {})
     while next_event(news, "answers") != {"The vote": [0, 2]}:
         pass
-    status, told = ask(server, path="/answer", body=b'{"page": "z"}', token=server.follower)
-    assert (status, "missing required field `answers`" in told["allowed"]) == (400, True)
+    status, reported = ask(server, path="/answer", body=b'{"page": "z"}', token=server.follower)
+    assert (status, "missing required field `answers`" in reported["allowed"]) == (400, True)
     server.room.close()
     assert b"answers" not in looks.read()
 
@@ -264,8 +264,8 @@ def test_invalid_command_gets_an_explanation(
 ) -> None:
     wait_for_end(unchanged)
     before = unchanged.room.state()
-    found, told = do(unchanged, command)
-    assert (found, says in told["allowed"]) == (status, True), told
+    found, reported = do(unchanged, command)
+    assert (found, says in reported["allowed"]) == (status, True), reported
     assert {**unchanged.room.state(), "serial": before["serial"]} == before
 
 
@@ -294,9 +294,9 @@ def test_bad_requests_are_refused(
     given = {"body": b'{"do": "run", "until": "1s"}', **request_}
     if not str(given.get("token", "")).isascii():
         given["token"] = given["token"].encode().decode("latin-1")
-    found, told = ask(unchanged, **given)
-    assert (found, says in told["error"]) == (status, True), told
-    assert told["allowed"]
+    found, reported = ask(unchanged, **given)
+    assert (found, says in reported["error"]) == (status, True), reported
+    assert reported["allowed"]
     assert unchanged.room.state() == before
     assert ask(unchanged, "GET", "/run")[0] == 200  # and the class goes on
 
@@ -304,8 +304,8 @@ def test_bad_requests_are_refused(
 def test_errors_are_html_for_browsers_and_json_otherwise(unchanged: Server) -> None:
     status, page = ask(unchanged, "GET", "/k7m2pq9xw4", token="", Accept="text/html,*/*;q=0.8")
     assert (status, b"This class has ended" in page) == (403, True)
-    status, told = ask(unchanged, "GET", "/k7m2pq9xw4", token="", Accept="*/*")
-    assert (status, told["error"]) == (403, "invalid access token")
+    status, reported = ask(unchanged, "GET", "/k7m2pq9xw4", token="", Accept="*/*")
+    assert (status, reported["error"]) == (403, "invalid access token")
 
 
 def raw(server: Server, data: bytes) -> bytes:
@@ -324,8 +324,8 @@ def test_a_command_of_ten_megabytes_is_refused_before_it_is_sent(
     monkeypatch.setattr(unchanged, "slow_s", 1.0)
     head = f"POST /do HTTP/1.1\r\nHost: 127.0.0.1:{unchanged.server_address[1]}\r\n"
     head += f"Authorization: Bearer {unchanged.teacher}\r\nContent-Type: application/json\r\n"
-    told = raw(unchanged, f"{head}Content-Length: 10000000\r\n\r\n".encode())
-    assert told.startswith(b"HTTP/1.1 413 ") and b"at most 65536 bytes" in told
+    reported = raw(unchanged, f"{head}Content-Length: 10000000\r\n\r\n".encode())
+    assert reported.startswith(b"HTTP/1.1 413 ") and b"at most 65536 bytes" in reported
     slow = raw(unchanged, f'{head}Content-Length: 100\r\n\r\n{{"do": "run"}}'.encode())
     assert slow.startswith(b"HTTP/1.1 408 ") and b"13 of 100 bytes arrived" in slow
     assert raw(unchanged, f"{head}\r\n".encode()).startswith(b"HTTP/1.1 411 ")
@@ -388,11 +388,11 @@ def test_an_address_of_another_machine_is_refused(tmp_path: Path) -> None:
         "two-phase-commit",
         "--json",
     ]
-    told = subprocess.run(
+    reported = subprocess.run(
         [*words, "--bind", "192.0.2.1"], cwd=tmp_path, text=True, capture_output=True, timeout=60
     )
-    assert told.returncode == 2
-    assert "allowed: an address of this machine" in told.stderr
+    assert reported.returncode == 2
+    assert "allowed: an address of this machine" in reported.stderr
 
 
 def test_a_folder_has_one_server_at_a_time(tmp_path: Path) -> None:
@@ -416,11 +416,11 @@ def test_a_folder_keeps_what_the_session_did_not_write(tmp_path: Path) -> None:
     session.rename(session.current, "another name")
     keeper.write(session)
     assert sorted(tmp_path.glob("*.yaml")) == sorted([own, *keeper.files.values()])
-    told = subprocess.run(
+    reported = subprocess.run(
         [sys.executable, "-m", "splitbrain", "serve", "two-phase-commit", "--out",
         "."], cwd=tmp_path, text=True, capture_output=True, timeout=60,
     )  # fmt: skip
-    assert (told.returncode, "of another session" in told.stderr) == (2, True)
+    assert (reported.returncode, "of another session" in reported.stderr) == (2, True)
 
 
 def test_branch_file_name_uses_whole_words_and_marks_multiple_actions(tmp_path: Path) -> None:
@@ -443,16 +443,16 @@ def test_branch_file_name_uses_whole_words_and_marks_multiple_actions(tmp_path: 
 
 def test_a_name_that_is_taken_gets_a_number(tmp_path: Path) -> None:
     """Neither a user's file nor a session file edited by the user is overwritten."""
-    session, told = Session(from_value(RAFT)), list[str]()
+    session, reported = Session(from_value(RAFT)), list[str]()
     session.run_to(SECOND)
     session.act({"crash": "n1"})
     session.rename(session.current, "a")
     (tmp_path / "01-a.yaml").write_text("mine")
-    keeper = SessionStore(tmp_path, told.append)
+    keeper = SessionStore(tmp_path, reported.append)
     keeper.write(session)
     keeper.write(session)
     assert keeper.files == {"a": tmp_path / "01-a-2.yaml"}
-    assert len(told) == 1 and "01-a.yaml; this session writes 01-a-2" in told[0]
+    assert len(reported) == 1 and "01-a.yaml; this session writes 01-a-2" in reported[0]
     (tmp_path / "01-a-2.yaml").write_text("changed")
     keeper.write(session)
     texts = [(tmp_path / name).read_text() for name in ("01-a.yaml", "01-a-2.yaml", "01-a-3.yaml")]

@@ -222,7 +222,7 @@ def test_operations_are_called_by_clients_and_at_nodes() -> None:
     gossip.act({"invoke": "Publish", "node": "n2", "with": {"rumor": "b"}})
     gossip.run_to(3 * SECOND)
     seen = gossip.course.result(checked=False).observations
-    assert [n for _, n, told, _ in seen if getattr(told, "rumor", "") == "b"][:1] == ["n2"]
+    assert [n for _, n, reported, _ in seen if getattr(reported, "rumor", "") == "b"][:1] == ["n2"]
     gossip.act({"invoke": "Publish", "node": "n3", "with": "{rumor: c}"}, 5)  # as one writes it
     assert gossip.branch.scenario.workload[-1].arguments == {"rumor": "c"}
     assert gossip.replay().same

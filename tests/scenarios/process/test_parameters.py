@@ -190,5 +190,7 @@ def test_machine_parameter_applies_without_traffic() -> None:
 
 
 def test_conflicting_machines_are_rejected() -> None:
-    told = refused(traffic={"machine": "bank"}, parameters={"machine": "kv"})
-    assert "parameters.machine: given 'kv', allowed: bank, the state machine that clients" in told
+    reported = refused(traffic={"machine": "bank"}, parameters={"machine": "kv"})
+    assert (
+        "parameters.machine: given 'kv', allowed: bank, the state machine that clients" in reported
+    )

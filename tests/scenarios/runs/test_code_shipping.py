@@ -34,10 +34,10 @@ def test_custom_protocol_runs_on_workers_started_in_another_directory(latch: Pat
     pytest.importorskip("distributed")
     elsewhere = latch.parent / "elsewhere"
     elsewhere.mkdir()
-    told = elsewhere / "scheduler.json"
+    reported = elsewhere / "scheduler.json"
     env = {**os.environ, "PYTHONPATH": str(ROOT)}
     dask = [sys.executable, "-m", "dask"]
-    asked = ["--host", "127.0.0.1", "--scheduler-file", str(told)]
+    asked = ["--host", "127.0.0.1", "--scheduler-file", str(reported)]
     started = [
         subprocess.Popen([*dask, *words], cwd=elsewhere, env=env, stderr=subprocess.DEVNULL)
         for words in (
@@ -46,10 +46,10 @@ def test_custom_protocol_runs_on_workers_started_in_another_directory(latch: Pat
         )
     ]
     try:
-        while not (told.exists() and told.read_bytes().endswith(b"}")):
+        while not (reported.exists() and reported.read_bytes().endswith(b"}")):
             assert started[0].poll() is None
             time.sleep(0.05)
-        address = json.loads(told.read_bytes())["address"].replace("tcp", "dask")
+        address = json.loads(reported.read_bytes())["address"].replace("tcp", "dask")
         command = [sys.executable, "-m", "splitbrain", "campaign", "latch.yaml"]
         for out in (["--out", "alone", "--workers", "1"], ["--out", "remote", "--on", address]):
             words = [*command, "--seeds", "40", *out]

@@ -36,8 +36,8 @@ def test_membership_changes_are_parsed() -> None:
 
 @pytest.mark.parametrize("change", [{"ad": "n3"}, {"add": "n3", "remove": "n1"}, {"add": 3}, "n3"])
 def test_invalid_membership_changes_are_rejected(change: Any) -> None:
-    told = refused(workload=line(invoke="ChangeMembership", **{"with": {"changes": [change]}}))
-    assert "workload[0].with" in told and "{add: n4}" in told
+    reported = refused(workload=line(invoke="ChangeMembership", **{"with": {"changes": [change]}}))
+    assert "workload[0].with" in reported and "{add: n4}" in reported
 
 
 def test_operation_goes_to_the_current_leader() -> None:

@@ -39,8 +39,8 @@ def test_an_ineffective_fix_passes_one_time_in_twenty(failures: int, share: floa
 
 
 def test_predicted_pass_rate_of_a_partial_fix_matches_simulation() -> None:
-    told = known(5, 100_000).passes_anyway(0.95, 0.5)
-    assert abs(passed(5, 0.001, 0.5) / 1000 - told) < 0.04
+    reported = known(5, 100_000).passes_anyway(0.95, 0.5)
+    assert abs(passed(5, 0.001, 0.5) / 1000 - reported) < 0.04
     table = [round(100 * known(k, 10**6).passes_anyway(0.95, left)) for k, left in CELLS]
     assert table == [10, 34, 13, 55, 18, 67, 20, 71]  # docs/campaigns.md
 

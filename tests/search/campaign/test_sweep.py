@@ -92,16 +92,16 @@ def test_a_row_matches_a_direct_run_with_the_same_settings(planned: Sweep) -> No
 def test_progress_is_reported_and_completed_jobs_are_skipped(planned: Sweep) -> None:
     first = run_sweep(planned)
     ran: list[Row] = []
-    told: list[tuple[int, int]] = []
+    reported: list[tuple[int, int]] = []
     again = run_sweep(
         planned,
         done=first[2:],
         keep=ran.append,
-        progress=lambda done, total: told.append((done, total)),
+        progress=lambda done, total: reported.append((done, total)),
     )
     assert again == first
     assert [row["job"] for row in ran] == [0, 1]
-    assert told == [(11, 12), (12, 12)]
+    assert reported == [(11, 12), (12, 12)]
 
 
 def test_a_protocol_exception_affects_only_its_own_rows(

@@ -141,10 +141,10 @@ def test_an_outage_is_longer_than_ten_usual_latencies() -> None:
     # waits until 501.
     assert found.threshold_us == 50
     assert found.windows == (Gap(501, 800, 1),)
-    told = found.to_json()
-    assert (told["total_us"], told["longest_gap_us"]) == (299, 299)
-    assert told["share"] == pytest.approx(299 / 995)  # asked from 0 to 995
-    assert told["windows"] == [{"from_us": 501, "to_us": 800, "waiting": 1}]
+    reported = found.to_json()
+    assert (reported["total_us"], reported["longest_gap_us"]) == (299, 299)
+    assert reported["share"] == pytest.approx(299 / 995)  # asked from 0 to 995
+    assert reported["windows"] == [{"from_us": 501, "to_us": 800, "waiting": 1}]
 
 
 def test_gap_at_the_threshold_is_not_an_outage() -> None:

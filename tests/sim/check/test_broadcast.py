@@ -15,16 +15,16 @@ from splitbrain.sim.check.broadcast import (
 
 def broadcast_steps(*lines):
     """Build steps 1 µs apart: ``a+1`` means a sends message 1, ``b:a1`` that b delivers it."""
-    telling = []
+    emitted = []
     for at, line in enumerate(lines):
         if "+" in line:
             node, _, number = line.partition("+")
-            telling.append((at, node, Sent(int(number), f"{node}{number}"), at))
+            emitted.append((at, node, Sent(int(number), f"{node}{number}"), at))
         else:
             node, _, message = line.partition(":")
             seen = Delivered(message[0], int(message[1:]), message)
-            telling.append((at, node, seen, at))
-    return extract_steps(telling)
+            emitted.append((at, node, seen, at))
+    return extract_steps(emitted)
 
 
 def wrong(result):

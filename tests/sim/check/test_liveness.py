@@ -83,8 +83,8 @@ def test_empty_history_is_unknown() -> None:
 
 
 def test_several_watchers_can_share_a_node() -> None:
-    node, told = SimpleNamespace(watch=None), []
+    node, reported = SimpleNamespace(watch=None), []
     for name in ("a", "b", "c"):
-        watch(cast(Any, node), lambda _, name=name: told.append(name))  # type: ignore[misc]
+        watch(cast(Any, node), lambda _, name=name: reported.append(name))  # type: ignore[misc]
     node.watch(node)
-    assert told == ["a", "b", "c"]
+    assert reported == ["a", "b", "c"]

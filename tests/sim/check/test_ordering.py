@@ -22,17 +22,17 @@ from splitbrain.sim.check.snapshots import snapshots
 
 
 def test_overlapping_critical_sections_are_a_violation() -> None:
-    told: list[Any] = [(1, "n1", Entered(), 5), (2, "n2", Entered(), 7), (3, "n1", Left(), 9)]
-    found = mutual_exclusion(told, [])
+    reported: list[Any] = [(1, "n1", Entered(), 5), (2, "n2", Entered(), 7), (3, "n1", Left(), 9)]
+    found = mutual_exclusion(reported, [])
     assert isinstance(found, Violated)
     assert found.why == "n2 entered the critical section while n1 was inside"
     assert found.counterexample.event_ids == (5, 7)
 
 
 def test_crash_exits_the_critical_section() -> None:
-    told: list[Any] = [(1, "n1", Entered(), 5), (4, "n2", Entered(), 7), (5, "n2", Left(), 9)]
-    assert mutual_exclusion(told, [(3, "n1", "crash")]).verdict == "ok"
-    assert mutual_exclusion(told, [(3, "n1", "pause")]).verdict == "violated"
+    reported: list[Any] = [(1, "n1", Entered(), 5), (4, "n2", Entered(), 7), (5, "n2", Left(), 9)]
+    assert mutual_exclusion(reported, [(3, "n1", "crash")]).verdict == "ok"
+    assert mutual_exclusion(reported, [(3, "n1", "pause")]).verdict == "violated"
 
 
 def test_mutual_exclusion_without_entries_is_unknown() -> None:
@@ -72,12 +72,12 @@ def stamped(lamport: int, vector: dict[str, int], hybrid: tuple[int, int]) -> li
 
 
 def test_correct_clocks_pass() -> None:
-    told = stamped(2, {"n1": 1, "n2": 1}, (5, 1))
-    found = clock_condition(told)
+    reported = stamped(2, {"n1": 1, "n2": 1}, (5, 1))
+    found = clock_condition(reported)
     assert isinstance(found, Ok)
     assert found.facts() == {"events": 2, "messages": 1}
-    assert clock_metrics(told) == {"events": 2, "concurrent": 0.0, "ahead_us": 2}
-    assert isinstance(clock_condition(told[:1]), Unknown)
+    assert clock_metrics(reported) == {"events": 2, "concurrent": 0.0, "ahead_us": 2}
+    assert isinstance(clock_condition(reported[:1]), Unknown)
 
 
 @pytest.mark.parametrize(

@@ -356,11 +356,11 @@ def run(cluster: Any, act: Any, until_us: int) -> None:
 
 
 def _only_note(rule: Rule) -> Rule:
-    def judge(step: Any) -> str | None:
+    def check(step: Any) -> str | None:
         rule.check(step)
         return None
 
-    return replace(rule, judge=judge)
+    return replace(rule, judge=check)
 
 
 @pytest.mark.parametrize("name", [name for name in WRONG if len(WRONG[name]) > 1])
@@ -470,11 +470,11 @@ def test_leaders_of_old_terms_need_not_hold_what_a_newer_term_committed() -> Non
     at = who_leads(cluster)
     late = cluster.nodes[next(node for node in NODES if node != at)]
     state = invariants.states[late.id]._replace(role=Role.LEADER, log=Log(), process=object())
-    judge = BY_NAME["leader completeness"].check
+    check = BY_NAME["leader completeness"].check
     led = state.term
-    assert judge(Step(late, None, state._replace(term=led - 1), invariants.known)) is None
-    assert judge(Step(late, None, state._replace(term=led), invariants.known)) is None
-    assert judge(Step(late, None, state._replace(term=led + 1), invariants.known)) is not None
+    assert check(Step(late, None, state._replace(term=led - 1), invariants.known)) is None
+    assert check(Step(late, None, state._replace(term=led), invariants.known)) is None
+    assert check(Step(late, None, state._replace(term=led + 1), invariants.known)) is not None
 
 
 def test_docs_list_every_invariant() -> None:

@@ -131,11 +131,11 @@ def begun(plan: tuple[f.Fault, ...], seed: int, way: str, recorder: Recorder) ->
         if way == "held":
             node.ensure_disk()
     Injector(cluster, plan)
-    told: list[Any] = []
-    cluster.observers.append(lambda t, n, o: told.append((t, n, o)))
+    reported: list[Any] = []
+    cluster.observers.append(lambda t, n, o: reported.append((t, n, o)))
     cluster.engine.call_at(2 * SECOND, lambda _: cluster.invoke("n2", Say("x")), None)
     cluster.start()
-    cluster.told = told  # type: ignore[attr-defined]
+    cluster.told = reported  # type: ignore[attr-defined]
     return cluster
 
 

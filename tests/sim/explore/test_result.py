@@ -20,10 +20,10 @@ def test_exploration_converts_to_json() -> None:
     import json
 
     found = explore(two_phase(2))
-    told = json.loads(json.dumps(found.to_json()))
-    assert told["schema"] == "splitbrain.exploration/1"
-    assert (told["unique"], told["verdict"], told["exhausted"]) == (56, "ok", True)
-    path = next(p for p in told["properties"] if p["property"] == "all commit")["path"]
+    reported = json.loads(json.dumps(found.to_json()))
+    assert reported["schema"] == "splitbrain.exploration/1"
+    assert (reported["unique"], reported["verdict"], reported["exhausted"]) == (56, "ok", True)
+    path = next(p for p in reported["properties"] if p["property"] == "all commit")["path"]
     assert len(path) == 7
     assert path[0]["changes"] == [
         {"node": "rm1", "field": "state", "old": "working", "new": "prepared"}

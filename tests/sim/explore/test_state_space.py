@@ -91,15 +91,15 @@ def test_counts_are_independent_of_the_hash_seed() -> None:
         "from splitbrain.sim.explore.state_space import Space\n"
         "print(Space(two_phase(3)).initial()[0][0])\n"
     )
-    told = {
+    reported = {
         subprocess.run(
             [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True,
             env={"PYTHONHASHSEED": seed, "PYTHONPATH": str(ROOT)},
         ).stdout
         for seed in ("1", "2")
     }  # fmt: skip
-    assert len(told) == 1
-    assert "288" in told.pop()
+    assert len(reported) == 1
+    assert "288" in reported.pop()
 
 
 # -- messages -----------------------------------------------------------------------------------

@@ -306,7 +306,7 @@ def test_a_message_that_is_held_or_late_already_can_be_lost() -> None:
 def test_the_loss_of_a_message_in_flight_changes_no_other() -> None:
     """Pongs trigger nothing, so dropping one must leave all other events and draws unchanged."""
 
-    def told(*plan: f.Fault) -> tuple[list[object], int]:
+    def reported(*plan: f.Fault) -> tuple[list[object], int]:
         cluster = talkers(mesh(3, Uniform(MS, 90 * MS), loss=0.2))
         found: list[object] = []
         cluster.observers.append(lambda *seen: found.append(seen))
@@ -316,7 +316,7 @@ def test_the_loss_of_a_message_in_flight_changes_no_other() -> None:
         return found, sum(process(cluster, node).pongs for node in nodes(3))
 
     fault = f.OneMessage(at_us=SECOND, src=ALL, dst=ALL, type="Pong", does="drop", in_flight=True)
-    (plain, pongs), (other, fewer) = told(), told(fault)
+    (plain, pongs), (other, fewer) = reported(), reported(fault)
     assert plain == other
     assert fewer == pongs - 1
 
@@ -429,9 +429,9 @@ def recorded(*plan: f.Fault) -> list[dict[str, Any]]:
 def test_trace_records_the_links_blocked_by_a_partition() -> None:
     sides = f.Partition(at_us=SECOND, groups=(at("n1", "n2"), at("n3", "n4", "n5")))
     one_way = f.Partition(at_us=SECOND, shape="one_way", groups=(at("n1"), at("n4", "n5")))
-    told = [event["cut"] for event in recorded(sides, one_way) if event["kind"] == "fault"]
+    reported = [event["cut"] for event in recorded(sides, one_way) if event["kind"] == "fault"]
     few, many = ["n1", "n2"], ["n3", "n4", "n5"]
-    assert told == [[[few, many], [many, few]], [[["n1"], ["n4", "n5"]]]]
+    assert reported == [[[few, many], [many, few]], [[["n1"], ["n4", "n5"]]]]
 
 
 def test_trace_records_state_lost_by_a_disk() -> None:

@@ -285,11 +285,11 @@ def test_max_down_also_limits_byzantine_nodes(seed: int) -> None:
     kinds = ("twin", "crash")
     spec = NemesisSpec(kinds=kinds, max_down=1, budget=6, stop_us=30 * S, intensity=1.0)
     plan = drawn(spec, seed)
-    traitors = {
+    byzantine = {
         target.name for fault in plan if isinstance(fault, Twin) for target in fault.targets
     }
-    assert len(traitors) <= 1
-    assert not traitors or not any(isinstance(fault, Crash) for fault in plan)
+    assert len(byzantine) <= 1
+    assert not byzantine or not any(isinstance(fault, Crash) for fault in plan)
 
 
 # -- many seeds -----------------------------------------------------------------------------------

@@ -33,8 +33,10 @@ def events(draw: st.DrawFn) -> list[Event]:
         else:
             op, value = under_way.pop(client)
             kind = draw(st.sampled_from(["ok", "ok", "ok", "info", "fail"]))
-            told = draw(st.sampled_from([None, 1, 2, 3])) if (op, kind) == ("read", "ok") else value
-            found.append((client, kind, op, told))
+            reported = (
+                draw(st.sampled_from([None, 1, 2, 3])) if (op, kind) == ("read", "ok") else value
+            )
+            found.append((client, kind, op, reported))
     return found
 
 

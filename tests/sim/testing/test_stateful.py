@@ -84,9 +84,9 @@ def test_one_caller_never_gets_a_number_twice() -> None:
 def test_two_callers_get_a_duplicate_in_a_short_counterexample() -> None:
     with pytest.raises(AssertionError) as caught:
         run_state_machine_as_test(TwoCallers, settings=SETTINGS)
-    told = "\n".join(getattr(caught.value, "__notes__", ()))
-    assert told.count("state.take()") == 2
-    assert "a client calls Take() at n2" in told
+    reported = "\n".join(getattr(caught.value, "__notes__", ()))
+    assert reported.count("state.take()") == 2
+    assert "a client calls Take() at n2" in reported
 
 
 def test_every_rule_affects_the_cluster() -> None:

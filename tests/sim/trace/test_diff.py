@@ -258,11 +258,11 @@ def test_events_at_the_same_time_in_another_order() -> None:
 def test_any_divergence_can_be_formatted(one: Settings, other: Settings) -> None:
     a, b = make_trace(one), make_trace(other)
     found = diff(a, b)
-    told = format_divergence(found, names=("one.jsonl", "other.jsonl"))
+    reported = format_divergence(found, names=("one.jsonl", "other.jsonl"))
     if found is None:
         assert a == b
     elif found.at is not None:
         assert a.events[: found.at] == b.events[: found.at]
         assert a.events[found.at : found.at + 1] != b.events[found.at : found.at + 1]
-        assert f"the first different event is #{found.at}: {found.reason}" in told
-        assert told.startswith("a is one.jsonl, b is other.jsonl")
+        assert f"the first different event is #{found.at}: {found.reason}" in reported
+        assert reported.startswith("a is one.jsonl, b is other.jsonl")

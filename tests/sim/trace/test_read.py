@@ -127,8 +127,8 @@ def test_recorder_output_is_readable(tmp_path: Path) -> None:
     trace = read_trace(tmp_path / "run.jsonl.gz")
     assert trace.events == recorder.events()
     assert (trace.digest, trace.end_us) == (recorder.digest, 500_000)
-    told = {event["kind"] for event in trace.events}
-    assert {*STEPS, "drop", "duplicate", "fault", "crash", "heal", "recover"} <= told
+    reported = {event["kind"] for event in trace.events}
+    assert {*STEPS, "drop", "duplicate", "fault", "crash", "heal", "recover"} <= reported
 
 
 # -- wrong files ------------------------------------------------------------------------------
@@ -269,8 +269,8 @@ def test_a_wrong_header_names_the_field(
 ) -> None:
     error = broken_header(**{field: value})
     assert error.field == field
-    told = f"{error.problem}, field '{field}', given {given_text}, allowed: {allowed}"
-    assert str(error).startswith(f"t.jsonl, line 1: {told}")
+    reported = f"{error.problem}, field '{field}', given {given_text}, allowed: {allowed}"
+    assert str(error).startswith(f"t.jsonl, line 1: {reported}")
 
 
 def broken_event(kind: str, /, **changes: Any) -> TraceError:

@@ -73,7 +73,7 @@ def test_states_table_matches_the_trace(source: Source, tables: Path, share: flo
     later = rows(tables, f"SELECT at_s FROM events WHERE event = {until}")[0][0]
     now = f"from_s <= {at} AND until_s > {at}"
     assert at != later
-    told = dict(
+    reported = dict(
         ((node, field), value)
         for node, field, value in rows(
             tables, f"SELECT node, field, value FROM states WHERE key IS NULL AND {now}"
@@ -84,11 +84,11 @@ def test_states_table_matches_the_trace(source: Source, tables: Path, share: flo
     )
     for name in source.header()["nodes"]:
         if not past.nodes[name]["up"]:
-            assert name == "n3" and (name, "role") not in told
+            assert name == "n3" and (name, "role") not in reported
             continue
         fields = past.nodes[name]["fields"]
         for field in ("role", "current_term", "commit_index", "voted_for"):
-            assert told[name, field] == cell(fields[field]), (name, field)
+            assert reported[name, field] == cell(fields[field]), (name, field)
         assert counted.get(name, 0) == len(fields["log"]["entries"])
 
 

@@ -82,8 +82,8 @@ def _happened(operations: Sequence[Operation]) -> Iterator[list[Operation]]:
 
 def _source(read: Operation, operations: Sequence[Operation]) -> Operation | None:
     """Return the write whose value ``read`` returned."""
-    told = ("put", read.key, read.result)
-    return next((o for o in operations if (o.op, o.key, o.value) == told), None)
+    reported = ("put", read.key, read.result)
+    return next((o for o in operations if (o.op, o.key, o.value) == reported), None)
 
 
 def _programs(operations: Sequence[Operation]) -> set[tuple[int, int]]:

@@ -84,7 +84,7 @@ DEFINITIONS = {
 )
 def test_every_model_matches_its_definition(seed: int, histories: int) -> None:
     """Checks each model alone, and on every tenth history all together to test implications."""
-    rng, told = Random(seed), set()
+    rng, reported = Random(seed), set()
     for number in range(histories):
         operations = small(rng)
         if not returned(operations):
@@ -95,8 +95,8 @@ def test_every_model_matches_its_definition(seed: int, histories: int) -> None:
         if not number % 10:
             found = check_consistency(operations, "kv", [*DEFINITIONS])
             assert {name: result.verdict for name, result in found.items()} == expected
-        told.add(tuple(expected.values()))
-    assert len(told) > 5  # they differ
+        reported.add(tuple(expected.values()))
+    assert len(reported) > 5  # they differ
 
 
 # -- by the literature --------------------------------------------------------------------------

@@ -23,10 +23,10 @@ def edn(*operations: str) -> bytes:
     """Build an EDN history from strings like "0 write 1 1" (client, name, argument, result)."""
     lines = []
     for operation in operations:
-        client, name, asked, told = operation.split(" ")
+        client, name, asked, reported = operation.split(" ")
         lines += [
             f"{{:process {client}, :type :invoke, :f :{name}, :value {asked}}}",
-            f"{{:process {client}, :type :ok, :f :{name}, :value {told}}}",
+            f"{{:process {client}, :type :ok, :f :{name}, :value {reported}}}",
         ]
     return "\n".join(lines).encode()
 
@@ -173,8 +173,8 @@ def unread(operation: Operation) -> Operation:
 
 def spelt(operation: Operation) -> Operation:
     """Convert a numeric result to a string."""
-    told = operation.result
-    return replace(operation, result=str(told)) if type(told) is int else operation
+    reported = operation.result
+    return replace(operation, result=str(reported)) if type(reported) is int else operation
 
 
 @settings(max_examples=60, deadline=None)

@@ -21,7 +21,9 @@ def known(kind: str) -> list[tuple[Path, str]]:
     lines = (folder / "verdicts.tsv").read_text(encoding="utf-8").splitlines()[1:]
     pairs = [line.split("\t") for line in lines if line]
     verdicts = {"true": "ok", "false": "violated"}
-    return [(folder / name, verdicts[told]) for name, told in pairs if name.startswith(kind)]
+    return [
+        (folder / name, verdicts[reported]) for name, reported in pairs if name.startswith(kind)
+    ]
 
 
 def test_the_etcd_logs_get_their_verdicts() -> None:

@@ -25,21 +25,21 @@ def txns(*texts: str, clients: Sequence[str] = (), apart: bool = False) -> Histo
     for number, text in enumerate(texts):
         kind: Any = {"!": "fail", "?": "info"}.get(text[0], "ok")
         asked: list[Any] = []
-        told: list[Any] = []
+        reported: list[Any] = []
         for name, key, value in STEP.findall(text):
             if name == "r":
                 numbers = [int(digit) for digit in value]
                 single = key in registers or (key not in lists and len(numbers) < 2)
                 found: Any = (numbers[0] if numbers else None) if single else tuple(numbers)
                 asked.append((":r", key, None))
-                told.append((":r", key, found))
+                reported.append((":r", key, found))
             else:
                 asked.append((":append" if name == "a" else ":w", key, int(value)))
-                told.append(asked[-1])
+                reported.append(asked[-1])
         start, end = (3 * number, 3 * number + 1) if apart else (number, 100 + number)
         client = clients[number] if clients else f"c{number}"
         until = None if kind == "info" else end
-        result = tuple(told) if kind == "ok" else None
+        result = tuple(reported) if kind == "ok" else None
         call = ("txn", None, tuple(asked), result)
         operations.append(Operation(number, client, start, until, kind, *call))
     return History.of(operations, unit="event", model="txn")
@@ -167,10 +167,10 @@ def drawn(rng: Random, most: int, lists: bool) -> History:
     if rng.random() < 0.3:  # the clock tells another order than the answers
         rng.shuffle(answers)
     operations = []
-    for number, (kind, asked, told) in enumerate(answers):
+    for number, (kind, asked, reported) in enumerate(answers):
         start = 2 * number - rng.choice((0, 0, 1, 3, 5))
         end = None if kind == "info" else start + rng.randint(0, 6)
-        call = ("txn", None, asked, told if kind == "ok" else None)
+        call = ("txn", None, asked, reported if kind == "ok" else None)
         operations.append(Operation(number, f"c{number}", start, end, kind, *call))
     return History.of(operations, unit="event", model="txn")
 
@@ -180,7 +180,7 @@ def _drawn(
 ) -> tuple[Kind, tuple[Any, ...], tuple[Any, ...]]:
     """Draw a transaction's outcome, input and result; no key is read or written twice."""
     kind: Kind = rng.choice(KINDS)
-    asked, told = [], []
+    asked, reported = [], []
     wrote: dict[Any, int] = {}
     read: list[Any] = []
     for step in range(rng.randint(1, 3)):
@@ -191,14 +191,14 @@ def _drawn(
             read.append(key)
             held = history[key]
             asked.append((":r", key, None))
-            told.append((":r", key, held[-min(len(held), rng.choice((1, 1, 1, 2, 2, 3)))]))
+            reported.append((":r", key, held[-min(len(held), rng.choice((1, 1, 1, 2, 2, 3)))]))
         else:
             wrote[key] = 10 * number + step + 1
             asked.append((":append" if lists else ":w", key, wrote[key]))
-            told.append(asked[-1])
+            reported.append(asked[-1])
     for key, value in wrote.items():
         if kind == "ok" or rng.random() < 0.5:
             held = history[key]
             before = rng.choice(held[-2:]) if rng.random() < 0.1 else held[-1]
             held.append((*(before or ()), value) if lists else value)
-    return kind, tuple(asked), tuple(told)
+    return kind, tuple(asked), tuple(reported)
