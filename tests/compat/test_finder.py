@@ -1,10 +1,11 @@
 """The import hook resolves former module paths and names to the current objects."""
 
+import re
 import subprocess
 import sys
 from importlib import import_module
-from inspect import signature, unwrap
-from types import ModuleType
+from inspect import getsource, signature, unwrap
+from types import ModuleType, SimpleNamespace
 
 import pytest
 
@@ -67,6 +68,10 @@ def test_a_former_name_gives_the_current_object():
                 assert new in signature(getattr(owner, member)).parameters, (path, old)
             elif member.startswith("+"):
                 assert new in vars(owner), (path, old)
+            elif cls and not hasattr(owner, current):  # an attribute of the instances
+                assert re.search(rf"(self\.|^    ){current}\b", getsource(owner), re.M), (path, old)
+                instance = SimpleNamespace(**{current: object()})
+                assert vars(owner)[member].__get__(instance, owner) is getattr(instance, current)
             else:
                 value = getattr(import_module(home) if home else owner, current)
                 assert definition(getattr(owner, member)) == definition(value), (path, old)

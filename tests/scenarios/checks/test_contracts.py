@@ -100,7 +100,7 @@ def test_raft_indexes_may_count_from_zero() -> None:
     [
         (("n3", {"current_term": 1, "voted_for": "n3", "role": "leader"}), "election safety"),
         (("n2", {"current_term": 2, "voted_for": "n2", "role": "leader"}), "leaders are elected"),
-        (("n1", {"log": ((1, "a"), (1, "b")), "commit_index": 2}), "what a leader commits"),
+        (("n1", {"log": ((1, "a"), (1, "b")), "commit_index": 2}), "committed entries are"),
         (("n1", {"current_term": 2, "role": "follower", "log": ((2, "b"),)}), "state machine"),
         (("n1", {"match_index": Map({"n2": 2})}), "match ≤ last index"),
         (("n2", {"commit_index": 1, "last_applied": 1, "machine": "b"}), "equal logs"),
