@@ -8,7 +8,8 @@ PEERS_PYTHON ?= $(shell $(PYTHON) -c 'from tests.interpreters import find_interp
 BIN := .venv/bin
 PIP := $(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt
 ESLINT := .ci/eslint
-SOURCES := pyproject.toml constraints.txt
+SOURCES := pyproject.toml constraints.txt hatch_build.py src/splitbrain_old_names.pth
+OLD_NAMES := src/splitbrain/_old_names/_splitbrain_old_names.py
 TESTS := $(BIN)/python -m pytest -q
 # Tests of browsers and real processes run apart from the rest, on two workers however many cores
 # there are. Those marked `realtime` run alone.
@@ -104,7 +105,11 @@ wheel: .venv/.dev ## build the wheel and the source archive into dist
 clean: ## remove build output and environments
 	rm -rf .venv .venv-interpreters .venv-lowest .venv-peers build dist docs/_build .mypy_cache .ruff_cache .pytest_cache $(ESLINT)/node_modules
 
-.venv/.ready: $(SOURCES)
+# Installing generates these modules; this rule keeps them current afterwards.
+$(OLD_NAMES): $(addprefix src/splitbrain/_compat/,modules.txt generate.py startup.py)
+	@test ! -e .venv/.ready || { $(BIN)/python -m splitbrain._compat.generate && touch $@; }
+
+.venv/.ready: $(SOURCES) | $(OLD_NAMES)
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || { \
 	  echo "splitbrain needs Python 3.11 or newer; '$(PYTHON)' is $$($(PYTHON) -V 2>/dev/null || echo 'not to be found'); try: make PYTHON=python3.12 $(MAKECMDGOALS)" >&2; exit 1; }
 	$(PYTHON) -m venv .venv

@@ -6,6 +6,7 @@ import re
 import shutil
 import sys
 import tomllib
+import venv
 import zipfile
 from email import message_from_bytes
 from pathlib import Path
@@ -129,15 +130,32 @@ def test_the_wheel_holds_every_source_and_data_file(members: list[str]) -> None:
     assert inside - set(members) == set()
 
 
+def fresh_checkout(folder: Path) -> Path:
+    """Copy what a build reads, without the generated files."""
+    copy, ignore = folder / "checkout", shutil.ignore_patterns("_old_names", "__pycache__")
+    for name in ("src", *PACKAGES):
+        shutil.copytree(ROOT / name, copy / name, symlinks=True, ignore=ignore)
+    for name in ("pyproject.toml", "hatch_build.py", "README.md", "LICENSE", ".gitignore"):
+        shutil.copy(ROOT / name, copy)
+    return copy
+
+
+@slow
+def test_an_editable_installation_generates_the_former_paths(tmp_path: Path) -> None:
+    copy, python = fresh_checkout(tmp_path), tmp_path / "env/bin/python"
+    venv.create(tmp_path / "env", symlinks=True)
+    must(sys.executable, *PIP, "--python", python, "install", "--no-deps", "-e", copy, cwd=tmp_path)
+    program = "import protocols.api as api; print(api.process.__code__.co_filename)"
+    assert Path(must(python, "-c", program, cwd=tmp_path)).is_relative_to(copy)
+    shutil.rmtree(copy / "src/splitbrain/_old_names")  # as `git clean -x` does
+    assert run(python, "-c", "import splitbrain", cwd=tmp_path).stderr == ""
+
+
 @slow
 @pytest.mark.parametrize("links", ["text files", "absent"])
 def test_a_checkout_without_symlinks_runs_and_builds_the_same_wheel(links, members, tmp_path):
     """Git with ``core.symlinks=false`` writes a link as a text file; some zip tools drop it."""
-    copy = tmp_path / "checkout"
-    for name in ("src", *PACKAGES):
-        shutil.copytree(ROOT / name, copy / name, symlinks=True)
-    for name in ("pyproject.toml", "README.md", "LICENSE", ".gitignore"):
-        shutil.copy(ROOT / name, copy)
+    copy = fresh_checkout(tmp_path)
     for name in PACKAGES:
         link = copy / "src" / "splitbrain" / name
         link.unlink(missing_ok=True)

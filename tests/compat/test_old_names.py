@@ -8,22 +8,24 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain._compat import old_names
+from splitbrain._compat import generate, old_names
 from splitbrain.protocols.consensus.raft.server import RaftServer
 
 RAFT = "protocols.consensus.raft.server"
 
 
-def test_generated_forwarding_modules_and_stubs_are_current(tmp_path: Path) -> None:
-    old_names.write(tmp_path)
-    assert contents(tmp_path) == contents(old_names.FOLDER)
-    old_names.write_stubs(tmp_path)
-    assert contents(tmp_path) == contents(old_names.STUBS)
+def test_generated_forwarding_modules_are_current() -> None:
+    remedy = "run `python -m splitbrain._compat.generate`"
+    assert generate.read_files(generate.FOLDER) == generate.forwarding_files(), remedy
 
 
-def contents(folder: Path) -> dict[Path, bytes]:
-    files = (path for path in folder.rglob("*") if path.is_file() and path.suffix != ".pyc")
-    return {path.relative_to(folder): path.read_bytes() for path in files}
+def test_generating_removes_the_modules_of_deleted_rows(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(generate, "FOLDER", tmp_path)
+    generate.write_files(tmp_path, {"sim/stale/module.py": ""})
+    generate.main()
+    assert (tmp_path / "sim/plan.py").exists() and not (tmp_path / "sim/stale").exists()
 
 
 def test_both_names_give_the_same_class() -> None:

@@ -1,33 +1,21 @@
 """The top-level packages of release 0.1: ``protocols.api`` for :mod:`splitbrain.protocols.api`.
 
 ``import protocols`` runs before splitbrain can install an import hook, so these paths need real
-forwarding modules. They are in ``_old_names``, which comes last on ``sys.path``. Its top-level
-packages have no ``__init__.py``: a user's package of the same name takes precedence, and a user's
-plain folder is merged with them. Stored data also refers to classes by these paths.
-
-``python -m splitbrain._compat.old_names`` regenerates the forwarding modules and the type stubs of
-moved modules from ``modules.txt``.
+forwarding modules. ``generate.py`` writes them to ``_old_names``, and ``startup.py`` offers them
+where the user has no module of the same name. Stored data also refers to classes by these paths.
 """
 
 from __future__ import annotations
 
-import shutil
+import sys
 from importlib import import_module
+from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from pathlib import Path
 from types import ModuleType
 
-from splitbrain._compat.tables import moved_modules, rows
-
-TOP_LEVEL_PACKAGES = ("grpc_demo", "protocols", "scenarios", "sim")
-FOLDER = Path(__file__).parents[1] / "_old_names"
-STUBS = Path(__file__).parents[2] / "compat_stubs"
-"""The type stubs in a checkout. The wheel installs them at the former module paths."""
-
-
-def table() -> dict[str, str]:
-    """Map the documented modules of release 0.1 to their current paths."""
-    return {old: new for old, new in moved_modules().items() if not old.startswith("splitbrain.")}
+from splitbrain._compat.startup import TOP_LEVEL_PACKAGES as TOP_LEVEL_PACKAGES
+from splitbrain._compat.tables import moved_modules
 
 
 def old_name(module: str) -> str:
@@ -59,62 +47,21 @@ def is_ours(module: str) -> bool:
 
 
 def _is_user_module(name: str) -> bool:
+    top = name.partition(".")[0]
     try:
+        # Finding a submodule imports its parent. Importing ours would hide a package that the user
+        # adds to sys.path later.
+        if top not in sys.modules and not _user_paths(find_spec(top)):
+            return False
         spec = find_spec(name)
     except ModuleNotFoundError:
         return False
-    if spec is None or spec.origin is None:
-        return False
-    return not Path(spec.origin).resolve().is_relative_to(FOLDER.resolve())
+    return spec is not None and spec.origin is not None and bool(_user_paths(spec))
 
 
-def write(folder: Path) -> None:
-    """Replace ``folder`` with the forwarding modules for release 0.1."""
-    sources = {
-        old: (_RUNNABLE if "run" in flags else _FORWARDING).format(new=new)
-        for old, new, *flags in rows("modules.txt")
-        if not old.startswith("splitbrain.")
-    }
-    _write_modules(folder, sources, ".py")
-    for package in TOP_LEVEL_PACKAGES:
-        (folder / package / "py.typed").touch()
-
-
-def write_stubs(folder: Path) -> None:
-    """Replace ``folder`` with stubs of the ``typed`` modules: type checkers run no import hooks."""
-    sources = {
-        old.removeprefix("splitbrain."): f"from {new} import *\n"
-        for old, new, *flags in rows("modules.txt")
-        if "typed" in flags
-    }
-    _write_modules(folder, sources, ".pyi")
-
-
-def _write_modules(folder: Path, sources: dict[str, str], suffix: str) -> None:
-    shutil.rmtree(folder, ignore_errors=True)
-    for module, source in sources.items():
-        path = folder.joinpath(*module.split("."))
-        if any(other.startswith(f"{module}.") for other in sources):
-            path /= "__init__"
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.with_suffix(suffix).write_text(source, encoding="utf-8")
-
-
-_FORWARDING = '''"""The name in release 0.1 of :mod:`{new}`."""
-
-from {new} import *
-'''
-_RUNNABLE = '''"""The name in release 0.1 of :mod:`{new}`."""
-
-import sys
-
-from {new} import *
-from {new} import main
-
-if __name__ == "__main__":
-    sys.exit(main())
-'''
-
-if __name__ == "__main__":
-    write(FOLDER)
-    write_stubs(STUBS)
+def _user_paths(spec: ModuleSpec | None) -> list[str]:
+    """List the file or the folders of a module, except our forwarding modules."""
+    if spec is None:
+        return []
+    paths = [spec.origin] if spec.origin else spec.submodule_search_locations or ()
+    return [path for path in paths if "_old_names" not in Path(path).parts]

@@ -1,1 +1,0 @@
-from splitbrain.grpc_demo.interceptors.base import *

@@ -1,1 +1,0 @@
-from splitbrain._runtime.limits import *

@@ -1,1 +1,0 @@
-from splitbrain.search.campaign.campaign_directory import *

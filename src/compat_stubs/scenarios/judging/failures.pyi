@@ -1,1 +1,0 @@
-from splitbrain.scenarios.checks.violation_kinds import *

@@ -1,1 +1,0 @@
-from splitbrain.classroom.lessons.scene import *

@@ -1,1 +1,0 @@
-from splitbrain.classroom.live.session import *

@@ -1,1 +1,0 @@
-from splitbrain._api import *

@@ -1,1 +1,0 @@
-from splitbrain.views.plots import *

@@ -1,1 +1,0 @@
-from splitbrain.grpc_runner.runner import *

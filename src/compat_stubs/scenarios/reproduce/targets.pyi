@@ -1,1 +1,0 @@
-from splitbrain.reproduce.registry import *

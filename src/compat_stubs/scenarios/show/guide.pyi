@@ -1,1 +1,0 @@
-from splitbrain.views.viewer.guide import *

@@ -1,1 +1,0 @@
-from splitbrain.testing.assertions import *

@@ -1,1 +1,0 @@
-from splitbrain.sim.cluster.state_diff import *

@@ -1,9 +1,0 @@
-"""The name in release 0.1 of :mod:`splitbrain.grpc_demo.examples.deadlines`."""
-
-import sys
-
-from splitbrain.grpc_demo.examples.deadlines import *
-from splitbrain.grpc_demo.examples.deadlines import main
-
-if __name__ == "__main__":
-    sys.exit(main())
