@@ -94,6 +94,7 @@ class Spec:
             if name in cls.__dict__:
                 delattr(cls, name)
         former_names.link(cls)
+        self.patches = former_names.PatchWatcher(cls)
         tables = _handler_tables(cls)
         self.handlers: dict[type, Callable[..., None]] = tables["on"]
         self.timers: dict[type, Callable[..., None]] = tables["on_timer"]
@@ -347,6 +348,7 @@ def _writer(fields: tuple[str, ...]) -> Callable[[Any, tuple[object, ...]], None
 def _init(self: Any, **given: Any) -> None:
     spec = spec_of(type(self))
     spec.check_handlers()
+    spec.patches.link_patches()
     for alias, field in spec.aliases.items():
         if alias in given:
             if field in given:

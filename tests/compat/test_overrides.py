@@ -5,6 +5,7 @@ import cProfile
 import dataclasses
 import pstats
 import warnings
+from unittest import mock
 
 import pytest
 
@@ -17,6 +18,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer, Role
 from splitbrain.protocols.consensus.raft.snapshots import Snapshots
 from splitbrain.protocols.consensus.raft.state import ElectionTimeout, HeartbeatDue
 from splitbrain.protocols.seeded_bugs.raft.elections import VoteErasedOnStepDown
+from tests.compat.support import HERE
 from tests.protocols.consensus.raft.single_server import (
     accept,
     append,
@@ -201,6 +203,33 @@ def test_an_override_receives_the_former_keyword():
             super().probe(ctx, peer, most=most)
 
     assert notes(Prober) == ["n2 None", "n3 None", "n2 0", "n3 0"]
+
+
+@pytest.mark.parametrize("cls", [Election, RaftServer, Old])
+def test_a_patched_former_name_takes_effect_until_it_is_undone(cls):
+    def grants_vote_to_stale_log():
+        return sent(hear(server(1, kind=Old), "n2", RequestVote(2, 0, 0)))[0].granted
+
+    for _ in range(2):
+        assert not grants_vote_to_stale_log()
+        with mock.patch.object(cls, "good_enough", lambda self, m: True):
+            assert grants_vote_to_stale_log()
+    assert not grants_vote_to_stale_log()
+    assert not server(1).good_enough(RequestVote(2, 0, 0))
+
+
+def test_a_class_defined_after_a_patch_has_all_handlers():
+    with mock.patch.object(Election, "miss_leader", lambda *_: None):
+        server()
+    assert notes(type("Later", (RaftServer,), {})) == []
+
+
+def test_the_example_in_the_manual_announces_its_step_down(capsys):
+    page = (HERE.parents[1] / "docs/compatibility.md").read_text(encoding="utf-8")
+    example = {"__name__": "example"}
+    exec(page.partition("```python\n")[2].partition("```")[0], example)
+    assert notes(example["Announcing"]) == []
+    assert capsys.readouterr().out == "n1 steps down\n"
 
 
 # -- members that already had a current name ----------------------------------------------

@@ -53,22 +53,31 @@ def link(cls: type) -> None:
     if not hasattr(cls, _TABLE):
         return
     restore_raft_extensions(cls)
-    rows = [row for base in cls.__mro__ for row in vars(base).get(_TABLE, ())]
-    renames = frozenset((old, new) for old, new, _ in rows if old != new)
+    renames = frozenset((old, new) for old, new, _ in _rows(cls) if old != new)
     clashes = _find_clashes(cls, renames)
     setattr(cls, _LINKED, renames)
     setattr(cls, _CLASHES, clashes)
-    for old, new, keywords in rows:
-        for base in cls.__mro__[:-1]:
-            if old == new:
-                _accept_both_keywords(base, new, dict(keywords))
-            elif new in vars(base) and old not in vars(base):
-                setattr(base, old, _MethodAlias(base, (old, new), new, dict(keywords)))
-            elif old in vars(base) and new not in vars(base) and _can_override(base, old, cls):
-                reverse = {current: former for former, current in keywords}
-                setattr(base, new, _MethodAlias(base, (old, new), old, reverse))
+    _add_aliases(cls)
     for old, new in sorted(clashes):
         _separate(cls, old, new)
+
+
+class PatchWatcher:
+    """Links the methods that were assigned to a class after its definition, as by mock.patch."""
+
+    def __init__(self, cls: type) -> None:
+        self.cls = cls
+        self.namespaces = [vars(base) for base in cls.__mro__[:-1]] if hasattr(cls, _TABLE) else []
+        self.copies: list[dict[str, object]] = []
+
+    def __reduce__(self) -> tuple[type, tuple[type]]:  # Dask sends a script's classes by value
+        return type(self), (self.cls,)
+
+    def link_patches(self) -> None:
+        """Add the aliases again if a member of the class or of its bases has been replaced."""
+        if self.namespaces != self.copies:
+            _add_aliases(self.cls)
+            self.copies = [dict(one) for one in self.namespaces]
 
 
 def handler_name(cls: type, base: type, name: str) -> str:
@@ -77,16 +86,42 @@ def handler_name(cls: type, base: type, name: str) -> str:
     return min(former, default=name)
 
 
+def _rows(cls: type) -> list[tuple[str, str, tuple[tuple[str, str], ...]]]:
+    return [row for base in cls.__mro__ for row in vars(base).get(_TABLE, ())]
+
+
+def _add_aliases(cls: type) -> None:
+    namespaces = [(base, vars(base)) for base in cls.__mro__[:-1]]
+    for old, new, keywords in _rows(cls):
+        for base, members in namespaces:
+            if old == new:
+                _accept_both_keywords(base, new, dict(keywords))
+            elif old not in members:
+                if new in members and not isinstance(members[new], _MethodAlias):
+                    setattr(base, old, _MethodAlias(base, (old, new), new, dict(keywords)))
+            elif type(members[old]) is type(members.get(new)) is _MethodAlias:
+                setattr(base, new, members[old].original)  # a patch has been undone
+            elif _overrides_by_former_name(base, old, new, cls):
+                reverse = {current: former for former, current in keywords}
+                setattr(base, new, _MethodAlias(base, (old, new), old, reverse))
+
+
 def _is_bundled(cls: type) -> bool:
     return cls.__module__.startswith("splitbrain.")
 
 
-def _can_override(base: type, name: str, cls: type) -> bool:
-    """Return False for a parameter that merely has the former name of a method."""
-    if name not in inspect.get_annotations(base) or callable(vars(base)[name]):
+def _overrides_by_former_name(base: type, old: str, new: str, cls: type) -> bool:
+    """Return whether ``base``, a class in the MRO of ``cls``, needs ``new`` to lead to ``old``."""
+    members = vars(base)
+    if isinstance(members[old], _MethodAlias):
+        return False
+    if new in members:  # a bundled class has both only if the former name has been patched
+        return _is_bundled(base) and not isinstance(members[new], _MethodAlias)
+    if callable(members[old]) or old not in inspect.get_annotations(base):
         return True
-    bundled = next(one for one in cls.__mro__ if _is_bundled(one) and name in vars(one))
-    return not callable(getattr(bundled, name))
+    # A parameter can override a property, but only shares its name with a former method.
+    bundled = next(one for one in cls.__mro__ if _is_bundled(one) and new in vars(one))
+    return not callable(getattr(bundled, new))
 
 
 def _with_subclasses(cls: type) -> Iterator[type]:
@@ -167,6 +202,7 @@ class _MethodAlias:
     ) -> None:
         self.cls, self.rename, self.target, self.keywords = cls, rename, target, keywords
         self.name = rename[target == rename[0]]
+        self.original = vars(cls)[target]
 
     def __get__(self, instance: object, owner: type) -> object:
         # A mixin may also serve classes to which the rename does not apply.
@@ -175,6 +211,8 @@ class _MethodAlias:
         member = vars(self.cls).get(self.target, self)
         if not applies or clashes or member is self:
             return getattr(super(self.cls, owner if instance is None else instance), self.name)
+        if isinstance(member, _MethodAlias):  # a patch of the former name has been undone
+            member = self.original if self.name == self.rename[0] else member.original
         if instance is not None and not hasattr(member, "__get__"):
             return getattr(instance, self.target)  # a parameter that overrides a property
         return _bind(translate_keywords(member, self.keywords), instance, owner)
@@ -201,7 +239,7 @@ class _SharedName:
 
 def _call_by_former_name(instance: object, old: str, new: str) -> object:
     """Look up a method by its former name, for a caller that uses the current keywords."""
-    rows = (row for base in type(instance).__mro__ for row in vars(base).get(_TABLE, ()))
+    rows = _rows(type(instance))
     keywords = {now: was for _, name, pairs in rows if name == new for was, now in pairs}
     method = getattr(instance, old)
     if keywords and inspect.ismethod(method):

@@ -36,7 +36,7 @@ def is_own_member(
     owner = next(cls for cls in reversed(user_classes) if declares(cls, name))
     member = vars(owner).get(name, _ABSENT)
     # The base-most definition, which is the one that is marked as a handler.
-    bundled = next(vars(cls)[name] for cls in reversed(bundled_classes) if name in vars(cls))
+    bundled = next(getattr(cls, name) for cls in reversed(bundled_classes) if name in vars(cls))
     if name in inspect.get_annotations(owner):  # a field or parameter
         return True
     if _is_marked_override(member) or name in _attributes(member, of_self=False):
