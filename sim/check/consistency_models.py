@@ -3,9 +3,9 @@
 ``splitbrain check --consistency`` and :mod:`splitbrain.sim.check.consistency.checker` use it. To
 add a model, add an entry to ``MODELS``:
 
-* ``judge`` is its checker as ``module:function``, imported lazily. It takes a `ConsistencyAnalysis`
-  (the history, its data type, a budget, and ``verdict(name)`` for other models) and returns a
-  :class:`~splitbrain.sim.check.result.Result`.
+* ``checker`` names its function as ``module:name``, imported lazily. It takes a
+  `ConsistencyAnalysis` (the history, its data type, a budget, and ``verdict(name)`` for other
+  models) and returns a :class:`~splitbrain.sim.check.result.Result`.
 * ``of`` says whether it applies to histories of single *operations* or of *transactions*.
   ``--consistency all`` runs every model that applies.
 * ``implies`` names the next weaker models. A verdict implied by a known one is not recomputed.

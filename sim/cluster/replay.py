@@ -4,7 +4,7 @@ Processes re-execute each step with its original inputs, random choices and time
 recorder, observers and checks see the steps as if they had been simulated:
 
     replayer = Replayer(cluster)
-    replayer.begin("n1", process, at_us=0)  # boot with the state read from disk
+    replayer.boot("n1", process, at_us=0)  # with the state read from disk
     effects = replayer.step("n1", RecordedStep(12, Start()))
     replayer.crash("n1", at_us=500_000)
 

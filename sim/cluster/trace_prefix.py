@@ -6,7 +6,7 @@ If two runs are identical up to some time, the second need not encode that part 
     cluster.record(recorder)
     cluster.start()
     cluster.run_until(moment - 1)
-    recorder.speak(cluster)                      # record in full from here on
+    recorder.start_recording(cluster)            # record in full from here on
 
 Event ids and causes are preserved, so the result is byte-identical to a full recording.
 """

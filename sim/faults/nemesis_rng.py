@@ -34,7 +34,7 @@ class FaultSampler:
     """Draws the targets, time windows and magnitudes of faults.
 
     Faults start in [``start_us``, ``stop_us``) and end by ``end_us``, or possibly never if
-    ``endless`` is set. At most ``most_down`` nodes may be down at once, and ``most_permanent``
+    ``endless`` is set. At most ``max_down`` nodes may be down at once, and ``max_permanent``
     forever. ``options`` are those of the kind being drawn.
     """
 

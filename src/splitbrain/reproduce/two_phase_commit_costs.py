@@ -32,7 +32,7 @@ DELAY_US = 10 * MS
 class Run:
     """The result of simulating one transaction, which the coordinator n1 starts at t = 1 s.
 
-    ``told`` holds the observations that the nodes emitted.
+    ``observations`` holds what the nodes emitted.
     """
 
     cluster: Cluster
