@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain.scenarios.process.class_loading import clear_class_cache
 from tests.compat.support import RELEASES, copy_stored
 
 collect_ignore = [*RELEASES]  # The pytest files in there are fixtures.
@@ -38,7 +39,9 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     )
     for name in user_modules:
         monkeypatch.delitem(sys.modules, name, raising=False)
+    clear_class_cache()  # each release has its own highest:Learner
     yield tmp_path
+    clear_class_cache()
     for name in user_modules:
         sys.modules.pop(name, None)
 
