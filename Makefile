@@ -120,7 +120,7 @@ $(OLD_NAMES): $(addprefix src/splitbrain/_compat/,modules.txt generate.py startu
 .venv-lowest/.ready: pyproject.toml constraints-lowest.txt
 	rm -rf .venv-lowest
 	$$(python3.11 -c '' 2>/dev/null && echo python3.11 || echo $(PYTHON)) -m venv .venv-lowest
-	.venv-lowest/bin/python -m pip install --quiet --disable-pip-version-check \
+	.venv-lowest/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
 	  -c constraints-lowest.txt -e '.[all,test]'
 	@touch $@
 

@@ -23,7 +23,7 @@ TIERS = ("fast", "expensive", "slow", "realtime", "long")
 
 # The budget of a test function in `make test`.
 MAX_CASE_SECONDS = 0.1  # on average
-MAX_FUNCTION_SECONDS = 2.0
+MAX_FUNCTION_SECONDS = 1.0
 # The budget of a test function in CI. Exceeding it is only reported.
 MAX_SLOW_SECONDS = 30.0
 
