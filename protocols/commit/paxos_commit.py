@@ -7,8 +7,9 @@ Algorithm
      to the leader (`receive_2a`).
   3. When a majority has reported in one ballot, the votes are chosen. The transaction commits if
      all of them are yes (`learn`).
-  4. A node that times out runs both phases of Paxos in a higher ballot (`start_ballot`). It
-     proposes the votes that a majority reports, and no for any that is missing (`choose_vote`).
+  4. A node that times out runs both phases of Paxos in a higher ballot (`start_ballot`). For each
+     participant it proposes the vote of the highest ballot that any acceptor of a majority reports,
+     or no if none reports one (`choose_vote`).
 
   The outcome depends only on the chosen votes, so all leaders compute the same one.
 Claim

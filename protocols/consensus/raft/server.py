@@ -60,9 +60,9 @@ __all__ = ["RaftServer", "Role", "scenario_start"]
 
 @process(clock=True)
 class RaftServer(
-    # Extensions. Each overrides the rules that it changes, and calls super(). Their order here is
-    # the order of a step's effects, so changing it changes what a seed produces.
-    FollowerReads,  # dissertation §6.4
+    # Extensions, with their sections in the dissertation. Each overrides the rules that it changes
+    # and calls super(), so reordering them would reorder a step's effects and change every trace.
+    FollowerReads,  # §6.4
     Transferring,  # leadership transfer, §3.10
     Snapshots,  # §5
     StagingVoters,  # catch-up of new servers, §4.2.1

@@ -2,8 +2,9 @@
 
 The leader stops accepting requests, brings the target's log up to date and sends it TimeoutNow. The
 resulting election overrides leader stickiness (§4.2.3). If the transfer takes longer than an
-election timeout, the leader resumes normal operation. This is safe because TimeoutNow has the same
-effect as an election timer that fires early, and timing never affects who may win.
+election timeout, the leader resumes normal operation. The target must still win an ordinary
+election, so the log stays safe. Lease reads would not, because that election can end a lease early:
+a leader that has sent TimeoutNow uses no lease for the rest of its term.
 """
 
 from __future__ import annotations
