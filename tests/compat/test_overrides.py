@@ -3,14 +3,18 @@
 import abc
 import cProfile
 import dataclasses
+import inspect
 import pstats
+import subprocess
 import warnings
+from importlib import import_module
 from unittest import mock
 
 import pytest
 
 import splitbrain as sb
 from splitbrain._compat.members import register
+from splitbrain._compat.tables import renamed_names
 from splitbrain.protocols.consensus.raft.election import Election
 from splitbrain.protocols.consensus.raft.messages import AppendEntries, RequestVote, VoteReply
 from splitbrain.protocols.consensus.raft.replication import Replication
@@ -293,12 +297,12 @@ def test_an_own_method_with_other_arguments_stays_separate():
 
 def test_an_own_field_and_parameter_stay_separate():
     class Counting(RaftServer):
-        promotable: bool = False
+        campaign: bool = False
         step_down: int = sb.durable(0)
 
         def lay_down(self, ctx):
             self.step_down += 1
-            ctx.observe(Note(f"{self.step_down} {self.promotable}"))
+            ctx.observe(Note(f"{self.step_down} {self.campaign}"))
             super().lay_down(ctx)
 
     assert notes(Counting) == ["1 False"]
@@ -307,8 +311,41 @@ def test_an_own_field_and_parameter_stay_separate():
     assert crashed(one).step_down == 1
 
 
+def test_a_bundled_subclass_passes_over_an_own_method():
+    class Helper(RaftServer):
+        def lay_down(self, ctx):
+            ctx.observe(Note(self.become_follower()))
+            super().lay_down(ctx)
+
+        def become_follower(self):
+            return "own"
+
+    assert notes(type("Mixed", (VoteErasedOnStepDown, Helper), {})) == ["own"]
+
+
+def test_an_uncalled_helper_that_uses_former_names_is_no_override():
+    with pytest.warns(UserWarning, match="Resigning.step_down is not treated as an override"):
+
+        class Resigning(RaftServer):
+            def step_down(self, ctx):
+                self.follow(ctx, self.current_term, None)
+
+    assert notes(Resigning) == []
+
+
+def test_depending_on_the_former_order_of_rafts_bases_gives_a_warning():
+    with pytest.warns(UserWarning, match="Direct.beat calls a method of Replication directly"):
+
+        class Direct(RaftServer):
+            def beat(self, ctx):
+                Replication.beat(self, ctx)
+
+    with pytest.warns(UserWarning, match="Late lists Part after RaftServer"):
+        type("Late", (RaftServer, type("Part", (Election,), {"__module__": __name__})), {})
+
+
 def test_an_ambiguous_method_keeps_its_old_meaning_with_a_warning():
-    with pytest.warns(UserWarning, match=r"Unclear\.become_leader .* super\(\)\.become_leader"):
+    with pytest.warns(UserWarning, match=r"Unclear\.become_leader .* call super\(\)"):
 
         class Unclear(RaftServer):
             @sb.on_timer(Ambition)
@@ -355,7 +392,47 @@ class SaysSo(RaftServer):
         return self.is_up_to_date(m)
 
 
-@pytest.mark.parametrize("cls", [Replaces, ReplacesAndCalls, SaysSo])
+class Extends(Replaces):
+    def is_up_to_date(self, m):
+        return super().is_up_to_date(m)
+
+
+class OldBase(RaftServer):
+    def good_enough(self, m):
+        return super().good_enough(m)
+
+
+class OverOldCode(OldBase):
+    def is_up_to_date(self, m):
+        return True
+
+
+class HalfMigrated(RaftServer):
+    def is_up_to_date(self, m):
+        return super().good_enough(RequestVote(9, 9, 9))
+
+
+def made_by_factory(base):
+    class Made(base):
+        def is_up_to_date(self, m):
+            return base.is_up_to_date(self, RequestVote(9, 9, 9))
+
+        def would_accept(self, m):
+            return self.is_up_to_date(m)
+
+    return Made
+
+
+class ByClassMethod(RaftServer):
+    @classmethod
+    def is_up_to_date(cls, m):
+        return True
+
+
+OVERRIDES = [Replaces, ReplacesAndCalls, SaysSo, Extends, OverOldCode, HalfMigrated, ByClassMethod]
+
+
+@pytest.mark.parametrize("cls", [*OVERRIDES, made_by_factory(RaftServer)])
 def test_a_current_name_overrides(cls):
     assert sent(hear(server(1, kind=cls), "n2", RequestVote(2, 0, 0))) == [VoteReply(2, True)]
     assert server(kind=cls).good_enough(None)
@@ -370,6 +447,65 @@ def test_a_replaced_handler_overrides_under_its_current_name():
     effects = sb.step(server(kind=Passive), sb.Fire(ElectionTimeout()))
     assert effects == (sb.Observe(Note("passive")),)
     assert Passive.miss_leader is Passive.on_election_timeout
+
+
+def test_a_parameter_overrides_a_property_under_its_current_name():
+    class Passive(RaftServer):
+        promotable: bool = False
+
+    assert sent(fire(server(kind=Passive), ElectionTimeout())) == []
+
+
+def test_a_field_with_a_former_name_does_not_silence_the_warning():
+    with pytest.warns(UserWarning, match="Counts.is_up_to_date is not treated as an override"):
+
+        class Counts(RaftServer):
+            matched: int = sb.volatile(0)
+
+            def is_up_to_date(self, m):
+                return True
+
+            def count(self, m):
+                self.matched += self.is_up_to_date(m)
+
+
+def test_every_renamed_method_can_be_replaced_by_one_with_its_signature():
+    checked = 0
+    for path, rows in renamed_names().items():
+        for old, new in rows.items():
+            if path.startswith("splitbrain.protocols.") and "." in old and "(" not in old:
+                cls = getattr(import_module(path), old.partition(".")[0])
+                if inspect.isfunction(method := vars(cls).get(new)):
+                    parameters = inspect.signature(method).parameters.values()
+                    bare = [
+                        one.replace(annotation=one.empty, default=one.empty) for one in parameters
+                    ]
+                    scope = {"__name__": __name__, "Base": cls}
+                    exec(f"class New(Base):\n  def {new}{inspect.Signature(bare)}: pass", scope)
+                    assert vars(scope["New"])[new].__code__.co_filename == "<string>", (path, new)
+                    checked += 1
+    assert checked > 200
+
+
+@pytest.mark.slow
+def test_overrides_are_recognized_on_every_python(every_interpreter):
+    """The bytecode differs, and 3.14 evaluates annotations lazily."""
+    program = """
+from splitbrain.protocols.consensus.raft import server
+
+class Mine(server.RaftServer):
+    def is_up_to_date(self, m: Undefined): return super().is_up_to_date(m)
+    def step_down(self, ctx): return server.RaftServer.step_down(self, ctx)
+    def campaign(self, ctx): return super(Mine, self).campaign(ctx)
+    def become_leader(self, ctx): x = ctx; self.lead(x)
+    def become_follower(self, ctx, term, leader): leader and self.follow(ctx, term, leader)
+    def calls(self): self.is_up_to_date, self.step_down, self.campaign
+
+print(*sorted(new for _, new in Mine.__clashing_names__))
+"""
+    program = f"import sys\nif sys.version_info < (3, 14): Undefined = None\n{program}"
+    done = subprocess.run([every_interpreter, "-W", "error", "-c", program], capture_output=True)
+    assert done.stdout.split() == [b"become_follower", b"become_leader"], done.stderr
 
 
 def test_a_new_parameter_may_have_a_former_name():

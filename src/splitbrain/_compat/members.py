@@ -13,7 +13,9 @@ import sys
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from splitbrain._compat.inspection import annotated_names, function_of, signature_of
 from splitbrain._compat.keywords import translate_keywords
+from splitbrain._compat.name_clashes import declared_names, is_own_member
 from splitbrain._compat.raft_bases import restore_raft_extensions
 
 _TABLE = "__former_names__"  # on a base class: the renames that it introduces
@@ -117,7 +119,7 @@ def _overrides_by_former_name(base: type, old: str, new: str, cls: type) -> bool
         return False
     if new in members:  # a bundled class has both only if the former name has been patched
         return _is_bundled(base) and not isinstance(members[new], _MethodAlias)
-    if callable(members[old]) or old not in inspect.get_annotations(base):
+    if callable(members[old]) or old not in annotated_names(base):
         return True
     # A parameter can override a property, but only shares its name with a former method.
     bundled = next(one for one in cls.__mro__ if _is_bundled(one) and new in vars(one))
@@ -148,8 +150,8 @@ def _accept_both_keywords(cls: type, name: str, keywords: dict[str, str]) -> Non
     """Wrap a method that kept its name, so that it takes either name of its parameters."""
     method = vars(cls).get(name)
     function = getattr(method, "__func__", method)
-    if inspect.isfunction(function):
-        has = inspect.signature(function).parameters
+    if original := function_of(method):
+        has = signature_of(original).parameters
         names = {old: new for old, new in keywords.items() if new in has and old not in has}
         names |= {new: old for old, new in keywords.items() if old in has and new not in has}
         if names and not names.keys() <= getattr(function, "__translates__", frozenset()):
@@ -163,13 +165,11 @@ def _find_clashes(cls: type, renames: frozenset[tuple[str, str]]) -> frozenset[t
     users = [base for base in cls.__mro__[:-1] if not _is_bundled(base)]
     if not users:
         return frozenset()
-    from splitbrain._compat.name_clashes import declares, is_own_member
-
     bundled = [base for base in cls.__mro__ if _is_bundled(base)]
     taken = {new for base in users for _, new in vars(base).get(_CLASHES, ())}
-    for name in sorted({new for _, new in renames} - taken):
-        declared = any(declares(base, name) for base in users)
-        if declared and is_own_member(name, renames, users, bundled):
+    declared = {name for base in users for name in declared_names(base)}
+    for name in sorted({new for _, new in renames} & declared - taken):
+        if is_own_member(name, renames, users, bundled):
             taken.add(name)
     return frozenset((old, new) for old, new in renames if new in taken)
 
@@ -182,8 +182,7 @@ def _separate(cls: type, old: str, new: str) -> None:
         own = own.member
     if inspect.isfunction(own):  # stays visible to code that scans the methods of a class
         setattr(cls, f"_own_{new}", own)
-    modules = frozenset(base.__module__ for base in cls.__mro__ if _is_bundled(base))
-    setattr(cls, new, _SharedName(old, new, own, modules))
+    setattr(cls, new, _SharedName(cls, old, new, own))
 
 
 def _bind(member: Any, instance: object, owner: type) -> object:
@@ -221,14 +220,15 @@ class _MethodAlias:
 class _SharedName:
     """A name that means the user's own member, except in the methods of bundled base classes."""
 
-    def __init__(self, old: str, name: str, member: object, modules: frozenset[str]) -> None:
-        self.old, self.name, self.member, self.modules = old, name, member, modules
+    def __init__(self, cls: type, old: str, name: str, member: object) -> None:
+        self.cls, self.old, self.name, self.member = cls, old, name, member
 
     def __get__(self, instance: object, owner: type) -> object:
         if instance is None:
             return _bind(self.member, None, owner)
-        if sys._getframe(1).f_globals.get("__name__") in self.modules:
-            return _call_by_former_name(instance, self.old, self.name)
+        caller = sys._getframe(1).f_globals.get("__name__")
+        if any(base.__module__ == caller and _is_bundled(base) for base in owner.__mro__):
+            return self._bundled_meaning(instance, owner)
         if self.name in vars(instance):
             return vars(instance)[self.name]
         return _bind(self.member, instance, owner)
@@ -236,15 +236,16 @@ class _SharedName:
     def __set__(self, instance: object, value: object) -> None:
         vars(instance)[self.name] = value
 
-
-def _call_by_former_name(instance: object, old: str, new: str) -> object:
-    """Look up a method by its former name, for a caller that uses the current keywords."""
-    rows = _rows(type(instance))
-    keywords = {now: was for _, name, pairs in rows if name == new for was, now in pairs}
-    method = getattr(instance, old)
-    if keywords and inspect.ismethod(method):
-        return _bind(translate_keywords(method.__func__, keywords), instance, type(instance))
-    return method
+    def _bundled_meaning(self, instance: object, owner: type) -> object:
+        """Continue the lookup under the former name, for a caller that uses current keywords."""
+        later = owner.__mro__[owner.__mro__.index(self.cls) :]
+        member = next(vars(base)[self.old] for base in later if self.old in vars(base))
+        method = _bind(member, instance, owner)
+        rows = (pairs for _, name, pairs in _rows(owner) if name == self.name)
+        keywords = {new: old for pairs in rows for old, new in pairs}
+        if keywords and inspect.ismethod(method):
+            return _bind(translate_keywords(method.__func__, keywords), instance, owner)
+        return method
 
 
 class _AttributeAlias:

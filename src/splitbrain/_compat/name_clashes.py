@@ -3,18 +3,26 @@
 Before ``lead`` became ``become_leader``, a subclass was free to have its own ``become_leader``,
 which the base class never called. It must not become an override now. Code does not say which
 release it was written for, so this module looks for uses that can work with only one of them.
+
+Ignoring a real override could turn a violation into a pass. A member is therefore set aside
+silently only if it cannot work as an override.
 """
 
 from __future__ import annotations
 
 import inspect
 import warnings
-from collections.abc import Collection, Iterator, Sequence
-from dis import get_instructions
-from types import CodeType
+from collections.abc import Collection, Sequence
 from typing import Any
 
-_ABSENT = object()
+from splitbrain._compat.inspection import (
+    annotated_names,
+    attributes_of_self,
+    base_methods_called,
+    function_of,
+    names_used,
+    signature_of,
+)
 
 
 def is_own_member(
@@ -33,89 +41,62 @@ def is_own_member(
         user_classes: The user's classes in one method resolution order.
         bundled_classes: The others.
     """
-    owner = next(cls for cls in reversed(user_classes) if declares(cls, name))
-    member = vars(owner).get(name, _ABSENT)
+    owner = next(cls for cls in reversed(user_classes) if name in declared_names(cls))
     # The base-most definition, which is the one that is marked as a handler.
     bundled = next(getattr(cls, name) for cls in reversed(bundled_classes) if name in vars(cls))
-    if name in inspect.get_annotations(owner):  # a field or parameter
+    if name not in own_members(owner):  # a state field, or a parameter without a default
         return True
-    if _is_marked_override(member) or name in _attributes(member, of_self=False):
+    member = vars(owner)[name]
+    if _is_marked_override(member) or name in base_methods_called(member):
         return False
-    if (events := _events(member)) and events != _events(bundled):
+
+    members = [item for cls in user_classes for item in own_members(cls).items()]
+    is_called = any(name in names_used(one) for other, one in members if other != name)
+    fits = _accepts_calls_of(member, bundled)
+    former = {old for old, new in renames if new == name}
+    if (
+        (_events(member) and _events(member) != _events(bundled))
+        or any(own_members(owner).get(old, member) is not member for old in former)
+        or former & attributes_of_self(member)  # as an override, it would call itself forever
+        or (not fits and (is_called or name in annotated_names(owner)))
+    ):
         return True
 
-    members = [item for cls in user_classes for item in _members(cls).items()]
-    defined = {one for one, _ in members}
-    former = {old for old, new in renames if new == name}
-    if former & (defined | _attributes(member)):  # it coexists with the former name
-        return True
-    is_called = any(name in code.co_names for _, one in members for code in _codes(one))
-    fits = _accepts_calls_of(member, bundled)
-    if is_called != fits:  # uncalled, only an override has a purpose; called, it cannot be one
-        return is_called
     if any(cls.__name__ == owner.__name__ and name in vars(cls) for cls in bundled_classes):
         return False  # a copy of the bundled class, as the browser lab makes
-    inherited = {used for _, one in members for used in _attributes(one)} - defined
-    if fits and any(old in defined | inherited for old, _ in renames):
-        return True
+    declared = {one for cls in user_classes for one in declared_names(cls)}
+    inherited = {used for _, one in members for used in _methods_used(one)} - declared
     if any(new in inherited for _, new in renames):
-        return False
+        return False  # the code works only with the current names
+    is_old_code = bool({old for old, _ in renames} & _methods_used(member) - declared - former)
+    if fits and not is_called and not is_old_code:
+        return False  # if it were no override, nothing would call it
     warnings.warn(
-        f"{owner.__name__}.{name} has the name of a method that {bundled_classes[0].__name__} "
-        f"gained in release 0.4, and is not treated as its override. To override the method, call "
-        f"super().{name} or add @typing.override; otherwise rename yours",
+        f"{owner.__name__}.{name} is not treated as an override of "
+        f"{bundled_classes[0].__name__}.{name}, because it may have been written before release "
+        f"0.4 introduced that name. If it is an override, call super().{name} in it or mark it "
+        "with @typing.override; otherwise rename it",
         stacklevel=1,
     )
     return True
 
 
-def declares(cls: type, name: str) -> bool:
-    """Return whether the body of ``cls`` defines or annotates ``name``."""
-    return name in _members(cls) or name in inspect.get_annotations(cls)
+def declared_names(cls: type) -> set[str]:
+    """Return the names that the body of ``cls`` defines or annotates."""
+    return {*own_members(cls), *annotated_names(cls)}
 
 
-def _members(cls: type) -> dict[str, Any]:
+def own_members(cls: type) -> dict[str, Any]:
     """Return the members of ``cls`` without the aliases that this package added."""
     return {n: m for n, m in vars(cls).items() if type(m).__module__ != f"{__package__}.members"}
 
 
-def _function(member: Any) -> Any:
-    member = getattr(member, "fget", getattr(member, "__func__", member))
-    return inspect.unwrap(member) if inspect.isfunction(member) else member
-
-
-def _codes(member: object) -> Iterator[CodeType]:
-    function = _function(member)
-    codes = [function.__code__] if inspect.isfunction(function) else []
-    for code in codes:  # a worklist: the loop appends nested functions to it
-        yield code
-        codes += (one for one in code.co_consts if isinstance(one, CodeType))
+def _methods_used(member: object) -> set[str]:
+    return attributes_of_self(member) | base_methods_called(member)
 
 
 def _is_marked_override(member: object) -> bool:
-    return any(getattr(one, "__override__", False) for one in (member, _function(member)))
-
-
-def _attributes(member: object, *, of_self: bool = True) -> set[str]:
-    """Return the attributes that a method reads from ``super()``, from a class or from ``self``."""
-    found = set()
-    namespace = getattr(_function(member), "__globals__", {})
-    for code in _codes(member):
-        from_class = from_self = False
-        for instruction in get_instructions(code):
-            operation, name = instruction.opname, instruction.argval
-            if operation in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_SUPER_ATTR"):
-                if from_class or (from_self and of_self):
-                    found.add(name)
-                from_class = False
-            elif operation == "LOAD_GLOBAL" and name == "super":
-                from_class = True
-            elif operation == "LOAD_GLOBAL" and not from_class:
-                from_class = hasattr(namespace.get(name), "__former_names__")
-            # Python 3.13 loads two variables with one instruction.
-            loaded = name[-1] if isinstance(name, tuple) and name else name
-            from_self = loaded == "self" and operation != "LOAD_CONST"
-    return found
+    return any(getattr(one, "__override__", False) for one in (member, function_of(member)))
 
 
 def _events(member: object) -> set[object]:
@@ -123,12 +104,15 @@ def _events(member: object) -> set[object]:
 
 
 def _accepts_calls_of(member: Any, bundled: object) -> bool:
-    if not inspect.isfunction(bundled):
+    original, function = function_of(bundled), function_of(member)
+    if isinstance(bundled, property) or original is None:
         return not inspect.isfunction(member)
-    if not inspect.isfunction(member):
-        return callable(member)
+    if not inspect.isfunction(member) or function is None:  # a classmethod or partialmethod, say
+        return callable(member) or (hasattr(member, "__get__") and not isinstance(member, property))
+    parameters = signature_of(original).parameters.values()
+    keywords = {one.name: None for one in parameters if one.kind is one.KEYWORD_ONLY}
     try:
-        inspect.signature(member).bind(*range(_function(bundled).__code__.co_argcount))
+        signature_of(function).bind(*range(original.__code__.co_argcount), **keywords)
     except TypeError:
         return False
     return True
