@@ -42,7 +42,8 @@ test-slow: .venv/.examples ## run the slow tests
 	$(TESTS) --tier realtime --record realtime && exit $$failed
 
 test-long: .venv/.examples ## run the longest tests: full-size reproductions, and every scenario with many seeds
-	$(TESTS) --tier long --record long -n auto --ignore=tests/release
+	$(TESTS) --tier long -m "not realtime" --record long -n auto --ignore=tests/release; failed=$$?; \
+	$(TESTS) --tier long -m realtime --record long-realtime --ignore=tests/release && exit $$failed
 
 durations: .venv/.ready ## show the most expensive tests of the last test runs
 	@$(BIN)/python -m tests.tiers
