@@ -22,7 +22,7 @@ from splitbrain.classroom.site import build
 from splitbrain.classroom.site.build import items, site
 from splitbrain.classroom.site.pyodide_runtime import MissingRuntime, load_runtime
 from splitbrain.classroom.site.sharing import read_shared_run
-from splitbrain.cli.lesson import command as lesson_command
+from splitbrain.cli import main
 from splitbrain.cli.new import skeleton
 from splitbrain.cli.site import example_item
 from splitbrain.scenarios.loader import from_bytes, load
@@ -335,7 +335,7 @@ def test_lesson_runs_its_variation_and_leads_to_its_exercise(page: Any, tmp_path
 @pytest.mark.slow
 def test_lesson_file_carries_its_variations(browser: Any, tmp_path: Path) -> None:
     one, file = lesson("bully"), tmp_path / "lesson.html"
-    CliRunner().invoke(lesson_command, [one.name, "--path", "50", "--no-open", "-o", str(file)])
+    CliRunner().invoke(main, ["lesson", one.name, "--path", "50", "--no-open", "-o", str(file)])
     page = browser.new_page()
     page.goto(f"{file.as_uri()}#chapter={len(one.steps) + 1}&tools=1")
     page.get_by_role("button", name="More").click()
@@ -351,7 +351,7 @@ def assert_saved_file_solves(page: Any, name: str, folder: Path) -> None:
     with page.expect_download() as download:
         page.locator("#save").click()
     download.value.save_as(file := folder / download.value.suggested_filename)
-    result = CliRunner().invoke(lesson_command, [name, "--exercise", str(file)])
+    result = CliRunner().invoke(main, ["lesson", name, "--exercise", str(file)])
     assert result.exit_code == 0 and result.output.startswith("solved"), result
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from splitbrain.cli import reproduce as cli
+from splitbrain.cli import main
 from splitbrain.reproduce import registry as targets
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.reproduce.registry import TARGETS, Part
@@ -28,7 +28,7 @@ def test_every_part_can_be_imported() -> None:
 @pytest.mark.slow
 def test_quick_detectors_from_the_command_line(tmp_path: Path) -> None:
     done = CliRunner().invoke(
-        cli.command, ["detectors", "--quick", "--json", "--out", str(tmp_path)]
+        main, ["reproduce", "detectors", "--quick", "--json", "--out", str(tmp_path)]
     )
     assert done.exit_code == 0, done.output
     data = json.loads(done.stdout)
@@ -54,7 +54,7 @@ def test_one_result_out_of_tolerance_exits_with_1(monkeypatch: pytest.MonkeyPatc
     good = Source("here", "assumed").row("good", 1.0, 1.01, 0.02)
     bad = Source("here").row("bad", 1.0, 1.03, 0.02)
     monkeypatch.setattr(targets, "TARGETS", parts_of(good, bad))
-    done = CliRunner().invoke(cli.command, ["detectors"])
+    done = CliRunner().invoke(main, ["reproduce", "detectors"])
     assert done.exit_code == 1
     assert "1 of 2 results within their tolerance" in done.stdout
     assert "not reproduced: bad" in done.stderr
@@ -65,18 +65,18 @@ def test_one_result_out_of_tolerance_exits_with_1(monkeypatch: pytest.MonkeyPatc
 def test_all_results_in_tolerance_exit_with_0(monkeypatch: pytest.MonkeyPatch) -> None:
     good = Source("here").row("good", 1.0, 1.0)
     monkeypatch.setattr(targets, "TARGETS", parts_of(good))
-    done = CliRunner().invoke(cli.command, ["detectors"])
+    done = CliRunner().invoke(main, ["reproduce", "detectors"])
     assert done.exit_code == 0
     assert "1 of 1 results within their tolerance" in done.stdout
 
 
 def test_a_not_a_number_is_not_reproduced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(targets, "TARGETS", parts_of(Source("x").row("nan", 1.0, float("nan"))))
-    assert CliRunner().invoke(cli.command, ["detectors"]).exit_code == 1
+    assert CliRunner().invoke(main, ["reproduce", "detectors"]).exit_code == 1
 
 
 def test_an_unknown_target_gives_code_2() -> None:
-    done = CliRunner().invoke(cli.command, ["detector"])
+    done = CliRunner().invoke(main, ["reproduce", "detector"])
     assert done.exit_code == 2
     assert all(f"'{name}'" in done.output for name in targets.names())
 

@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 import splitbrain as sb
-from splitbrain.cli.run import command
+from splitbrain.cli import main
 
 pytestmark = pytest.mark.filterwarnings("error")
 
@@ -152,12 +152,12 @@ def test_campaign_relays_the_findings_of_workers() -> None:
 def test_check_determinism_detects_set_order(order: str, exit_code: int) -> None:
     raw = scenario(f"self.value = tuple({order}(set('abcdefghij')))")
     Path("s.yaml").write_text(json.dumps({**raw, "checks": [{"always": {"that": "suspect:up"}}]}))
-    done = CliRunner().invoke(command, ["s.yaml", "--check-determinism", "--json"])
+    done = CliRunner().invoke(main, ["run", "s.yaml", "--check-determinism", "--json"])
     result = json.loads(done.stdout)
     assert (done.exit_code, result["identical"]) == (exit_code, not exit_code), result
     assert not exit_code or "value" in result["divergence"]["fields"][0]["path"]
 
 
 def test_check_determinism_rejects_options_that_it_would_ignore() -> None:
-    done = CliRunner().invoke(command, ["ping-ack", "--check-determinism", "--num-seeds", "2"])
+    done = CliRunner().invoke(main, ["run", "ping-ack", "--check-determinism", "--num-seeds", "2"])
     assert done.exit_code == 2 and "several seeds" in done.output
