@@ -11,7 +11,13 @@ from splitbrain.protocols.api import Context, Map, NodeId, on, on_timer
 from splitbrain.protocols.consensus.raft import quorum
 from splitbrain.protocols.consensus.raft.messages import RequestPreVote, RequestVote, VoteReply
 from splitbrain.protocols.consensus.raft.observations import SteppedDown
-from splitbrain.protocols.consensus.raft.state import ElectionTimeout, RaftState, Role
+from splitbrain.protocols.consensus.raft.state import (
+    CANDIDATE,
+    FOLLOWER,
+    LEADER,
+    ElectionTimeout,
+    RaftState,
+)
 
 _ELECTION_TIMEOUT = ElectionTimeout()
 
@@ -25,6 +31,7 @@ class Election(RaftState):
     def receive_request_vote(self, ctx: Context, src: NodeId, m: RequestVote) -> None:
         """Grant at most one vote per term, to the first candidate whose log is up-to-date."""
         self.adopt_higher_term(ctx, m.term)
+        # Step 1 refuses a stale term. Step 2 checks voted_for and the candidate's log.
         granted = self.can_vote_for(m.term, src) and self.is_up_to_date(m)
         if granted:
             # The vote is on disk before the reply leaves, so a restart cannot lead to a second one.
@@ -57,14 +64,14 @@ class Election(RaftState):
 
     def become_follower(self, ctx: Context, term: int, leader: NodeId | None) -> None:
         """Become a follower in ``term``. ``leader`` is None if it is not yet known."""
-        if self.role is Role.LEADER:
+        if self.role is LEADER:
             self.step_down(ctx)
             self.reset_election_timer(ctx)
         # Only a new term clears the vote. A candidate that gives way within its term has already
         # voted, for itself.
         if term > self.current_term:
             self.current_term, self.voted_for = term, None
-        self.role, self.leader, self.votes = Role.FOLLOWER, leader, Map()
+        self.role, self.leader, self.votes = FOLLOWER, leader, Map()
 
     # -- rules for followers and candidates -----------------------------------------------
 
@@ -95,7 +102,7 @@ class Election(RaftState):
 
         ``transfer`` informs the voters that the current leader asked for this election.
         """
-        self.role = Role.CANDIDATE
+        self.role = CANDIDATE
         self.leader = None
         self.current_term += 1
         self.voted_for = self.me
@@ -119,7 +126,7 @@ class Election(RaftState):
         self.adopt_higher_term(ctx, m.term)
         # A vote from an earlier term says nothing about this one, in which the same server may
         # have voted for another candidate.
-        if self.role is Role.CANDIDATE and m.term == self.current_term:
+        if self.role is CANDIDATE and m.term == self.current_term:
             self.count_vote(ctx, src, granted=m.granted)
 
     def count_vote(self, ctx: Context, voter: NodeId, *, granted: bool) -> None:
@@ -142,9 +149,9 @@ class Election(RaftState):
 
     def become_leader(self, ctx: Context) -> None:
         """Become the leader of the current term."""
-        self.role, self.leader, self.votes = Role.LEADER, self.me, Map()
+        self.role, self.leader, self.votes = LEADER, self.me, Map()
 
     def step_down(self, ctx: Context) -> None:
         """Stop leading, and discard the state that only a leader has."""
         ctx.observe(SteppedDown(self.current_term))
-        self.role = Role.FOLLOWER
+        self.role = FOLLOWER

@@ -13,7 +13,7 @@ from splitbrain.protocols.clients.messages import NOT_LEADER, Request
 from splitbrain.protocols.consensus.raft.messages import ReadIndex, ReadIndexReply
 from splitbrain.protocols.consensus.raft.read_queue import GrantedRead, WaitingRead
 from splitbrain.protocols.consensus.raft.reads import LeaderReads
-from splitbrain.protocols.consensus.raft.state import ElectionTimeout, Role
+from splitbrain.protocols.consensus.raft.state import LEADER, ElectionTimeout
 
 
 class FollowerReads(LeaderReads):
@@ -41,7 +41,7 @@ class FollowerReads(LeaderReads):
     def receive_read_index(self, ctx: Context, src: NodeId, m: ReadIndex) -> None:
         """Give a follower a read index, under the same conditions as for a client's read."""
         self.adopt_higher_term(ctx, m.term)
-        if self.role is not Role.LEADER or self.transfer is not None:
+        if self.role is not LEADER or self.transfer is not None:
             ctx.send(src, ReadIndexReply(self.current_term, m.attempt, -1))
         elif self.has_valid_lease(ctx):
             ctx.send(src, ReadIndexReply(self.current_term, m.attempt, self.commit_index))

@@ -28,7 +28,7 @@ from splitbrain.protocols.consensus.raft.configuration import (
 )
 from splitbrain.protocols.consensus.raft.entries import Entry
 from splitbrain.protocols.consensus.raft.observations import ConfigurationChanged
-from splitbrain.protocols.consensus.raft.state import Role
+from splitbrain.protocols.consensus.raft.state import LEADER
 
 CHANGE_IN_PROGRESS = "another change is under way"
 NOTHING_COMMITTED = "the leader has committed nothing in its term yet"
@@ -173,7 +173,7 @@ class Membership(CheckQuorum):
 
     def reason_to_reject_change(self, operation: ChangeMembership) -> str | None:
         """Return the reason why a membership change cannot start now, or None if it can."""
-        if self.role is not Role.LEADER:
+        if self.role is not LEADER:
             return NOT_LEADER
         if self.transfer is not None:
             return f"leadership is being transferred to {self.transfer.to}"
@@ -214,7 +214,7 @@ class Membership(CheckQuorum):
             self.change_asker = None
             answer(ctx, asked[1], ok())
         # A removed leader stays until now, because it has to commit its own removal (§6).
-        leading = self.role is Role.LEADER and index == self.configurations[-1][0]
+        leading = self.role is LEADER and index == self.configurations[-1][0]
         if leading and not configuration.is_voter(self.me):
             self.become_follower(ctx, self.current_term, None)
 
@@ -224,7 +224,7 @@ class Membership(CheckQuorum):
         This applies only if the configuration has ``auto_leave`` set (dissertation §4.3).
         """
         index, present = self.configurations[-1]
-        if self.role is not Role.LEADER or index > self.commit_index or not present.auto_leave:
+        if self.role is not LEADER or index > self.commit_index or not present.auto_leave:
             return
         if self.change_asker is not None:
             self.change_asker = (self.last_index + 1, self.change_asker[1])

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from splitbrain.protocols.api import Context, Map, NodeId, on
 from splitbrain.protocols.consensus.raft.messages import PreVoteReply, RequestPreVote
-from splitbrain.protocols.consensus.raft.state import Role
+from splitbrain.protocols.consensus.raft.state import PRE_CANDIDATE
 from splitbrain.protocols.consensus.raft.stickiness import LeaderStickiness
 
 
@@ -25,7 +25,7 @@ class PreVote(LeaderStickiness):
 
     def start_pre_vote(self, ctx: Context) -> None:
         """Ask the voters whether they would elect this server in the next term."""
-        self.role = Role.PRE_CANDIDATE
+        self.role = PRE_CANDIDATE
         self.votes = Map()
         self.reset_election_timer(ctx)
         priority = self.priority if self.options.priorities else 0
@@ -51,12 +51,12 @@ class PreVote(LeaderStickiness):
         if not m.granted:
             self.adopt_higher_term(ctx, m.term)
         stale = m.granted and m.term != self.current_term + 1
-        if self.role is Role.PRE_CANDIDATE and not stale:
+        if self.role is PRE_CANDIDATE and not stale:
             self.count_vote(ctx, src, granted=m.granted)
 
     def on_majority_of_votes(self, ctx: Context) -> None:
         """Start the real election after winning a pre-vote."""
-        if self.role is Role.PRE_CANDIDATE:
+        if self.role is PRE_CANDIDATE:
             self.start_election(ctx)
         else:
             super().on_majority_of_votes(ctx)

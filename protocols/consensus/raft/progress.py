@@ -1,4 +1,7 @@
-"""Progress records for replication, snapshot transfer, leadership transfer and catch-up."""
+"""Progress records for pipelining, snapshot transfer, leadership transfer and catch-up.
+
+next_index and match_index are not here, but in ``state``, as in figure 2.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +23,9 @@ class Progress(Enum):
     PROBE = 1
     REPLICATE = 2
     SNAPSHOT = 3
+
+
+PROBE, REPLICATE, SNAPSHOT = Progress
 
 
 @message

@@ -15,7 +15,7 @@ from splitbrain.protocols.consensus.raft import quorum
 from splitbrain.protocols.consensus.raft.messages import ReadIndexReply
 from splitbrain.protocols.consensus.raft.read_queue import WaitingRead
 from splitbrain.protocols.consensus.raft.serving import Serving
-from splitbrain.protocols.consensus.raft.state import LeaseDue, Role
+from splitbrain.protocols.consensus.raft.state import LEADER, LeaseDue
 
 
 class LeaderReads(Serving):
@@ -135,7 +135,7 @@ class LeaderReads(Serving):
     @on_timer(LeaseDue)
     def on_lease_timeout(self, ctx: Context, t: LeaseDue) -> None:
         """End the lease unless a later round renewed it, even if the clock has jumped back."""
-        leads = self.role is Role.LEADER and t.term == self.current_term
+        leads = self.role is LEADER and t.term == self.current_term
         if leads and t.number >= self.round_times.first - 1:
             self.lease_from_us = None
             self.round_times = self.round_times.discard(t.number)

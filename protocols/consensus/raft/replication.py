@@ -17,8 +17,8 @@ from splitbrain.protocols.consensus.raft.election import Election
 from splitbrain.protocols.consensus.raft.entries import NOOP, Entry
 from splitbrain.protocols.consensus.raft.messages import AppendEntries, AppendReply, InstallSnapshot
 from splitbrain.protocols.consensus.raft.observations import BecameLeader, Committed
-from splitbrain.protocols.consensus.raft.progress import Progress
-from splitbrain.protocols.consensus.raft.state import UNKNOWN, HeartbeatDue, Role
+from splitbrain.protocols.consensus.raft.progress import PROBE, REPLICATE
+from splitbrain.protocols.consensus.raft.state import FOLLOWER, UNKNOWN, HeartbeatDue
 
 
 class Replication(Election):
@@ -33,7 +33,7 @@ class Replication(Election):
             self.reject_stale_term(ctx, src, m)
             return
         # Only the leader of a term sends AppendEntries in it, so a candidate gives way too.
-        if m.term > self.current_term or self.leader != src or self.role is not Role.FOLLOWER:
+        if m.term > self.current_term or self.leader != src or self.role is not FOLLOWER:
             self.become_follower(ctx, m.term, src)
         self.record_leader_contact(ctx)
         if not self.log_matches(m.prev_log_index, m.prev_log_term):  # step 2
@@ -141,7 +141,7 @@ class Replication(Election):
         self.next_index = Map({peer: self.next_index.get(peer, end) for peer in others})
         matches = {peer: self.match_index.get(peer, 0) for peer in others}
         self.match_index = Map({**matches, self.me: self.last_index})
-        self.progress = Map({peer: self.progress.get(peer, Progress.PROBE) for peer in others})
+        self.progress = Map({peer: self.progress.get(peer, PROBE) for peer in others})
 
     def send_initial_append(self, ctx: Context) -> None:
         """Send the first AppendEntries of the term to every follower."""
@@ -194,7 +194,7 @@ class Replication(Election):
         """Send the new entries to all followers whose logs are known to match."""
         cache: dict[int, AppendEntries] = {}
         for peer in self.others:
-            if self.progress[peer] is Progress.REPLICATE:
+            if self.progress[peer] is REPLICATE:
                 self.send_append(ctx, peer, cache)
 
     def send_append(self, ctx: Context, peer: NodeId, cache: dict[int, AppendEntries]) -> None:
@@ -253,8 +253,8 @@ class Replication(Election):
             self.decrement_next_index(ctx, src, m)
         elif m.index > match:  # replies can be reordered, and match_index must not decrease
             self.advance_match_index(ctx, src, m.index)
-        elif self.progress[src] is Progress.PROBE:
-            self.progress = self.progress.set(src, Progress.REPLICATE)
+        elif self.progress[src] is PROBE:
+            self.progress = self.progress.set(src, REPLICATE)
             self.send_append(ctx, src, {})
 
     def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
@@ -266,23 +266,23 @@ class Replication(Election):
         self.match_index = self.match_index.set(peer, index)
         if self.next_index[peer] <= index:
             self.next_index = self.next_index.set(peer, index + 1)
-        if self.progress[peer] is not Progress.REPLICATE:
+        if self.progress[peer] is not REPLICATE:
             self.resume_pipelining(peer)
         if index > self.commit_index:
             self.advance_commit_index(ctx)
         if peer not in self.next_index:  # a committed entry removed the follower, or this server
             return
-        if self.progress[peer] is Progress.REPLICATE:
+        if self.progress[peer] is REPLICATE:
             self.send_append(ctx, peer, {})
         self.on_match_index_advanced(ctx, peer, index)
 
     def resume_pipelining(self, peer: NodeId) -> None:
         """Stop probing a follower whose log matches."""
-        self.progress = self.progress.set(peer, Progress.REPLICATE)
+        self.progress = self.progress.set(peer, REPLICATE)
 
     def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
         """Lower a follower's next_index after a failed consistency check, and retry (§5.3)."""
-        match, probing = self.match_index[peer], self.progress[peer] is Progress.PROBE
+        match, probing = self.match_index[peer], self.progress[peer] is PROBE
         # The rejection is stale if the follower has acknowledged that index since, or if it does
         # not answer the latest probe. Acting on it would undo progress.
         if m.index <= match or (probing and m.index != self.next_index[peer] - 1):
@@ -296,7 +296,7 @@ class Replication(Election):
             index = match + 1
         self.next_index = self.next_index.set(peer, max(index, match + 1))
         if not probing:
-            self.progress = self.progress.set(peer, Progress.PROBE)
+            self.progress = self.progress.set(peer, PROBE)
         self.send_probe(ctx, peer)
 
     # -- rules for leaders: commitment ----------------------------------------------------

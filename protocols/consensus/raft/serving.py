@@ -28,7 +28,7 @@ from splitbrain.protocols.consensus.raft.sessions import (
     execute,
     expire,
 )
-from splitbrain.protocols.consensus.raft.state import HeartbeatDue, Role
+from splitbrain.protocols.consensus.raft.state import LEADER, HeartbeatDue
 
 
 class Serving(Replication):
@@ -39,7 +39,7 @@ class Serving(Replication):
     @on(Request)
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         """Serve a client request as the leader, or redirect it to the leader."""
-        if self.role is Role.LEADER:
+        if self.role is LEADER:
             self.serve_as_leader(ctx, m)
         else:
             self.serve_as_follower(ctx, m)
@@ -54,7 +54,7 @@ class Serving(Replication):
     @on(Forward)
     def receive_forward(self, ctx: Context, src: NodeId, m: Forward) -> None:
         """Serve a forwarded request. Forwarding it again could loop between stale followers."""
-        if self.role is Role.LEADER:
+        if self.role is LEADER:
             self.serve_as_leader(ctx, m.request)
         else:
             self.respond(ctx, m.request, fail(NOT_LEADER))
@@ -96,7 +96,7 @@ class Serving(Replication):
     def apply_request(self, ctx: Context, entry: Entry, request: Request) -> None:
         """Execute a committed request. The leader that accepted it also responds."""
         outcome = self.execute(request, entry.time_us)
-        if self.role is Role.LEADER and entry.term == self.current_term and outcome is not None:
+        if self.role is LEADER and entry.term == self.current_term and outcome is not None:
             self.respond(ctx, request, outcome)
 
     def execute(self, request: Request, now_us: int) -> Outcome | None:
@@ -115,7 +115,7 @@ class Serving(Replication):
         leader = self.leader
         if self.transfer is not None:
             leader = self.transfer.to
-        elif leader == self.me and self.role is not Role.LEADER:
+        elif leader == self.me and self.role is not LEADER:
             leader = None
         message = Response(request.session, request.sequence, outcome, leader)
         ctx.send(request.client, message)

@@ -17,8 +17,8 @@ from splitbrain.protocols.consensus.raft.entries import Chunk, Snapshot
 from splitbrain.protocols.consensus.raft.membership import Membership
 from splitbrain.protocols.consensus.raft.messages import AppendReply, InstallSnapshot, SnapshotReply
 from splitbrain.protocols.consensus.raft.observations import SnapshotTaken
-from splitbrain.protocols.consensus.raft.progress import Incoming, Progress, Sending
-from splitbrain.protocols.consensus.raft.state import Role
+from splitbrain.protocols.consensus.raft.progress import PROBE, SNAPSHOT, Incoming, Sending
+from splitbrain.protocols.consensus.raft.state import FOLLOWER
 
 
 class Snapshots(Membership):
@@ -52,7 +52,7 @@ class Snapshots(Membership):
         snapshot = self.snapshot
         assert snapshot is not None, "entries are compacted only by a snapshot"
         self.sending = self.sending.set(peer, Sending(snapshot, self.split_into_chunks(snapshot)))
-        self.progress = self.progress.set(peer, Progress.SNAPSHOT)
+        self.progress = self.progress.set(peer, SNAPSHOT)
         self.next_index = self.next_index.set(peer, snapshot.last_index + 1)
         self.send_snapshot_chunk(ctx, peer)
 
@@ -109,7 +109,7 @@ class Snapshots(Membership):
         sending = self.sending.get(peer)
         if sending is not None and sending.snapshot.last_index <= index:
             self.sending = self.sending.delete(peer)
-            self.progress = self.progress.set(peer, Progress.PROBE)
+            self.progress = self.progress.set(peer, PROBE)
         if index > self.match_index.get(peer, index):
             self.advance_match_index(ctx, peer, index)
 
@@ -122,7 +122,7 @@ class Snapshots(Membership):
 
     def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
         """Ignore rejections of earlier messages while a snapshot is on its way."""
-        if self.progress[peer] is not Progress.SNAPSHOT:
+        if self.progress[peer] is not SNAPSHOT:
             super().decrement_next_index(ctx, peer, m)
 
     def init_next_and_match_index(self, ctx: Context) -> None:
@@ -143,7 +143,7 @@ class Snapshots(Membership):
         if m.term < self.current_term:
             self.reject_stale_term(ctx, src, m)
             return
-        if m.term > self.current_term or self.leader != src or self.role is not Role.FOLLOWER:
+        if m.term > self.current_term or self.leader != src or self.role is not FOLLOWER:
             self.become_follower(ctx, m.term, src)
         self.record_leader_contact(ctx)
         received, done = len(self.store_chunk(m).chunks), False

@@ -21,7 +21,7 @@ from splitbrain.protocols.consensus.raft.admin import Asker, answer
 from splitbrain.protocols.consensus.raft.configuration import Configuration
 from splitbrain.protocols.consensus.raft.membership import Membership
 from splitbrain.protocols.consensus.raft.progress import Staging
-from splitbrain.protocols.consensus.raft.state import ElectionTimeout, HeartbeatDue, Role
+from splitbrain.protocols.consensus.raft.state import LEADER, ElectionTimeout, HeartbeatDue
 
 
 class StagingVoters(Membership):
@@ -109,7 +109,7 @@ class StagingVoters(Membership):
         assert self.staging is not None
         asker, self.staging = self.staging.asker, None
         self.activate_configuration(self.configuration)
-        if self.role is Role.LEADER:
+        if self.role is LEADER:
             self.init_next_and_match_index(ctx)
         answer(ctx, asker, fail(why))
 
@@ -117,7 +117,7 @@ class StagingVoters(Membership):
 
     def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
         """Let only a member's higher term depose the leader."""
-        if self.role is not Role.LEADER or src in self.configuration:
+        if self.role is not LEADER or src in self.configuration:
             super().handle_unexpected_reply(ctx, src, term)
         elif term > self.current_term and self.staging is not None and src in self.staging.nodes:
             self.campaign_above_term(ctx, term)
@@ -142,7 +142,7 @@ class StagingVoters(Membership):
 
     def become_follower(self, ctx: Context, term: int, leader: NodeId | None) -> None:
         """Abort the change if the re-election is lost."""
-        if self.staging is not None and self.role is not Role.LEADER:
+        if self.staging is not None and self.role is not LEADER:
             self.abort_membership_change(ctx)
         super().become_follower(ctx, term, leader)
 

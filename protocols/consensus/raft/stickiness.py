@@ -10,7 +10,7 @@ from __future__ import annotations
 from splitbrain.protocols.api import Context, NodeId, on_timer
 from splitbrain.protocols.consensus.raft.messages import RequestVote, VoteReply
 from splitbrain.protocols.consensus.raft.replication import Replication
-from splitbrain.protocols.consensus.raft.state import PromiseDue, Role
+from splitbrain.protocols.consensus.raft.state import LEADER, PromiseDue
 
 
 class LeaderStickiness(Replication):
@@ -32,7 +32,7 @@ class LeaderStickiness(Replication):
 
     def has_live_leader(self, ctx: Context) -> bool:
         """Return whether this server leads, or heard a leader within the minimum timeout."""
-        if self.role is Role.LEADER or self.promised:
+        if self.role is LEADER or self.promised:
             return True
         if self.heard_us is None:
             return False

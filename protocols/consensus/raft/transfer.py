@@ -18,7 +18,7 @@ from splitbrain.protocols.consensus.raft.admin import Asker, answer
 from splitbrain.protocols.consensus.raft.messages import TimeoutNow
 from splitbrain.protocols.consensus.raft.progress import Transfer
 from splitbrain.protocols.consensus.raft.replication import Replication
-from splitbrain.protocols.consensus.raft.state import Role, TransferDue
+from splitbrain.protocols.consensus.raft.state import CANDIDATE, LEADER, TransferDue
 
 
 class Transferring(Replication):
@@ -26,7 +26,7 @@ class Transferring(Replication):
 
     def transfer_leadership(self, ctx: Context, asker: Asker, to: NodeId) -> None:
         """Start or reject a leadership transfer. The outcome is reported to ``asker``."""
-        if self.role is not Role.LEADER:
+        if self.role is not LEADER:
             answer(ctx, asker, fail(NOT_LEADER))
         elif self.transfer is not None:
             answer(ctx, asker, fail(f"leadership is being transferred to {self.transfer.to}"))
@@ -52,7 +52,7 @@ class Transferring(Replication):
     def receive_timeout_now(self, ctx: Context, src: NodeId, m: TimeoutNow) -> None:
         """Start an election immediately, skipping PreVote."""
         self.adopt_higher_term(ctx, m.term)
-        follower = self.role not in (Role.LEADER, Role.CANDIDATE)
+        follower = self.role not in (LEADER, CANDIDATE)
         if m.term == self.current_term and follower and self.configuration.is_voter(self.me):
             self.start_election(ctx, transfer=True)
 
