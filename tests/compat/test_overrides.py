@@ -508,11 +508,32 @@ print(*sorted(new for _, new in Mine.__clashing_names__))
     assert done.stdout.split() == [b"become_follower", b"become_leader"], done.stderr
 
 
-def test_a_new_parameter_may_have_a_former_name():
+def test_a_new_parameter_or_helper_may_have_a_former_name():
     class Rhythmic(RaftServer):
         beat: int = 3
 
-    assert notes(Rhythmic) == []
+        def matches(self):
+            return f"{self.beat} beats"
+
+        def become_leader(self, ctx):
+            ctx.observe(Note(self.matches()))
+            super().become_leader(ctx)
+
+    assert notes(Rhythmic) == ["3 beats"]
+
+
+def test_a_method_that_is_called_where_bundled_code_calls_it_overrides_with_a_warning():
+    with pytest.warns(UserWarning, match="Eager.is_up_to_date is treated as an override"):
+
+        class Eager(RaftServer):
+            def is_up_to_date(self, m):
+                return True
+
+            def receive_request_vote(self, ctx, src, m):
+                ctx.observe(Note(str(self.is_up_to_date(m))))
+                super().receive_request_vote(ctx, src, m)
+
+    assert sent(hear(server(1, kind=Eager), "n2", RequestVote(2, 0, 0))) == [VoteReply(2, True)]
 
 
 def test_current_names_run_no_compatibility_code():

@@ -13,9 +13,14 @@ import sys
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from splitbrain._compat.inspection import annotated_names, function_of, signature_of
+from splitbrain._compat.inspection import (
+    annotated_names,
+    attributes_of_self,
+    function_of,
+    signature_of,
+)
 from splitbrain._compat.keywords import translate_keywords
-from splitbrain._compat.name_clashes import declared_names, is_own_member
+from splitbrain._compat.name_clashes import accepts_calls_of, declared_names, is_own_member
 from splitbrain._compat.raft_bases import restore_raft_extensions
 
 _TABLE = "__former_names__"  # on a base class: the renames that it introduces
@@ -119,11 +124,13 @@ def _overrides_by_former_name(base: type, old: str, new: str, cls: type) -> bool
         return False
     if new in members:  # a bundled class has both only if the former name has been patched
         return _is_bundled(base) and not isinstance(members[new], _MethodAlias)
-    if callable(members[old]) or old not in annotated_names(base):
-        return True
-    # A parameter can override a property, but only shares its name with a former method.
-    bundled = next(one for one in cls.__mro__ if _is_bundled(one) and new in vars(one))
-    return not callable(getattr(bundled, new))
+    # New code may use a former name for a parameter, or for a helper with other arguments. An
+    # override that is merely wrong gets its alias, so that it fails instead of being ignored.
+    bundled = next((getattr(one, new) for one in cls.__mro__[::-1] if new in vars(one)), None)
+    is_used = old in annotated_names(base) or any(
+        old in attributes_of_self(member) for member in members.values()
+    )
+    return not is_used or accepts_calls_of(members[old], bundled)
 
 
 def _with_subclasses(cls: type) -> Iterator[type]:

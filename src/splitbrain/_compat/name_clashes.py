@@ -13,6 +13,7 @@ from __future__ import annotations
 import inspect
 import warnings
 from collections.abc import Collection, Sequence
+from types import FunctionType
 from typing import Any
 
 from splitbrain._compat.inspection import (
@@ -21,7 +22,6 @@ from splitbrain._compat.inspection import (
     base_methods_called,
     function_of,
     names_used,
-    signature_of,
 )
 
 
@@ -33,7 +33,7 @@ def is_own_member(
 ) -> bool:
     """Return whether the user's member ``name`` is unrelated to the bundled method of that name.
 
-    Warn if it is treated as unrelated although it may be meant as an override.
+    Warn if the code does not settle the question.
 
     Args:
         name: The current name of a bundled method, which one of ``user_classes`` also declares.
@@ -51,14 +51,14 @@ def is_own_member(
         return False
 
     members = [item for cls in user_classes for item in own_members(cls).items()]
-    is_called = any(name in names_used(one) for other, one in members if other != name)
-    fits = _accepts_calls_of(member, bundled)
+    callers = [other for other, one in members if other != name and name in names_used(one)]
+    fits = accepts_calls_of(member, bundled)
     former = {old for old, new in renames if new == name}
     if (
         (_events(member) and _events(member) != _events(bundled))
         or any(own_members(owner).get(old, member) is not member for old in former)
         or former & attributes_of_self(member)  # as an override, it would call itself forever
-        or (not fits and (is_called or name in annotated_names(owner)))
+        or (not fits and (callers or name in annotated_names(owner)))
     ):
         return True
 
@@ -68,17 +68,21 @@ def is_own_member(
     inherited = {used for _, one in members for used in _methods_used(one)} - declared
     if any(new in inherited for _, new in renames):
         return False  # the code works only with the current names
-    is_old_code = bool({old for old, _ in renames} & _methods_used(member) - declared - former)
-    if fits and not is_called and not is_old_code:
+    former_names = {old for old, _ in renames}
+    if fits and not callers and not former_names & _methods_used(member) - declared - former:
         return False  # if it were no override, nothing would call it
+    # Still undecided. A class that calls the method where bundled code does is probably new.
+    overrides = former_names.isdisjoint(declared | inherited) and any(
+        name in names_used(vars(cls).get(caller)) for caller in callers for cls in bundled_classes
+    )
     warnings.warn(
-        f"{owner.__name__}.{name} is not treated as an override of "
-        f"{bundled_classes[0].__name__}.{name}, because it may have been written before release "
-        f"0.4 introduced that name. If it is an override, call super().{name} in it or mark it "
-        "with @typing.override; otherwise rename it",
+        f"{owner.__name__}.{name} is {'treated' if overrides else 'not treated'} as an override of "
+        f"{bundled_classes[0].__name__}.{name}. This is a guess, because release 0.3 had no such "
+        f"method. If it is an override, call super().{name} in it or mark it with "
+        "@typing.override; otherwise rename it",
         stacklevel=1,
     )
-    return True
+    return not overrides
 
 
 def declared_names(cls: type) -> set[str]:
@@ -103,16 +107,18 @@ def _events(member: object) -> set[object]:
     return {*getattr(member, "__handles__", ())}
 
 
-def _accepts_calls_of(member: Any, bundled: object) -> bool:
+def accepts_calls_of(member: Any, bundled: object) -> bool:
+    """Return whether ``member`` could stand in for ``bundled``, by its number of arguments."""
     original, function = function_of(bundled), function_of(member)
     if isinstance(bundled, property) or original is None:
         return not inspect.isfunction(member)
     if not inspect.isfunction(member) or function is None:  # a classmethod or partialmethod, say
         return callable(member) or (hasattr(member, "__get__") and not isinstance(member, property))
-    parameters = signature_of(original).parameters.values()
-    keywords = {one.name: None for one in parameters if one.kind is one.KEYWORD_ONLY}
-    try:
-        signature_of(function).bind(*range(original.__code__.co_argcount), **keywords)
-    except TypeError:
-        return False
-    return True
+    return _required_arguments(function) <= original.__code__.co_argcount and (
+        _required_arguments(original) <= function.__code__.co_argcount
+        or bool(function.__code__.co_flags & inspect.CO_VARARGS)
+    )
+
+
+def _required_arguments(function: FunctionType) -> int:
+    return function.__code__.co_argcount - len(function.__defaults__ or ())
