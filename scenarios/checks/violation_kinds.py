@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from typing import Any
 from typing import TYPE_CHECKING
 
 from splitbrain.sim.check.result import Counterexample, Violated
@@ -42,6 +43,19 @@ def current_kind(kind: str) -> str:
     check, colon, rest = kind.partition(": ")
     rule, bracket, citation = rest.partition(" (")
     return f"{check}{colon}{current_rule_name(rule)}{bracket}{citation}"
+
+
+class SeedsByKind(dict[str, tuple[int, ...]]):
+    """Failing seeds by failure kind. A lookup may use the former name of a rule."""
+
+    def __getitem__(self, kind: str) -> tuple[int, ...]:
+        return super().__getitem__(current_kind(kind))
+
+    def __contains__(self, kind: object) -> bool:
+        return isinstance(kind, str) and super().__contains__(current_kind(kind))
+
+    def get(self, kind: str, default: Any = None) -> Any:
+        return super().get(current_kind(kind), default)
 
 
 def error_kind(error: BaseException) -> str:

@@ -22,7 +22,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code, require_importable_by_workers
 from splitbrain._api.loading import assignments, dotted, load_with
 from splitbrain._api.multi_run_results import BatchResult
-from splitbrain.scenarios.checks.violation_kinds import current_kind
+from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
@@ -78,7 +78,8 @@ class CampaignResult(BatchResult):
         for row in self.rows:
             for failure in row["failures"]:
                 seeds.setdefault(failure["kind"], {})[row["seed"]] = None
-        return {kind: tuple(seeds[kind]) for kind in sorted(seeds, key=lambda k: -len(seeds[k]))}
+        kinds = sorted(seeds, key=lambda kind: -len(seeds[kind]))
+        return SeedsByKind({current_kind(kind): tuple(seeds[kind]) for kind in kinds})
 
     def run(self, seed: int | None = None, *, out: str | Path | None = None) -> RunResult:
         """Run one seed again with the current code, and record its trace.
