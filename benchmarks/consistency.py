@@ -20,7 +20,7 @@ from typing import Any
 
 from benchmarks import Measurement
 from splitbrain.sim.check.consistency import check_consistency
-from splitbrain.sim.check.consistency_models import models_of
+from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.history import History, Operation
 
 REPLICAS = 5
@@ -110,7 +110,7 @@ def run(smoke: bool) -> list[Measurement]:
 
 def _rows(store: str, count: int) -> list[Measurement]:
     rows, given = [], history(store, count)
-    for name in models_of("operations"):
+    for name in models_for_history_kind("operations"):
         began = time.process_time()
         verdict = check_consistency(given, consistencies=[name])[name].verdict
         seconds, limit = time.process_time() - began, LIMIT_S.get(name, 10.0)

@@ -240,11 +240,11 @@ def _line(name: str, rows: list[Row]) -> str:
 
 def write_page(rows: Iterable[Row]) -> None:
     """Write the table between the markers of its documentation page."""
-    from splitbrain.sim.cluster.recorder import write_bytes
+    from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
     before, rest = DOCS.read_text(encoding="utf-8").split(BEGIN)
     text = f"{before}{BEGIN}\n\n{table(rows)}\n\n{END}{rest.split(END)[1]}"
-    write_bytes(DOCS, text.encode())
+    write_bytes_atomically(DOCS, text.encode())
 
 
 def main() -> int:

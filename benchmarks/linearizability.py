@@ -17,7 +17,13 @@ from statistics import median
 
 from benchmarks import Measurement
 from benchmarks.engine import bare
-from splitbrain.sim.check.linearizable import Budget, Model, analyse, model_for, unpartitioned
+from splitbrain.sim.check.linearizable import (
+    Budget,
+    Model,
+    analyse_history,
+    as_single_object_model,
+    select_model,
+)
 from splitbrain.sim.history import History, Operation, read_history
 
 SCALE = 2.0e6  # bare heapq events per second
@@ -80,7 +86,7 @@ def _seconds(work: Callable[[], object]) -> float:
 def _check_job(histories: list[tuple[History, Model | None, str]]) -> Callable[[], None]:
     def work() -> None:
         for history, model, verdict in histories:
-            found = analyse(history, model, DECIDE)
+            found = analyse_history(history, model, DECIDE)
             assert found.result.verdict == verdict, (history.source, found.result)
 
     return work
@@ -123,7 +129,7 @@ def _recorded(smoke: bool) -> dict[str, tuple[Callable[[], None], float | None]]
         if name.startswith("kv"):
             jobs[f"{stem}, by key"] = _check_job([(history, None, verdict)]), None
         if stem in PORCUPINE and not smoke:
-            whole = unpartitioned(model_for(history))
+            whole = as_single_object_model(select_model(history))
             jobs[f"{stem}, as one object"] = (
                 _check_job([(history, whole, verdict)]),
                 PORCUPINE[stem],

@@ -38,7 +38,7 @@ ONCE = "once"
 
 @dataclass
 class Call:
-    """An operation of a client, as `from_records` reads it."""
+    """An operation of a client, as `history_from_records` reads it."""
 
     id: int
     node: str
@@ -180,7 +180,7 @@ def cycles(count: int, directory: Path) -> CycleResults:
     from splitbrain.cli.cluster_start import start
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
     from splitbrain.sim.check.linearizable.checker import check
-    from splitbrain.sim.history.from_simulation import from_records
+    from splitbrain.sim.history.from_simulation import history_from_records
 
     cluster = PersistentCluster.create(directory / "cluster", 3)
     start(cluster)
@@ -201,7 +201,7 @@ def cycles(count: int, directory: Path) -> CycleResults:
     finally:
         clients.end()
         cluster.down()
-    verdict = check(from_records(found.history), "kv")
+    verdict = check(history_from_records(found.history), "kv")
     if verdict.verdict != "ok":
         found.wrong.append(verdict.why)
     return found

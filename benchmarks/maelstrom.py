@@ -21,10 +21,10 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.programs.external.guest import runtime_of
+from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.external.program import Program
 from splitbrain.sim.programs.external.selection import choose_runtime
-from splitbrain.sim.programs.program_files import trusting_programs
+from splitbrain.sim.programs.program_files import program_trust_scope
 
 EXAMPLES = Path(__file__).parents[1] / "examples" / "maelstrom"
 RELAY = """
@@ -43,13 +43,13 @@ while data := os.read(0, 1 << 16):
 def simulate(**fields: Any) -> RunResult:
     """Run five nodes."""
     common = {"name": "benchmark", "title": "Benchmark", "protocol": "maelstrom", "nodes": 5}
-    with trusting_programs():
+    with program_trust_scope():
         return run_scenario(from_value({**common, "link": {"latency": "200us"}, **fields}), 1)
 
 
 def speed(name: str, path: Path, workload: str, seconds: int, target: int = 0) -> Measurement:
     """Measure simulated seconds per CPU second of the simulator and the programs together."""
-    if not (runtime := choose_runtime(Program((str(path),)))).replayable:  # compiles a module
+    if not (runtime := choose_runtime(Program((str(path),)))).is_replayable:  # compiles a module
         return Measurement(name, 1, "× real time", note=str(runtime))
     broadcast = workload == "broadcast"
     load = {"clients": 5, "rate": "10/s"} if broadcast else {"clients": 10, "rate": "30/s"}
@@ -62,7 +62,8 @@ def speed(name: str, path: Path, workload: str, seconds: int, target: int = 0) -
     )
     ratio = result.end_us / SECOND / (sum(os.times()[:4]) - began)
     cluster = result.cluster
-    note = f"{runtime_of(cluster)}, {cluster.network.sent:,} messages, {result.verdict.verdict}"
+    runtime_name = runtime_used_by_run(cluster)
+    note = f"{runtime_name}, {cluster.network.sent:,} messages, {result.verdict.verdict}"
     goal, ok = (f"≥ {target}", ratio >= target) if target else ("", None)
     return Measurement(name, ratio, "× real time", target=goal, ok=ok, note=note)
 
@@ -72,7 +73,7 @@ def routing(folder: Path, duration: str) -> Measurement:
     (path := folder / "relay.py").write_text(RELAY, encoding="utf-8")
     began = time.process_time()
     result = simulate(parameters={"bin": str(path), "runtime": "real"}, duration=duration)
-    rate = result.cluster.delivered / (time.process_time() - began)
+    rate = result.cluster.delivered_count / (time.process_time() - began)
     return Measurement(
         "routing in real time", rate, "messages/s", target="≥ 30,000", ok=rate >= 3e4
     )

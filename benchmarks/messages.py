@@ -85,13 +85,13 @@ def on_splitbrain(until_us: int, seed: int, recorder: Callable[[], Recorder] | N
     link = LinkSpec(Uniform(LOW, HIGH), loss=LOSS)
     cluster = Cluster(seed=seed, topology=Topology.full_mesh(NODES, link))
     if recorder is not None:
-        cluster.record(recorder())
+        cluster.attach_recorder(recorder())
     for node in NODES:
         cluster.add(node, Asker(me=node, peers=tuple(n for n in NODES if n != node)))
     cluster.start()
     cluster.run_until(until_us)
     assert cluster.recorder is None or cluster.recorder.digest
-    return cluster.delivered
+    return cluster.delivered_count
 
 
 def on_processes(until_us: int, seed: int) -> int:

@@ -139,12 +139,12 @@ def cell(one: Any) -> str:
 
 def write_pages() -> None:
     """Write the tables between the markers of their documentation pages."""
-    from splitbrain.sim.cluster.recorder import write_bytes
+    from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
     for name, tables in (("seeded-bugs.md", list_tables()), ("benchmarks.md", results_table())):
         before, rest = (DOCS / name).read_text(encoding="utf-8").split(BEGIN)
         new = f"{before}{BEGIN}\n\n{tables}\n\n{END}{rest.split(END)[1]}"
-        write_bytes(DOCS / name, new.encode())
+        write_bytes_atomically(DOCS / name, new.encode())
 
 
 def main() -> int:

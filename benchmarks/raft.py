@@ -50,7 +50,7 @@ def messages(until_us: int, *, busy: bool = False, invariants: bool = False) -> 
         cluster.run_until(until_us)
         assert watched is None or watched.result().verdict == "ok"
 
-    return rate(1, work) * cluster.delivered
+    return rate(1, work) * cluster.delivered_count
 
 
 def library_chaos(count: int) -> float:

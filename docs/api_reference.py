@@ -48,17 +48,17 @@ ALIASES = ("Decided", "Picture", "Runs", "Shrunk")
 INTERNAL_BASES = ("Component", "SessionClient")
 """Base classes whose members users do not call."""
 INTERNAL_MEMBERS = {
-    "FieldError": ("under",),
-    "HistoryError": ("at", "within"),
-    "Model": ("history_variables", "timeouts_of", "traitors"),
+    "FieldError": ("with_path_prefix",),
+    "HistoryError": ("with_line", "with_path"),
+    "Model": ("history_variables", "max_timeouts_of", "traitors"),
     "Program": ("has_files", "file_changes", "check_parameters", "on_start"),
-    "ProtocolError": ("of_field",),
+    "ProtocolError": ("for_field",),
     "Rpc": ("incarnation", "pending"),
     "RunResult": ("more_files",),
     "Scenario": ("maker", "restarted"),
     "SequentialSpec": ("object_of",),
     "ServiceClient": ("callbacks", "finished", "on_start", "send"),
-    "TraceError": ("at",),
+    "TraceError": ("with_location",),
 }
 """Members that only splitbrain itself uses, by class."""
 LIST_HEADINGS = ("Args:", "Attributes:", "Raises:")

@@ -64,7 +64,9 @@ def protocol_sections() -> str:
     sections = []
     for name, protocol in sorted(PROTOCOLS.items()):
         spec = spec_of(protocol.cls)
-        defaults = {spec.standard_name(field): value for field, value in spec.params.items()}
+        defaults = {
+            spec.documented_parameter_name(field): value for field, value in spec.params.items()
+        }
         if is_dataclass(defaults.get("options")):
             defaults |= asdict(defaults["options"])
         formatted = {k.removesuffix("_us"): with_default(k, v) for k, v in defaults.items()}

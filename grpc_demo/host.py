@@ -22,7 +22,7 @@ from splitbrain.grpc_demo.recording import Recorder
 from splitbrain.grpc_demo.timers import PendingTimer, TimerSet
 from splitbrain.protocols.api import NodeId
 from splitbrain.protocols.client import Outcome
-from splitbrain.protocols.routing import accepts
+from splitbrain.protocols.routing import can_handle_message
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import (
     CancelTimer,
@@ -37,7 +37,7 @@ from splitbrain.protocols.step import (
     Start,
     durable_state,
     field_names,
-    flat,
+    flatten_snapshot,
     recovered,
     snapshot,
     step,
@@ -123,7 +123,9 @@ class Host:
 
     def deliver(self, src: NodeId, message: Any) -> bool:
         """Queue an incoming message; drop it and return False if the process has no handler."""
-        if type(message) not in self.spec.handlers and not accepts(self.process, message):
+        if type(message) not in self.spec.handlers and not can_handle_message(
+            self.process, message
+        ):
             self.unhandled += 1
             return False
         self._enqueue(Receive(src, message))
@@ -140,7 +142,7 @@ class Host:
         if type(operation) not in self.spec.operations:
             raise TypeError(
                 f"{type(self.process).__name__} has no operation {type(operation).__name__}; "
-                f"available operations: {self.spec.handled('operations')}"
+                f"available operations: {self.spec.format_handled_types('operations')}"
             )
         number = self._last_call + 1 if number is None else number
         self._last_call = max(self._last_call, number)
@@ -161,7 +163,7 @@ class Host:
 
         A field of a nested process is named ``<nested process>.<field>``.
         """
-        state = flat(self.process, snapshot(self.process))
+        state = flatten_snapshot(self.process, snapshot(self.process))
         return dict(zip(field_names(self.process), state, strict=True))
 
     # -- steps ----------------------------------------------------------------------------

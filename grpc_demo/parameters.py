@@ -44,7 +44,7 @@ def read_parameters(cls: type, written: Mapping[str, Any]) -> dict[str, Any]:
         spelled = field_name(key, {**known, **spec.aliases}) or key
         name = spec.aliases.get(spelled, spelled)
         if name not in known:
-            names = ", ".join(written_name(spec.standard_name(one)) for one in known)
+            names = ", ".join(written_name(spec.documented_parameter_name(one)) for one in known)
             raise ValueError(f"unknown parameter {key!r}; expected one of: {names}")
         if written_name(keys.setdefault(name, key)) != written_name(key):
             raise ValueError(f"{keys[name]} and {key} are two names of one parameter; give one")

@@ -37,15 +37,15 @@ import msgspec
 
 from splitbrain.grpc_demo.codec import Codec
 from splitbrain.grpc_demo.codec.class_discovery import class_named, names_in, value_class_named
-from splitbrain.protocols.canonical import encode, plain
-from splitbrain.protocols.clients.custom_commands import client_for
+from splitbrain.protocols.canonical import encode, to_json_data
+from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import (
     Effect,
     Event,
     durable_state,
     field_names,
-    flat,
+    flatten_snapshot,
     recovered,
     snapshot,
     step,
@@ -76,7 +76,7 @@ def state_digests(process: Any) -> dict[str, str]:
 
     A field of a nested process is named ``<nested process>.<field>``.
     """
-    values = zip(field_names(process), flat(process, snapshot(process)), strict=True)
+    values = zip(field_names(process), flatten_snapshot(process, snapshot(process)), strict=True)
     return {name: hashlib.blake2b(encode(v), digest_size=6).hexdigest() for name, v in values}
 
 
@@ -130,8 +130,8 @@ class Recorder:
             now_us=now_us,
             chosen=list(chosen),
             drawn=list(drawn),
-            event=plain(event),
-            effects=[plain(effect) for effect in effects],
+            event=to_json_data(event),
+            effects=[to_json_data(effect) for effect in effects],
             event_bytes=self._bytes(event),
             effects_bytes=self._bytes(effects),
             **self._state(),
@@ -249,7 +249,9 @@ def read(
                     f"{path}: unsupported schema {line['schema']!r}; expected {SCHEMA}"
                 )
             cls = process_class or class_named(line["process"])
-            cls = client_for(cls, tuple(map(value_class_named, line.get("commands", ()))))
+            cls = client_class_for_commands(
+                cls, tuple(map(value_class_named, line.get("commands", ())))
+            )
             codec = Codec.for_process(cls, *map(value_class_named, line.get("classes", ())))
             process = cls(**dict(_value(codec, line["parameters"])))
             stored = dict(_value(codec, line["stored"]))

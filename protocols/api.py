@@ -14,7 +14,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, Literal, TypeVar, dataclass_transform, overload
 
 from splitbrain.protocols.client import Outcome
-from splitbrain.protocols.spec import FieldDeclaration, ProtocolError, install
+from splitbrain.protocols.spec import FieldDeclaration, ProtocolError, make_process_class
 from splitbrain.protocols.value_class import value_class
 from splitbrain.protocols.values import MINUTE, MS, SECOND, US, Log, Map, NodeId, Signed, in_order
 
@@ -354,20 +354,20 @@ def process(cls: Any = None, /, *, clock: bool = False, client: type | None = No
             not take the required parameters.
     """
     if cls is None:
-        return lambda decorated: install(decorated, clock=clock, client=client)
-    return install(cls, clock=clock, client=client)
+        return lambda decorated: make_process_class(decorated, clock=clock, client=client)
+    return make_process_class(cls, clock=clock, client=client)
 
 
 def _handler_decorator(kind: str, types: tuple[type, ...]) -> Callable[[F], F]:
     if not types or not all(isinstance(t, type) for t in types):
         raise TypeError(f"@{kind} takes one or more classes, not {types!r}")
 
-    def mark(handler: F) -> F:
+    def mark_as_handler(handler: F) -> F:
         marks = getattr(handler, "__handles__", ())
         handler.__handles__ = (*marks, *((kind, t) for t in types))  # type: ignore[attr-defined]
         return handler
 
-    return mark
+    return mark_as_handler
 
 
 def on(*messages: type) -> Callable[[F], F]:

@@ -50,7 +50,7 @@ def is_value_class(cls: type) -> bool:
     return params is not None and bool(params.frozen)
 
 
-def why_mutable(value: object) -> str | None:
+def describe_mutability(value: object) -> str | None:
     """Return the reason why ``value`` is not allowed in a field or message, or None if it is.
 
     Allowed: None, bool, int, float, str, bytes, Enum, and tuples, frozensets, frozen
@@ -60,14 +60,16 @@ def why_mutable(value: object) -> str | None:
     return None if cls in LEAVES else MUTABILITY_CHECKS[cls](value)
 
 
-def _check_for(cls: type) -> Callable[[Any], str | None]:
+def _build_mutability_check(cls: type) -> Callable[[Any], str | None]:
     """Build the function that checks whether instances of a class are immutable."""
     if cls in LEAVES or issubclass(cls, Enum | range):
         return lambda value: None
     if issubclass(cls, tuple | frozenset):
-        return _first_problem
+        return _find_mutability_problem
     if issubclass(cls, Log):  # older entries were checked when they were appended
-        return lambda log: why_mutable(log[log.last_index]) if log.last_index >= log.first else None
+        return lambda log: (
+            describe_mutability(log[log.last_index]) if log.last_index >= log.first else None
+        )
     if issubclass(cls, Map):  # keys are hashable; values were checked as fields or messages
         return lambda value: None
     if is_value_class(cls):
@@ -82,11 +84,11 @@ def _check_for(cls: type) -> Callable[[Any], str | None]:
     return lambda value: problem
 
 
-MUTABILITY_CHECKS = PerType(_check_for)
-"""`why_mutable` by type, for hot paths."""
+MUTABILITY_CHECKS = PerType(_build_mutability_check)
+"""`describe_mutability` by type, for hot paths."""
 
 
-def _first_problem(values: Any) -> str | None:
+def _find_mutability_problem(values: Any) -> str | None:
     for value in values:
         if type(value) not in LEAVES:
             problem: str | None = MUTABILITY_CHECKS[type(value)](value)
@@ -95,7 +97,7 @@ def _first_problem(values: Any) -> str | None:
     return None
 
 
-def shallow_immutable(cls: type) -> bool:
+def is_shallowly_immutable(cls: type) -> bool:
     """Return whether ``cls`` is an immutable type, without checking the values it contains."""
     if cls in LEAVES or issubclass(cls, Enum | tuple | frozenset | Log | Map | range):
         return True
@@ -105,7 +107,7 @@ def shallow_immutable(cls: type) -> bool:
 def encode(value: object) -> bytes:
     """Return the canonical encoding of ``value``. Raise TypeError for an unsupported type."""
     out: list[bytes] = []
-    _encode(value, out.append)
+    _write_encoding(value, out.append)
     return b"".join(out)
 
 
@@ -114,21 +116,21 @@ def digest(value: object) -> str:
     return hashlib.blake2b(encode(value), digest_size=16).hexdigest()
 
 
-def _encode(value: object, put: Callable[[bytes], object]) -> None:
+def _write_encoding(value: object, put: Callable[[bytes], object]) -> None:
     encoder = _ENCODERS.get(type(value))
     if encoder is None:
-        encoder = _ENCODERS[type(value)] = _encoder_for(value)
+        encoder = _ENCODERS[type(value)] = _build_encoder(value)
     encoder(value, put)
 
 
-def _length_prefixed(tag: bytes, data: bytes) -> bytes:
+def _encode_length_prefixed(tag: bytes, data: bytes) -> bytes:
     return b"%b%d:%b" % (tag, len(data), data)
 
 
-def _encode_all(tag: bytes, values: Any, put: Callable[[bytes], object]) -> None:
+def _encode_sequence(tag: bytes, values: Any, put: Callable[[bytes], object]) -> None:
     put(tag)
     for value in values:
-        _encode(value, put)
+        _write_encoding(value, put)
     put(b")")
 
 
@@ -152,29 +154,31 @@ _ENCODERS: dict[type, Callable[[Any, Callable[[bytes], object]], object]] = {
     bool: lambda v, put: put(b"t" if v else b"f"),
     int: lambda v, put: put(b"i%d;" % v),
     float: lambda v, put: put(b"d%b;" % v.hex().encode()),
-    str: lambda v, put: put(_length_prefixed(b"s", v.encode("utf-8", "surrogatepass"))),
-    bytes: lambda v, put: put(_length_prefixed(b"b", v)),
-    tuple: lambda v, put: _encode_all(b"T(", v, put),
-    range: lambda v, put: _encode_all(b"R(", (v.start, v.stop, v.step), put),
+    str: lambda v, put: put(_encode_length_prefixed(b"s", v.encode("utf-8", "surrogatepass"))),
+    bytes: lambda v, put: put(_encode_length_prefixed(b"b", v)),
+    tuple: lambda v, put: _encode_sequence(b"T(", v, put),
+    range: lambda v, put: _encode_sequence(b"R(", (v.start, v.stop, v.step), put),
     frozenset: _encode_set,
     Map: _encode_map,
-    Log: lambda v, put: _encode_all(b"L%d(" % v.first, v, put),
+    Log: lambda v, put: _encode_sequence(b"L%d(" % v.first, v, put),
 }
 
 
-def _encoder_for(value: object) -> Callable[[Any, Callable[[bytes], object]], object]:
+def _build_encoder(value: object) -> Callable[[Any, Callable[[bytes], object]], object]:
     cls = type(value)
     if isinstance(value, Enum):
         name = cls.__qualname__
-        return lambda v, put: put(_length_prefixed(b"e", f"{name}.{v.name}".encode()))
+        return lambda v, put: put(_encode_length_prefixed(b"e", f"{name}.{v.name}".encode()))
     if is_value_class(cls):
-        head = _length_prefixed(b"c", cls.__qualname__.encode()) + b"("
+        head = _encode_length_prefixed(b"c", cls.__qualname__.encode()) + b"("
         names = [f.name for f in dataclasses.fields(cls)]  # type: ignore[arg-type]
-        return lambda v, put: _encode_all(head, [getattr(v, n) for n in names], put)
-    raise TypeError(f"cannot encode {value!r}: {why_mutable(value) or 'unknown kind of value'}")
+        return lambda v, put: _encode_sequence(head, [getattr(v, n) for n in names], put)
+    raise TypeError(
+        f"cannot encode {value!r}: {describe_mutability(value) or 'unknown kind of value'}"
+    )
 
 
-def plain(value: object) -> Any:
+def to_json_data(value: object) -> Any:
     """Convert a value to JSON data for traces. A dataclass becomes ``{"$": name, …}``."""
     cls = type(value)
     return value if cls in JSON_SCALARS else _PLAIN[cls](value)
@@ -183,27 +187,27 @@ def plain(value: object) -> Any:
 _DELTA_MARKERS = frozenset({"~set", "~fields", "~from", "~entries"})
 
 
-def plain_key(key: object) -> str:
+def to_json_key(key: object) -> str:
     """Convert a Map key to text, quoting one that readers would take for a state delta's marker."""
     text = str(key)
     return repr(text) if text in _DELTA_MARKERS else text
 
 
-def plain_list(values: Any) -> list[Any]:
-    """Apply `plain` to each element of a sequence."""
+def to_json_list(values: Any) -> list[Any]:
+    """Apply `to_json_data` to each element of a sequence."""
     return [x if type(x) in JSON_SCALARS else _PLAIN[type(x)](x) for x in values] if values else []
 
 
-def _refuse_class(value: Any) -> Any:
+def _raise_expected_instance(value: Any) -> Any:
     name = value.__name__
     raise TypeError(f"expected an instance, but {name} is a class: write {name}(…)")
 
 
-def _plain_for(cls: type) -> Callable[[Any], Any]:
+def _build_json_converter(cls: type) -> Callable[[Any], Any]:
     if issubclass(cls, Enum):
         return lambda v: v.name.lower()
     if issubclass(cls, type):
-        return _refuse_class
+        return _raise_expected_instance
     if not is_value_class(cls):
         raise TypeError(
             f"{cls.__name__} cannot be shown in a trace: it is not a value class (frozen dataclass)"
@@ -220,14 +224,14 @@ def _plain_for(cls: type) -> Callable[[Any], Any]:
 
 
 _PLAIN = PerType(
-    _plain_for,
+    _build_json_converter,
     {
         float: lambda v: v if isfinite(v) else str(v),
         bytes: bytes.hex,
-        tuple: plain_list,
-        Log: lambda v: {"first": v.first, "entries": plain_list(v)},
-        Map: lambda v: {plain_key(k): plain(x) for k, x in v.items()},
-        frozenset: lambda v: plain_list(sorted(v, key=encode)),
+        tuple: to_json_list,
+        Log: lambda v: {"first": v.first, "entries": to_json_list(v)},
+        Map: lambda v: {to_json_key(k): to_json_data(x) for k, x in v.items()},
+        frozenset: lambda v: to_json_list(sorted(v, key=encode)),
         range: lambda v: [v.start, v.stop, v.step],
     },
 )

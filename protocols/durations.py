@@ -25,7 +25,7 @@ PATTERN = "(?=[0-9])" + "".join(rf"(?:({NUMBER})\s*(?:{units})\s*)?" for units i
 _DURATION = re.compile(rf"\s*{PATTERN}")
 
 
-def exact_us(text: str) -> Fraction | None:
+def parse_fractional_us(text: str) -> Fraction | None:
     """Parse a duration into possibly fractional microseconds. Return None if it is malformed."""
     match = _DURATION.fullmatch(text)
     if match is None:

@@ -34,25 +34,25 @@ class HashTrie(Generic[K, V]):
 
     def __init__(self, items: Mapping[K, V] | Iterable[tuple[K, V]] = ()) -> None:
         entries = dict(items)
-        self._root: Any = _split(entries, 0)
+        self._root: Any = _split_leaf_if_full(entries, 0)
         self._size = len(entries)
         self._hash: int | None = None
 
     def set(self, key: K, value: V) -> HashTrie[K, V]:
         """Return a copy with ``key`` set to ``value``."""
         root = self._root
-        leaf = (root if type(root) is dict else _leaf_of(root, key)).copy()
+        leaf = (root if type(root) is dict else _find_leaf(root, key)).copy()
         size = self._size + (key not in leaf)
         leaf[key] = value
         if type(root) is dict and size <= MAX_DICT_ENTRIES:
-            return _trie(leaf, size)
-        return _trie(_with_leaf(root, hash(key), 0, leaf), size)
+            return _trie_from_root(leaf, size)
+        return _trie_from_root(_copy_with_leaf(root, hash(key), 0, leaf), size)
 
     def delete(self, key: K) -> HashTrie[K, V]:
         """Return a copy without ``key``; raise KeyError if it is absent."""
-        leaf = _leaf_of(self._root, key).copy()
+        leaf = _find_leaf(self._root, key).copy()
         del leaf[key]
-        return _trie(_with_leaf(self._root, hash(key), 0, leaf), self._size - 1)
+        return _trie_from_root(_copy_with_leaf(self._root, hash(key), 0, leaf), self._size - 1)
 
     def update(self, other: HashTrie[K, V]) -> HashTrie[K, V]:
         """Return a copy with the entries of ``other`` added or replaced."""
@@ -66,31 +66,31 @@ class HashTrie(Generic[K, V]):
     def get(self, key: K, default: Any = None) -> Any:
         """Return the value of ``key``, or ``default`` if it is absent."""
         root = self._root
-        return (root if type(root) is dict else _leaf_of(root, key)).get(key, default)
+        return (root if type(root) is dict else _find_leaf(root, key)).get(key, default)
 
     def items(self) -> Iterable[tuple[K, V]]:
         """Return the key-value pairs in arbitrary order."""
-        return _merged(self._root).items()
+        return _collect_entries(self._root).items()
 
     def __getitem__(self, key: K) -> V:
         root = self._root
-        value: V = (root if type(root) is dict else _leaf_of(root, key))[key]
+        value: V = (root if type(root) is dict else _find_leaf(root, key))[key]
         return value
 
     def __contains__(self, key: object) -> bool:
         root = self._root
-        return key in (root if type(root) is dict else _leaf_of(root, key))
+        return key in (root if type(root) is dict else _find_leaf(root, key))
 
     def __len__(self) -> int:
         return self._size
 
     def __iter__(self) -> Iterator[K]:
-        return iter(_merged(self._root))
+        return iter(_collect_entries(self._root))
 
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, HashTrie):
             return NotImplemented
-        return self._size == other._size and _equal(self._root, other._root)
+        return self._size == other._size and _have_equal_entries(self._root, other._root)
 
     def __hash__(self) -> int:
         if self._hash is None:
@@ -98,19 +98,19 @@ class HashTrie(Generic[K, V]):
         return self._hash
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return HashTrie, (_merged(self._root),)  # string hashes differ between processes
+        return HashTrie, (_collect_entries(self._root),)  # string hashes differ between processes
 
     def __repr__(self) -> str:
-        return f"HashTrie({_merged(self._root)!r})"
+        return f"HashTrie({_collect_entries(self._root)!r})"
 
 
-def _trie(root: Any, size: int) -> HashTrie[Any, Any]:
+def _trie_from_root(root: Any, size: int) -> HashTrie[Any, Any]:
     trie: HashTrie[Any, Any] = object.__new__(HashTrie)
     trie._root, trie._size, trie._hash = root, size, None
     return trie
 
 
-def _leaf_of(node: Any, key: object) -> Any:
+def _find_leaf(node: Any, key: object) -> Any:
     hashed = hash(key)
     while type(node) is list:
         node = node[hashed & _MASK]
@@ -118,39 +118,41 @@ def _leaf_of(node: Any, key: object) -> Any:
     return node
 
 
-def _with_leaf(node: Any, hashed: int, shift: int, leaf: dict[Any, Any]) -> Any:
+def _copy_with_leaf(node: Any, hashed: int, shift: int, leaf: dict[Any, Any]) -> Any:
     if type(node) is dict:
-        return _split(leaf, shift)
+        return _split_leaf_if_full(leaf, shift)
     slot = hashed >> shift & _MASK
     children = node.copy()
-    children[slot] = _with_leaf(node[slot], hashed, shift + _BITS, leaf)
+    children[slot] = _copy_with_leaf(node[slot], hashed, shift + _BITS, leaf)
     return children
 
 
-def _split(leaf: dict[Any, Any], shift: int) -> Any:
+def _split_leaf_if_full(leaf: dict[Any, Any], shift: int) -> Any:
     if len(leaf) <= MAX_DICT_ENTRIES or shift >= _HASH_BITS:  # equal hashes cannot be separated
         return leaf
     children: list[dict[Any, Any]] = [{} for _ in range(_MASK + 1)]
     for key, value in leaf.items():
         children[hash(key) >> shift & _MASK][key] = value
-    return [_split(child, shift + _BITS) for child in children]
+    return [_split_leaf_if_full(child, shift + _BITS) for child in children]
 
 
-def _merged(node: Any) -> dict[Any, Any]:
+def _collect_entries(node: Any) -> dict[Any, Any]:
     if type(node) is dict:
         return node
     entries: dict[Any, Any] = {}
     for child in node:
-        entries.update(_merged(child))
+        entries.update(_collect_entries(child))
     return entries
 
 
-def _equal(one: Any, other: Any) -> bool:
+def _have_equal_entries(one: Any, other: Any) -> bool:
     if one is other:
         return True
     if type(one) is list and type(other) is list:
-        return all(map(_equal, one, other))
-    return _merged(one) == _merged(other)  # deletion never merges leaves, so shapes may differ
+        return all(map(_have_equal_entries, one, other))
+    return _collect_entries(one) == _collect_entries(
+        other
+    )  # deletion never merges leaves, so shapes may differ
 
 
 if TYPE_CHECKING:

@@ -80,7 +80,7 @@ def field_names(process: Any) -> tuple[str, ...]:
     return tuple(names)
 
 
-def flat(process: Any, state: Snapshot) -> tuple[object, ...]:
+def flatten_snapshot(process: Any, state: Snapshot) -> tuple[object, ...]:
     """Flatten a snapshot into one value per name in :func:`field_names`."""
     spec = spec_of(type(process))
     if not spec.inner:
@@ -88,14 +88,14 @@ def flat(process: Any, state: Snapshot) -> tuple[object, ...]:
     n = len(spec.fields)
     values = list(state[:n])
     for part, owned in zip(spec.inner, state[n:], strict=True):
-        values += flat(getattr(process, part), cast(Snapshot, owned))
+        values += flatten_snapshot(getattr(process, part), cast(Snapshot, owned))
     return tuple(values)
 
 
-def check_declared(process: Any) -> None:
+def check_attributes_declared(process: Any) -> None:
     """Raise ProtocolError if a handler gave the process an attribute that isn't declared."""
     spec = spec_of(type(process))
-    if not spec.as_declared(process):
+    if not spec.has_declared_attribute_count(process):
         declared = {*spec.params, *spec.defaults}
         extra = [name for name in process.__dict__ if name not in declared]
         if not extra:
@@ -105,16 +105,16 @@ def check_declared(process: Any) -> None:
                 "handlers may reassign state fields but must not delete them"
             )
         fix = f"add `{extra[0]}: … = volatile(…)` or durable(…) to the class"
-        raise ProtocolError.of_field(spec.cls, extra[0], f" is not declared; {fix}")
+        raise ProtocolError.for_field(spec.cls, extra[0], f" is not declared; {fix}")
     for part in spec.inner:
-        check_declared(getattr(process, part))
+        check_attributes_declared(getattr(process, part))
 
 
-def check_change(process: Any, before: Snapshot, after: Snapshot) -> None:
+def check_new_values_immutable(process: Any, before: Snapshot, after: Snapshot) -> None:
     """Raise ProtocolError if a value that changed between the snapshots is mutable."""
-    old, new = flat(process, before), flat(process, after)
+    old, new = flatten_snapshot(process, before), flatten_snapshot(process, after)
     for name, was, value in zip(field_names(process), old, new, strict=True):
         if value is not was:
-            problem = canonical.why_mutable(value)
+            problem = canonical.describe_mutability(value)
             if problem:
-                raise ProtocolError.of_field(type(process), name, f" = {value!r}: {problem}")
+                raise ProtocolError.for_field(type(process), name, f" = {value!r}: {problem}")

@@ -8,7 +8,7 @@ from splitbrain.protocols.api import Inner, NodeId
 from splitbrain.protocols.spec import ProtocolError, spec_of
 
 
-def route(process: Any, src: NodeId, message: Any) -> tuple[str | None, Any]:
+def find_inner_receiver(process: Any, src: NodeId, message: Any) -> tuple[str | None, Any]:
     """Return the field of the receiving inner process (None for ``process``) and its message.
 
     An envelope selects the field of the same name. Otherwise the message's class decides, so that
@@ -24,7 +24,7 @@ def route(process: Any, src: NodeId, message: Any) -> tuple[str | None, Any]:
         content = content.value
     if type(content) in spec.handlers:
         return None, content
-    parts = [part for part in spec.inner if accepts(getattr(process, part), content)]
+    parts = [part for part in spec.inner if can_handle_message(getattr(process, part), content)]
     if len(parts) > 1:
         clients = [part for part in parts if _is_client_of(getattr(process, part), src)]
         if len(clients) != 1:
@@ -51,9 +51,9 @@ def has_full_address(message: Any) -> bool:
     return hasattr(message, "_fully_addressed")
 
 
-def accepts(process: Any, message: object) -> bool:
+def can_handle_message(process: Any, message: object) -> bool:
     """Return whether ``message`` is an envelope, or has a handler in or below ``process``."""
     spec = spec_of(type(process))
     if type(message) is Inner or type(message) in spec.handlers:
         return True
-    return any(accepts(getattr(process, part), message) for part in spec.inner)
+    return any(can_handle_message(getattr(process, part), message) for part in spec.inner)

@@ -44,7 +44,7 @@ class ProtocolError(Exception):
     field: tuple[type, str] | None = None
 
     @classmethod
-    def of_field(cls, owner: type, name: str, wrong: str) -> ProtocolError:
+    def for_field(cls, owner: type, name: str, wrong: str) -> ProtocolError:
         """Create an error about the field ``name`` of the process class ``owner``.
 
         The message is ``Class.field`` followed by ``wrong``, which describes the problem.
@@ -74,7 +74,7 @@ class Spec:
         self.cls = cls
         self.clock = clock
         self.client = client
-        self.declared = declared = _declarations(cls)
+        self.declared = declared = _collect_field_declarations(cls)
         self.params: dict[str, Any] = {
             n: d for n, d in declared.items() if not isinstance(d, FieldDeclaration)
         }
@@ -87,20 +87,20 @@ class Spec:
         self.defaults = {n: declared[n].default for n in kinds}
         self.initial_fields = tuple(self.defaults[name] for name in self.fields)
         self.size = len(declared)
-        self.read_fields = _reader(self.fields)
-        self.write_fields = _writer(self.fields)
-        self.write_all = _writer((*self.params, *self.fields))
+        self.read_fields = _compile_field_reader(self.fields)
+        self.write_fields = _compile_field_writer(self.fields)
+        self.write_all = _compile_field_writer((*self.params, *self.fields))
         for name in (*self.fields, *self.inner):  # from now on, only instances have them
             if name in cls.__dict__:
                 delattr(cls, name)
         former_names.link(cls)
         self.patches = former_names.PatchWatcher(cls)
-        tables = _handler_tables(cls)
+        tables = _build_handler_tables(cls)
         self.handlers: dict[type, Callable[..., None]] = tables["on"]
         self.timers: dict[type, Callable[..., None]] = tables["on_timer"]
         self.operations: dict[type, Callable[..., None]] = tables["on_operation"]
         self.observations: dict[type, Callable[..., None]] = tables["on_observation"]
-        self.validate_every_step = bool(self.inner)  # `_scan` may set it, too
+        self.validate_every_step = bool(self.inner)  # `_scan_attribute_assignments` may set it, too
         self._few = 1 < self.size <= 30 and not any(
             getattr(b, "__slots__", ()) for b in cls.__mro__
         )
@@ -118,12 +118,12 @@ class Spec:
         if start := getattr(self.cls, "on_start", None):
             calls.append((start, "self, ctx"))
         for handler, given in calls:
-            if signature_error := _signature_error(handler, given):
+            if signature_error := _describe_signature_error(handler, given):
                 raise TypeError(f"{self.cls.__name__}.{handler.__name__} {signature_error}")
-        self._scan()
+        self._scan_attribute_assignments()
         self._handlers_fit = True
 
-    def _scan(self) -> None:
+    def _scan_attribute_assignments(self) -> None:
         """Scan the methods' bytecode for attribute assignments that need checking at run time.
 
         If a method may assign an undeclared attribute, every step is validated. If it may assign a
@@ -134,15 +134,18 @@ class Spec:
             name
             for base in self.cls.__mro__
             for member in vars(base).values()
-            if isinstance(member, FunctionType) and member is not _init  # ours, not the user's
-            for name in _attributes_set(member.__code__)
+            if isinstance(member, FunctionType)
+            and member is not _init_process  # ours, not the user's
+            for name in _assigned_attribute_names(member.__code__)
         }
         self.validate_every_step |= not set_somewhere <= self.declared.keys()
         if names := tuple(name for name in self.params if name in set_somewhere):
             for table in (self.handlers, self.timers, self.operations, self.observations):
-                table.update({what: _guarded(one, names) for what, one in table.items()})
+                table.update(
+                    {what: _guard_parameter_writes(one, names) for what, one in table.items()}
+                )
 
-    def as_declared(self, process: Any) -> bool:
+    def has_declared_attribute_count(self, process: Any) -> bool:
         """Return whether the process has exactly as many attributes as its class declares.
 
         CPython creates the ``__dict__`` of an object with up to 30 attributes lazily, and on 3.11
@@ -153,20 +156,20 @@ class Spec:
             return True
         return len(process.__dict__) == self.size
 
-    def standard_name(self, parameter: str) -> str:
+    def documented_parameter_name(self, parameter: str) -> str:
         """Return the name that messages and the manual use for a parameter's field."""
         return next((a for a, field in self.aliases.items() if field == parameter), parameter)
 
-    def handled(self, kind: str) -> str:
+    def format_handled_types(self, kind: str) -> str:
         """Return the names of the classes in one handler table, for error messages."""
         table: dict[type, Any] = getattr(self, kind)
         return ", ".join(sorted(t.__name__ for t in table)) or "none"
 
 
-def install(cls: Any, *, clock: bool, client: type | None) -> Any:
+def make_process_class(cls: Any, *, clock: bool, client: type | None) -> Any:
     """Make ``cls`` a process class: called by the ``@process`` decorator."""
     if client is not None:
-        _check_client(cls, client)
+        _check_client_class(cls, client)
     if _RESERVED in cls.__dict__:  # a subclass of a process, installed when it was defined
         spec = cls.__dict__[_RESERVED]
         spec.clock |= clock
@@ -180,17 +183,17 @@ def install(cls: Any, *, clock: bool, client: type | None) -> Any:
         client=client or next(clients, None),
     )
     setattr(cls, _RESERVED, spec)
-    cls.__init__ = _init
-    cls.__repr__ = _repr
+    cls.__init__ = _init_process
+    cls.__repr__ = _repr_process
     cls.__init_subclass__ = classmethod(_init_subclass)
     return cls
 
 
 def _init_subclass(cls: type, /, **kwargs: Any) -> None:
-    install(cls, clock=False, client=None)
+    make_process_class(cls, clock=False, client=None)
 
 
-def _check_client(cls: type, client: type) -> None:
+def _check_client_class(cls: type, client: type) -> None:
     """Raise TypeError unless ``client`` can be built from ``me``, ``servers`` and ``options``."""
     decorator = f"@process(client=…) of {cls.__name__}"
     if not isinstance(client, type):
@@ -220,7 +223,7 @@ def spec_of(cls: type) -> Spec:
     return spec
 
 
-def _declarations(cls: type) -> dict[str, Any]:
+def _collect_field_declarations(cls: type) -> dict[str, Any]:
     """Collect the field declarations of a process class, base classes first.
 
     Each field name maps to its ``FieldDeclaration``, its default value, or ``_MISSING`` if it has
@@ -268,7 +271,7 @@ def _parameter_aliases(cls: type, declared: dict[str, Any]) -> dict[str, str]:
     }
 
 
-def _handler_tables(cls: type) -> dict[str, dict[type, Callable[..., None]]]:
+def _build_handler_tables(cls: type) -> dict[str, dict[type, Callable[..., None]]]:
     names: dict[tuple[str, type], str] = {}
     for base in reversed(cls.__mro__):
         for name, member in vars(base).items():
@@ -281,7 +284,7 @@ def _handler_tables(cls: type) -> dict[str, dict[type, Callable[..., None]]]:
     return tables
 
 
-def _attributes_set(code: CodeType) -> Iterator[str]:
+def _assigned_attribute_names(code: CodeType) -> Iterator[str]:
     """Yield the names of all attributes that ``code`` assigns. This is much faster than `dis`."""
     number = 0
     for operation, given in zip(code.co_code[::2], code.co_code[1::2], strict=True):
@@ -292,27 +295,29 @@ def _attributes_set(code: CodeType) -> Iterator[str]:
             number = 0
 
 
-def _guarded(handler: Callable[..., None], names: tuple[str, ...]) -> Callable[..., None]:
+def _guard_parameter_writes(
+    handler: Callable[..., None], names: tuple[str, ...]
+) -> Callable[..., None]:
     """Wrap a handler to warn or raise if it reassigns one of the named parameters."""
-    read = _reader(names)
+    read = _compile_field_reader(names)
 
     @wraps(handler)
-    def handle(process: Any, *given: Any) -> None:
+    def guarded_handler(process: Any, *given: Any) -> None:
         before = read(process)
         handler(process, *given)
         for name, was, now in zip(names, before, read(process), strict=True):
             if now is not was:
                 fix = f"add `{name}: … = volatile(…)` or durable(…) to the class"
                 wrong = f" is a parameter, fixed for the run, and a handler changed it; {fix}"
-                error = ProtocolError.of_field(type(process), name, wrong)
+                error = ProtocolError.for_field(type(process), name, wrong)
                 if STRICT_PARAMETERS.get():
                     raise error
                 warnings.warn(str(error), stacklevel=1)
 
-    return handle
+    return guarded_handler
 
 
-def _signature_error(handler: Callable[..., Any], given: str) -> str:
+def _describe_signature_error(handler: Callable[..., Any], given: str) -> str:
     """Return an error message if a handler's signature does not accept the ``given`` arguments.
 
     Return an empty string if the signature is valid.
@@ -331,13 +336,13 @@ def _signature_error(handler: Callable[..., Any], given: str) -> str:
     return ""
 
 
-def _reader(fields: tuple[str, ...]) -> Callable[[Any], tuple[object, ...]]:
+def _compile_field_reader(fields: tuple[str, ...]) -> Callable[[Any], tuple[object, ...]]:
     parts = "".join(f"p.{name}, " for name in fields)
     function: Callable[[Any], tuple[object, ...]] = eval(f"lambda p: ({parts})")
     return function
 
 
-def _writer(fields: tuple[str, ...]) -> Callable[[Any, tuple[object, ...]], None]:
+def _compile_field_writer(fields: tuple[str, ...]) -> Callable[[Any, tuple[object, ...]], None]:
     targets = "".join(f"p.{name}, " for name in fields)
     scope: dict[str, Any] = {}
     exec(f"def write(p, values):\n    {f'({targets}) = values' if fields else 'pass'}", scope)
@@ -345,7 +350,7 @@ def _writer(fields: tuple[str, ...]) -> Callable[[Any, tuple[object, ...]], None
     return function
 
 
-def _init(self: Any, **given: Any) -> None:
+def _init_process(self: Any, **given: Any) -> None:
     spec = spec_of(type(self))
     spec.check_handlers()
     spec.patches.link_patches()
@@ -361,7 +366,7 @@ def _init(self: Any, **given: Any) -> None:
     if unknown:
         state = [n for n in unknown if n in spec.defaults]
         hint = f"; {', '.join(state)} is state, not a parameter" if state else ""
-        allowed = ", ".join(map(spec.standard_name, spec.params)) or "none"
+        allowed = ", ".join(map(spec.documented_parameter_name, spec.params)) or "none"
         raise TypeError(
             f"{spec.cls.__name__} has no parameter {', '.join(unknown)} (it takes: {allowed}){hint}"
         )
@@ -379,18 +384,18 @@ def _init(self: Any, **given: Any) -> None:
             part._embed_in(name)
 
 
-def _repr(self: Any) -> str:
+def _repr_process(self: Any) -> str:
     spec = spec_of(type(self))
     names = (name for name in (*spec.params, *spec.defaults) if hasattr(self, name))
     shown = ", ".join(f"{name}={getattr(self, name)!r}" for name in names)
     return f"{type(self).__name__}({shown})"
 
 
-def check_minimums(process: Any, **least: int) -> None:
+def check_parameter_minimums(process: Any, **least: int) -> None:
     """Raise ValueError if a parameter is below its minimum. None is always allowed."""
     for name, lowest in least.items():
         value = getattr(process, name)
         if value is not None and value < lowest:
             spec = getattr(process, _RESERVED, None)
-            shown = name if spec is None else spec.standard_name(name)
+            shown = name if spec is None else spec.documented_parameter_name(name)
             raise ValueError(f"{shown} {value} is invalid, expected: at least {lowest}")

@@ -16,18 +16,22 @@ from splitbrain.protocols import canonical
 from splitbrain.protocols.api import Context, Delay, Inner, ProtocolError, message
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.process_state import Snapshot as Snapshot
-from splitbrain.protocols.process_state import check_change as check_change
-from splitbrain.protocols.process_state import check_declared as check_declared
+from splitbrain.protocols.process_state import (
+    check_attributes_declared as check_attributes_declared,
+)
+from splitbrain.protocols.process_state import (
+    check_new_values_immutable as check_new_values_immutable,
+)
 from splitbrain.protocols.process_state import durable_state as durable_state
 from splitbrain.protocols.process_state import field_names as field_names
-from splitbrain.protocols.process_state import flat as flat
+from splitbrain.protocols.process_state import flatten_snapshot as flatten_snapshot
 from splitbrain.protocols.process_state import recovered as recovered
 from splitbrain.protocols.process_state import restore as restore
 from splitbrain.protocols.process_state import snapshot as snapshot
 from splitbrain.protocols.process_state import state_digest as state_digest
-from splitbrain.protocols.routing import has_full_address, route
+from splitbrain.protocols.routing import find_inner_receiver, has_full_address
 from splitbrain.protocols.spec import Spec, spec_of
-from splitbrain.protocols.values import NodeId, Signed, signed
+from splitbrain.protocols.values import NodeId, Signed, make_signed
 
 T = TypeVar("T")
 
@@ -212,7 +216,7 @@ class Recording(Context):
         self.effects.append(Observe(observation))
 
     def sign(self, value: T, /) -> Signed[T]:
-        return signed(self._me, value)
+        return make_signed(self._me, value)
 
     def now(self) -> int:
         if not self._clock:
@@ -237,10 +241,14 @@ class InnerContext(Context):
         self.outer_ctx.send(dst, message if addressed else Inner(self._part, message))
 
     @property
-    def path(self) -> str:
+    def dotted_field_path(self) -> str:
         """The fields that lead from the node's process to this one, joined by dots."""
         outer = self.outer_ctx
-        return f"{outer.path}.{self._part}" if isinstance(outer, InnerContext) else self._part
+        return (
+            f"{outer.dotted_field_path}.{self._part}"
+            if isinstance(outer, InnerContext)
+            else self._part
+        )
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
         self.outer_ctx.reply(operation, outcome)
@@ -288,35 +296,35 @@ def dispatch(process: Any, event: Event, ctx: Context) -> None:
         src = event.src  # type: ignore[union-attr]
         handler = spec.handlers.get(type(value))
         if handler is None or type(value) is Inner:
-            part, value = route(process, src, value)
+            part, value = find_inner_receiver(process, src, value)
             if part is not None:
-                return _dispatch_inner(process, part, Receive(src, value), ctx)
-            handler = _find(spec, spec.handlers, value, "message", "on")
+                return _dispatch_to_inner_process(process, part, Receive(src, value), ctx)
+            handler = _find_handler(spec, spec.handlers, value, "message", "on")
         handler(process, ctx, src, value)
     elif kind is Fire:
         value = event.timer  # type: ignore[union-attr]
         if type(value) is Inner:
-            return _dispatch_inner(process, value.part, Fire(value.value), ctx)
-        _find(spec, spec.timers, value, "timer", "on_timer")(process, ctx, value)
+            return _dispatch_to_inner_process(process, value.part, Fire(value.value), ctx)
+        _find_handler(spec, spec.timers, value, "timer", "on_timer")(process, ctx, value)
     elif kind is Start:
         start = getattr(process, "on_start", None)
         if start is not None:
             start(ctx)
         for part in spec.inner:
-            _dispatch_inner(process, part, event, ctx)
+            _dispatch_to_inner_process(process, part, event, ctx)
     else:
         value = event.operation  # type: ignore[union-attr]
-        handler = _find(spec, spec.operations, value, "operation", "on_operation")
+        handler = _find_handler(spec, spec.operations, value, "operation", "on_operation")
         handler(process, ctx, event.id, value)  # type: ignore[union-attr]
 
 
-def _dispatch_inner(outer: Any, part: str, event: Event, ctx: Context) -> None:
+def _dispatch_to_inner_process(outer: Any, part: str, event: Event, ctx: Context) -> None:
     if part not in spec_of(type(outer)).inner:
         raise ProtocolError(f"{type(outer).__name__} has no inner process {part!r}")
     dispatch(getattr(outer, part), event, InnerContext(outer, part, ctx))
 
 
-def _find(
+def _find_handler(
     spec: Spec,
     table: Mapping[type, Callable[..., None]],
     value: object,
@@ -378,16 +386,16 @@ def step(
         if spec.inner:
             before = snapshot(process)
             dispatch(process, event, ctx)
-            check_declared(process)
-            check_change(process, before, snapshot(process))
+            check_attributes_declared(process)
+            check_new_values_immutable(process, before, snapshot(process))
         else:
-            _step_without_inner(spec, process, event, ctx)
+            _step_without_inner_processes(spec, process, event, ctx)
     except ProtocolError as error:
         raise ProtocolError(f"{error} (in {type(process).__name__}, at {event!r})") from error
     return tuple(ctx.effects)
 
 
-def _step_without_inner(spec: Spec, process: Any, event: Event, ctx: Context) -> None:
+def _step_without_inner_processes(spec: Spec, process: Any, event: Event, ctx: Context) -> None:
     """Run a step of a process that has no inner processes (the fast path)."""
     before = spec.read_fields(process)
     handler = None
@@ -397,10 +405,10 @@ def _step_without_inner(spec: Spec, process: Any, event: Event, ctx: Context) ->
         dispatch(process, event, ctx)
     else:
         handler(process, ctx, event.src, event.message)  # type: ignore[union-attr]
-    if not spec.as_declared(process):
-        check_declared(process)
+    if not spec.has_declared_attribute_count(process):
+        check_attributes_declared(process)
     after = spec.read_fields(process)
     for was, now in zip(before, after):  # noqa: B905 (both have one value per field)
         if was is not now and type(now) not in canonical.LEAVES:
-            check_change(process, before, after)
+            check_new_values_immutable(process, before, after)
             break

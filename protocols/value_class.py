@@ -23,13 +23,15 @@ def value_class(cls: C) -> C:
     fields = dataclasses.fields(made)
     plain = all(f.init and not f.kw_only for f in fields)
     if plain and not has_init and not hasattr(made, "__post_init__"):
-        made.__init__ = _fast_init(made, fields)
+        made.__init__ = _generate_fast_init(made, fields)
     if not fields and not has_hash:  # most timers: the runtime looks them up all the time
         made.__hash__ = crc32(cls.__qualname__.encode()).__index__  # constant; no Python call
     return cast(C, made)
 
 
-def _fast_init(cls: type, fields: tuple[dataclasses.Field[Any], ...]) -> Callable[..., None]:
+def _generate_fast_init(
+    cls: type, fields: tuple[dataclasses.Field[Any], ...]
+) -> Callable[..., None]:
     """Generate an ``__init__`` that sets slots directly, twice as fast as the dataclass's own."""
     scope: dict[str, Any] = {"_MISSING": MISSING}
     params, lines = [], ["    pass"]

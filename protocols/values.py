@@ -80,7 +80,7 @@ class Log(Generic[T]):
             self.last_index = grown.last_index
 
     @classmethod
-    def _make(
+    def _from_chunks(
         cls, chunks: PersistentMap[int, tuple[T, ...]], tail: tuple[T, ...], first: int, last: int
     ) -> Log[T]:
         self = cls.__new__(cls)
@@ -96,13 +96,13 @@ class Log(Generic[T]):
         if type(entry) in _MUTABLE:
             _reject_mutable(entry)
         last = self.last_index + 1
-        tail = (*self._tail, entry) if self._tail else self._first_of_chunk(last, entry)
+        tail = (*self._tail, entry) if self._tail else self._new_chunk_with_entry(last, entry)
         if (last + 1) % _CHUNK:
-            return self._make(self._chunks, tail, self.first, last)
-        return self._make(self._chunks.set(last // _CHUNK, tail), (), self.first, last)
+            return self._from_chunks(self._chunks, tail, self.first, last)
+        return self._from_chunks(self._chunks.set(last // _CHUNK, tail), (), self.first, last)
 
     @staticmethod
-    def _first_of_chunk(index: int, entry: T) -> tuple[T, ...]:
+    def _new_chunk_with_entry(index: int, entry: T) -> tuple[T, ...]:
         # A log need not begin at a chunk border: pad, so that position in chunk = index % 32.
         return (*cast("tuple[T, ...]", (None,) * (index % _CHUNK)), entry)
 
@@ -116,14 +116,16 @@ class Log(Generic[T]):
             return self
         begin, chunks = self.last_index + 1, self._chunks
         if self._tail and len(self._tail) + len(items) < _CHUNK:  # the common case: they all fit
-            return self._make(chunks, self._tail + items, self.first, self.last_index + len(items))
+            return self._from_chunks(
+                chunks, self._tail + items, self.first, self.last_index + len(items)
+            )
         held = (*(self._tail or (None,) * (begin % _CHUNK)), *items)
         whole = len(held) // _CHUNK
         for number in range(whole):
             part = cast("tuple[T, ...]", held[number * _CHUNK : (number + 1) * _CHUNK])
             chunks = chunks.set(begin // _CHUNK + number, part)
         tail = cast("tuple[T, ...]", held[whole * _CHUNK :])
-        return self._make(chunks, tail, self.first, self.last_index + len(items))
+        return self._from_chunks(chunks, tail, self.first, self.last_index + len(items))
 
     @overload
     def __getitem__(self, index: int) -> T: ...
@@ -134,7 +136,7 @@ class Log(Generic[T]):
         if type(index) is slice:
             start = self.first if index.start is None else max(index.start, self.first)
             stop = self.last_index + 1 if index.stop is None else index.stop
-            return self._range(start, min(stop, self.last_index + 1))
+            return self._entries_in_range(start, min(stop, self.last_index + 1))
         last = self.last_index
         if not self.first <= index <= last:
             index_range = f"{self.first}..{last}" if len(self) else "nothing"
@@ -143,18 +145,18 @@ class Log(Generic[T]):
             return self._tail[index % _CHUNK]
         return self._chunks[index // _CHUNK][index % _CHUNK]
 
-    def _chunk(self, number: int) -> tuple[T, ...]:
+    def _get_chunk(self, number: int) -> tuple[T, ...]:
         chunk = self._chunks.get(number)
         return self._tail if chunk is None else chunk
 
-    def _range(self, start: int, stop: int) -> tuple[T, ...]:
+    def _entries_in_range(self, start: int, stop: int) -> tuple[T, ...]:
         tail_start = (self.last_index + 1) & -_CHUNK
         if tail_start <= start <= stop:
             return self._tail[start - tail_start : stop - tail_start]
         parts: list[T] = []
         while start < stop:
             number, offset = divmod(start, _CHUNK)
-            part = self._chunk(number)[offset : offset + stop - start]
+            part = self._get_chunk(number)[offset : offset + stop - start]
             parts.extend(part)
             start += len(part)
         return tuple(parts)
@@ -165,12 +167,12 @@ class Log(Generic[T]):
             return self
         index = max(index, self.first)
         number, offset = divmod(index, _CHUNK)
-        tail = self._chunk(number)[:offset]
+        tail = self._get_chunk(number)[:offset]
         chunks = self._chunks
         for later in range(number, self.last_index // _CHUNK + 1):
             if later in chunks:
                 chunks = chunks.delete(later)
-        return self._make(chunks, tail, self.first, index - 1)
+        return self._from_chunks(chunks, tail, self.first, index - 1)
 
     def discard(self, index: int) -> Log[T]:
         """Return the log without entry ``index`` and all before it (log compaction)."""
@@ -184,7 +186,7 @@ class Log(Generic[T]):
         chunks = self._chunks
         for number in range(self.first // _CHUNK, (index + 1) // _CHUNK):
             chunks = chunks.delete(number)
-        return self._make(chunks, self._tail, index + 1, self.last_index)
+        return self._from_chunks(chunks, self._tail, index + 1, self.last_index)
 
     def shared_prefix(self, other: Log[T]) -> int:
         """Return the last index of the prefix shared with ``other``, or ``first - 1`` if none.
@@ -194,13 +196,13 @@ class Log(Generic[T]):
         last = min(self.last_index, other.last_index)
         first = max(self.first, other.first)
         number = last // _CHUNK
-        while number >= first // _CHUNK and self._chunk(number) is not other._chunk(number):
+        while number >= first // _CHUNK and self._get_chunk(number) is not other._get_chunk(number):
             number -= 1
         begin = max(first, (number + 1) * _CHUNK)
         for number in range(begin // _CHUNK, last // _CHUNK + 1):
             low, high = max(begin, number * _CHUNK), min(last, number * _CHUNK + _CHUNK - 1)
             span = slice(low % _CHUNK, high % _CHUNK + 1)
-            mine, theirs = self._chunk(number)[span], other._chunk(number)[span]
+            mine, theirs = self._get_chunk(number)[span], other._get_chunk(number)[span]
             if mine != theirs:
                 return low + next(i for i, e in enumerate(mine) if e != theirs[i]) - 1
         return max(last, self.first - 1)
@@ -220,7 +222,7 @@ class Log(Generic[T]):
         return self.last_index - self.first + 1
 
     def __iter__(self) -> Iterator[T]:
-        return iter(self._range(self.first, self.last_index + 1))
+        return iter(self._entries_in_range(self.first, self.last_index + 1))
 
     def __eq__(self, other: object) -> bool:
         if self is other:
@@ -237,7 +239,7 @@ class Log(Generic[T]):
 
     def __repr__(self) -> str:
         head = ", ".join(
-            map(repr, self._range(self.first, min(self.first + 8, self.last_index + 1)))
+            map(repr, self._entries_in_range(self.first, min(self.first + 8, self.last_index + 1)))
         )
         more = f", … {len(self) - 8} more" if len(self) > 8 else ""
         numbered = f", first={self.first}" if self.first != 1 else ""
@@ -385,7 +387,7 @@ class Signed(Generic[T]):
         )
 
 
-def signed(by: NodeId | None, value: T) -> Signed[T]:
+def make_signed(by: NodeId | None, value: T) -> Signed[T]:
     """Create a value signed by node ``by``. For runtimes and tests; protocols use ``ctx.sign``."""
     if type(by) is not str:
         raise TypeError("ctx.sign() requires a process with the parameter `me`, its node id")

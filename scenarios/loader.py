@@ -277,5 +277,5 @@ def parse_scenario_plan(values: object, scenario: Scenario) -> Plan:
     try:
         return context.parse_faults(values)
     except FieldError as error:
-        errors = FieldErrors([error]).under("faults").errors
+        errors = FieldErrors([error]).with_path_prefix("faults").errors
         raise ScenarioError(_problems(errors, _IN_MEMORY, None)) from None

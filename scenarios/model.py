@@ -22,7 +22,9 @@ from splitbrain.sim.validation import thaw_data
 def failure_domains(topology: Topology) -> dict[str, dict[str, tuple[NodeId, ...]]]:
     """Return a topology's racks, zones and regions with their nodes, for use as fault targets."""
     return {
-        f"{kind}s": {name: topology.members(kind, name) for name in topology.domain_names(kind)}
+        f"{kind}s": {
+            name: topology.nodes_in_domain(kind, name) for name in topology.domain_names(kind)
+        }
         for kind in DOMAINS
     }
 

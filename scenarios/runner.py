@@ -54,7 +54,10 @@ def _fault_targets(scenario: Scenario) -> dict[str, Any]:
     """Return the roles, racks, zones and regions that faults can target."""
     kinds, nemesis = scenario.kinds, scenario.nemesis
     assert nemesis is not None
-    named = {*nemesis.sole_roles, *(t.name for _, one in nemesis.entries for t in one.targets)}
+    named = {
+        *nemesis.sole_roles,
+        *(t.name for _, one in nemesis.kinds_with_options for t in one.targets),
+    }
     roles = tuple(role for role in kinds.roles if role in named or role in kinds.enum_roles)
     return {"roles": roles, **failure_domains(scenario.topology)}
 
@@ -73,7 +76,7 @@ def build(scenario: Scenario, seed: int) -> Cluster:
             hosted.ensure_disk().sync_us = scenario.disk_sync.sampler(cluster.streams["disk"])
         if node in scenario.clocks:
             hosted.clock = NodeClock(*scenario.clocks[node])
-        hosted.refresh_flags()
+        hosted.refresh_fast_path_flags()
     return cluster
 
 
@@ -97,7 +100,7 @@ class ActiveRun:
         scenario always keep their schedule.
         """
         cluster, injector, nemesis = self.cluster, self.injector, self.scenario.nemesis
-        cluster.streams.branch(name, keep=() if faults else ("nemesis",))
+        cluster.streams.reseed_for_branch(name, keep=() if faults else ("nemesis",))
         if nemesis is None or not faults:
             return
         written, ends = self.scenario.faults.faults, tuple(ENDINGS.values())
@@ -105,7 +108,9 @@ class ActiveRun:
             one for one in injector.upcoming_faults() if one in written or isinstance(one, ends)
         ]
         injector.triggers.disarm(keep=written)
-        begun = [one for one in injector.started_faults() if one.timed or one.fault in written]
+        begun = [
+            one for one in injector.started_faults() if one.timed_fault or one.fault in written
+        ]
         drawn = draw_future_faults(
             nemesis,
             self.scenario.nodes,
@@ -115,11 +120,11 @@ class ActiveRun:
             **_fault_targets(self.scenario),
         )
         coming = (*kept, *drawn.faults)
-        injector.replace_upcoming(coming, [describe(fault) for fault in coming])
+        injector.replace_upcoming_faults(coming, [describe(fault) for fault in coming])
 
     def result(self, error: RunError | None = None) -> RunResult:
         """Return the run so far, without evaluating checks; ``error`` is a protocol's exception."""
-        usage = self.injector.collect_usage()
+        usage = self.injector.collect_fault_hit_counts()
         plan = Plan(tuple(one.fault for one in usage))
         return RunResult(
             self.scenario,
@@ -153,7 +158,7 @@ def begin(
     cluster = build(scenario, seed)
     plan = full_plan(scenario, cluster) if plan is None else plan
     if recorder is not None:
-        cluster.record(recorder(header(scenario, seed, plan)))
+        cluster.attach_recorder(recorder(header(scenario, seed, plan)))
     observations: list[Observation] = []
     unstored: set[int] = set()
     nodes, twins = cluster.nodes, cluster.twins

@@ -37,7 +37,7 @@ _BAND = 1 << 40  # distance between two priorities; a run has fewer events than 
 _TIE_BITS = 39
 _TIED_BAND = 1 << 80  # distance between two priorities when keys include tie-break bits
 POLL_INTERVAL = 1 << 12
-_FIRST = 1 << 30  # this many keys just below 0 are reserved for call_first
+_FIRST = 1 << 30  # this many keys just below 0 are reserved for call_at_with_priority
 _MANY = 2_000  # above this heap size, later entries move to time buckets
 
 
@@ -66,12 +66,14 @@ class Engine(Environment):
         self._running = 0  # nesting depth of run calls
         self._ties = tie_break
         self._band = _BAND if tie_break is None else _TIED_BAND
-        self._fire_event = self._fire  # bound once: it goes into every entry of SimPy's
-        self._eid = iter(self.next_key, None)  # type: ignore[assignment]  # SimPy's event ids
+        self._fire_event = (
+            self._process_simpy_event
+        )  # bound once: it goes into every entry of SimPy's
+        self._eid = iter(self.reserve_ordering_key, None)  # type: ignore[assignment]  # SimPy's event ids
         for name in ("process", "timeout", "event", "all_of", "any_of"):
             setattr(self, name, getattr(self, name))  # as SimPy does, only for its own class
         if tie_break is not None:
-            self.call_later = self._call_later_tied  # type: ignore[method-assign]
+            self.call_later = self._call_later_random_ties  # type: ignore[method-assign]
 
     # SimPy keeps its clock in ``_now``; both names are the same clock.
     @property
@@ -94,10 +96,10 @@ class Engine(Environment):
 
     def call_at(self, time_us: int, fn: Callable[[A], object], arg: A) -> None:
         """Schedule ``fn(arg)`` at ``time_us``, which must be an int and not in the past."""
-        self.call_at_key(time_us, self.next_key(), fn, arg)
+        self.call_at_with_key(time_us, self.reserve_ordering_key(), fn, arg)
 
-    def next_key(self) -> int:
-        """Reserve a tie-breaking sequence number, to pass to ``call_at_key`` later.
+    def reserve_ordering_key(self) -> int:
+        """Reserve a tie-breaking sequence number, to pass to ``call_at_with_key`` later.
 
         Callbacks that are scheduled for the same time run in the order of these numbers.
         """
@@ -105,8 +107,8 @@ class Engine(Environment):
         self._reserved_keys += 1
         return key if self._ties is None else key + self._draw_tie_breaker()
 
-    def call_at_key(self, time_us: int, key: int, fn: Callable[[A], object], arg: A) -> None:
-        """Schedule ``fn(arg)`` at ``time_us`` with an ordering key from :meth:`next_key`.
+    def call_at_with_key(self, time_us: int, key: int, fn: Callable[[A], object], arg: A) -> None:
+        """Schedule ``fn(arg)`` at ``time_us`` with a key from :meth:`reserve_ordering_key`.
 
         This lets postponed timers fire in the order in which they were set. Use each key only once:
         comparing two entries with the same time and key raises TypeError.
@@ -143,7 +145,9 @@ class Engine(Environment):
             later.slices[due // later.width][1].append(alarm)
             later.count += 1
 
-    def call_first(self, time_us: int, rank: int, fn: Callable[[A], object], arg: A) -> None:
+    def call_at_with_priority(
+        self, time_us: int, rank: int, fn: Callable[[A], object], arg: A
+    ) -> None:
         """Schedule ``fn(arg)`` at ``time_us``, ahead of ordinary events due at the same time.
 
         Ordinary events are other callbacks and NORMAL-priority SimPy events. Among simultaneous
@@ -155,7 +159,7 @@ class Engine(Environment):
             raise ValueError(f"rank must be an integer from 0 to {_FIRST - 1}, got {rank}")
         self._reserved_keys += 1  # a key that next_key never gave
         self._key += 1
-        self.call_at_key(time_us, rank - _FIRST, fn, arg)
+        self.call_at_with_key(time_us, rank - _FIRST, fn, arg)
 
     @property
     def raw_heap(self) -> list[Entry] | None:
@@ -167,16 +171,16 @@ class Engine(Environment):
 
     def pending_entries(self) -> list[Entry]:
         """List the pending entries of the event queue, in the order they were scheduled."""
-        self._flush_buckets()
+        self._move_buckets_to_heap()
         return sorted(self._queue, key=lambda entry: entry[1] % _BAND)
 
     def replace_callback(self, entry: Entry, fn: Callable[[A], object], arg: A) -> None:
         """Replace the callback of an event queue entry without changing when it runs."""
-        self._flush_buckets()
+        self._move_buckets_to_heap()
         at = next(index for index, one in enumerate(self._queue) if one is entry)
         self._queue[at] = (entry[0], entry[1], fn, arg)
 
-    def _call_later_tied(self, delay_us: int, fn: Callable[[A], object], arg: A) -> None:
+    def _call_later_random_ties(self, delay_us: int, fn: Callable[[A], object], arg: A) -> None:
         if type(delay_us) is not int or delay_us < 0:
             raise _invalid_time_error("delay", delay_us, 0)
         self._key = key = self._key + 1
@@ -201,7 +205,7 @@ class Engine(Environment):
             key += self._draw_tie_breaker()
         heappush(self._queue, (self.now + delay, key, self._fire_event, event))
 
-    def _fire(self, event: Event) -> None:
+    def _process_simpy_event(self, event: Event) -> None:
         """Process a SimPy event, exactly as SimPy does."""
         callbacks, event.callbacks = event.callbacks, None  # type: ignore[assignment]
         try:
@@ -225,7 +229,7 @@ class Engine(Environment):
 
     def step(self) -> None:
         """Process the next scheduled event, or raise EmptySchedule if there is none."""
-        self._flush_buckets()
+        self._move_buckets_to_heap()
         if not self._queue:
             raise EmptySchedule
         self.now, _, fn, arg = heappop(self._queue)
@@ -239,16 +243,16 @@ class Engine(Environment):
         them. If a callback raises an exception, the clock and the queue are preserved, and the run
         can be continued.
         """
-        self._flush_buckets()
+        self._move_buckets_to_heap()
         if until is not None:
             if not isinstance(until, Event):
-                until = self._stop_at(until)
+                until = self._schedule_stop_event(until)
             elif until.processed:
                 return until.value
             until.callbacks.append(StopSimulation.callback)
         self._running += 1
         try:
-            self._drain()
+            self._run_until_empty()
         except StopSimulation as stop:
             return stop.args[0]
         except EmptySchedule:
@@ -262,7 +266,7 @@ class Engine(Environment):
             )
         return None
 
-    def _stop_at(self, until: SimTime) -> Event:
+    def _schedule_stop_event(self, until: SimTime) -> Event:
         at = until if isinstance(until, int) else float(until)
         if at <= self.now:
             raise ValueError(f"until ({at}) must be greater than the current simulation time")
@@ -272,7 +276,7 @@ class Engine(Environment):
         self.schedule(stop, URGENT, at - self.now)
         return stop
 
-    def _drain(self) -> None:
+    def _run_until_empty(self) -> None:
         """Process scheduled events until the event queue is empty."""
         while self._step_is_patched():
             self.step()
@@ -312,7 +316,7 @@ class Engine(Environment):
         before = self.events_processed
         self._running += 1
         try:
-            done = self._advance_in_batches(end_us, max_events) or end_us < self.peek()
+            done = self._run_due_events_in_batches(end_us, max_events) or end_us < self.peek()
             if done and self.now < end_us:  # a run inside a call may have gone further
                 self.now = end_us
         except StopSimulation:
@@ -321,7 +325,7 @@ class Engine(Environment):
             self._running -= 1
         return self.events_processed - before
 
-    def _advance_in_batches(self, end_us: int, max_events: int | None) -> bool:
+    def _run_due_events_in_batches(self, end_us: int, max_events: int | None) -> bool:
         """Process the events that are due by ``end_us`` in batches.
 
         Return False if some of those events may remain unprocessed.
@@ -329,7 +333,7 @@ class Engine(Environment):
         The periodic callback ``look`` (used for livelock detection) runs after fixed numbers of
         events, even if the simulation is advanced in several calls.
         """
-        advance = self._advance_by_steps if self._step_is_patched() else self._advance
+        advance = self._run_due_events_via_step if self._step_is_patched() else self._run_due_events
         while max_events is None or max_events > 0:
             begun = self.events_processed
             batch = POLL_INTERVAL - begun % POLL_INTERVAL
@@ -352,7 +356,7 @@ class Engine(Environment):
                 return True
         return False
 
-    def _advance(self, end_us: int, turns: repeat[None]) -> None:
+    def _run_due_events(self, end_us: int, turns: repeat[None]) -> None:
         queue, pop = self._queue, heappop
         for _ in turns:
             try:
@@ -365,7 +369,7 @@ class Engine(Environment):
             self.now = time
             fn(arg)
 
-    def _advance_by_steps(self, end_us: int, turns: repeat[None]) -> None:
+    def _run_due_events_via_step(self, end_us: int, turns: repeat[None]) -> None:
         for _ in turns:
             if self.peek() > end_us:
                 return
@@ -374,9 +378,9 @@ class Engine(Environment):
     @property
     def events_processed(self) -> int:
         """The number of queue entries processed so far."""
-        return self._key + 1 - self._reserved_keys - self.later.withdrawn - self.pending()
+        return self._key + 1 - self._reserved_keys - self.later.withdrawn - self.pending_count()
 
-    def pending(self) -> int:
+    def pending_count(self) -> int:
         """Return the number of entries that are waiting in the event queue."""
         return len(self._queue) + self.later.count
 
@@ -388,7 +392,7 @@ class Engine(Environment):
             for entry in entries:
                 heappush(self._queue, entry)
 
-    def _flush_buckets(self) -> None:
+    def _move_buckets_to_heap(self) -> None:
         """Move all future events from the time buckets back into the event queue's heap."""
         if self.later.edge != NEVER:
             self._push_all(self.later.disable())

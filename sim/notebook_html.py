@@ -10,12 +10,12 @@ MARKS = {"ok": "✓", "violated": "✗", "unknown": "?", "error": "!"}
 _LEFT = ' style="text-align:left;vertical-align:top"'
 
 
-def verdict(word: str) -> str:
+def format_verdict(word: str) -> str:
     """Prefix a verdict with its symbol, as in ``✗ violated``."""
     return f"{MARKS.get(word, '')} {word}".strip()
 
 
-def table(header: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
+def render_table(header: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
     """Render rows as an HTML table with escaped cells."""
     head = "".join(f"<th{_LEFT}>{escape(text)}</th>" for text in header)
     body = "".join(
@@ -25,7 +25,7 @@ def table(header: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
     return f"<table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>"
 
 
-def facts(pairs: Mapping[str, object]) -> str:
+def render_key_value_table(pairs: Mapping[str, object]) -> str:
     """Render a two-column table of names and values, omitting empty values."""
     rows = "".join(
         f"<tr><th{_LEFT}>{escape(name)}</th><td{_LEFT}>{escape(str(value))}</td></tr>"
@@ -35,6 +35,6 @@ def facts(pairs: Mapping[str, object]) -> str:
     return f"<table><tbody>{rows}</tbody></table>"
 
 
-def preformatted(text: str) -> str:
+def render_preformatted(text: str) -> str:
     """Render escaped text in a ``<pre>`` element."""
     return f'<pre style="white-space:pre-wrap">{escape(text)}</pre>'

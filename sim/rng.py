@@ -13,7 +13,7 @@ from random import Random
 class Streams:
     """The RNG streams of one run, each created on first use: ``streams["network"]``.
 
-    ``seed`` remains the run's original seed after :meth:`branch`.
+    ``seed`` remains the run's original seed after :meth:`reseed_for_branch`.
     """
 
     __slots__ = ("_made", "_private", "_root", "seed")
@@ -31,13 +31,13 @@ class Streams:
             stream = self._made[name] = Random(f"{self._root}/{name}")
         return stream
 
-    def private(self, parent: Random) -> Random:
+    def new_child_stream(self, parent: Random) -> Random:
         """Create an unnamed RNG stream seeded from ``parent``, for example for one client."""
         stream = Random(parent.getrandbits(64))
         self._private.append(stream)
         return stream
 
-    def branch(self, name: str, *, keep: Sequence[str] = ()) -> None:
+    def reseed_for_branch(self, name: str, *, keep: Sequence[str] = ()) -> None:
         """Reseed the RNG streams so that the run continues with different random choices.
 
         The new seeds depend on ``name``, and also apply to streams created later. Streams listed in
@@ -52,6 +52,6 @@ class Streams:
         for number, stream in enumerate(self._private):
             stream.seed(f"{self._root}/private/{number}")
 
-    def node(self, node: str) -> Random:
+    def for_node(self, node: str) -> Random:
         """Return the RNG stream of one node."""
         return self[f"node/{node}"]

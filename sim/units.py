@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from fractions import Fraction
 from typing import NamedTuple
 
-from splitbrain.protocols.durations import NUMBER, UNITS, exact_us
+from splitbrain.protocols.durations import NUMBER, UNITS, parse_fractional_us
 from splitbrain.sim.validation import FieldError, did_you_mean
 
 
@@ -178,7 +178,10 @@ def _parse_amount(value: object, kind: _Quantity) -> Fraction:
         return _parse_unitless(value, number, kind)
     if unit in kind.units:
         return Fraction(number) * kind.units[unit]
-    if kind is _DURATION and (parts := exact_us(f"{number.lstrip('+-')}{unit}")) is not None:
+    if (
+        kind is _DURATION
+        and (parts := parse_fractional_us(f"{number.lstrip('+-')}{unit}")) is not None
+    ):
         return -parts if number.startswith("-") else parts
     again = _duration_hint(str(value)) if kind is _DURATION else ""
     raise UnitError(value, kind.allowed, hint=again or _unit_hint(unit, kind))

@@ -30,21 +30,21 @@ class FieldError(ValueError):
 
     def __init__(self, given: object, allowed: str, *, path: Path = (), hint: str = "") -> None:
         self.given, self.allowed, self.path, self.hint = given, allowed, path, hint
-        super().__init__(self._message())
+        super().__init__(self._format_message())
 
     @property
     def errors(self) -> tuple[FieldError, ...]:
         """The individual validation errors, which for a plain ``FieldError`` is just this error."""
         return (self,)
 
-    def under(self: E, *prefix: str | int) -> E:
+    def with_path_prefix(self: E, *prefix: str | int) -> E:
         """Return a copy of this error with `prefix` prepended to its path."""
         return type(self)(self.given, self.allowed, path=(*prefix, *self.path), hint=self.hint)
 
-    def _message(self) -> str:
+    def _format_message(self) -> str:
         where = f"{format_field_path(self.path)}: " if self.path else ""
         hint = f"; {self.hint}" if self.hint else ""
-        return f"{where}given {format_given(self.given)}, allowed: {self.allowed}{hint}"
+        return f"{where}given {format_value_for_error(self.given)}, allowed: {self.allowed}{hint}"
 
     def __reduce__(self) -> tuple[object, ...]:
         return _unpickle_error, (type(self), self.given, self.allowed, self.path, self.hint)
@@ -63,11 +63,11 @@ class FieldErrors(FieldError):
         """The individual errors, in the order they were found."""
         return self._errors
 
-    def under(self, *prefix: str | int) -> FieldErrors:
+    def with_path_prefix(self, *prefix: str | int) -> FieldErrors:
         """Return a copy with `prefix` prepended to the path of every error."""
-        return FieldErrors([error.under(*prefix) for error in self._errors])
+        return FieldErrors([error.with_path_prefix(*prefix) for error in self._errors])
 
-    def _message(self) -> str:
+    def _format_message(self) -> str:
         return "\n".join(map(str, self._errors))
 
     def __reduce__(self) -> tuple[object, ...]:
@@ -89,10 +89,14 @@ def format_field_path(path: Path) -> str:
 
 
 def _format_key(step: str) -> str:
-    return step if step.isprintable() and len(step) <= _MAX_VALUE_LENGTH else format_given(step)
+    return (
+        step
+        if step.isprintable() and len(step) <= _MAX_VALUE_LENGTH
+        else format_value_for_error(step)
+    )
 
 
-def format_given(given: object) -> str:
+def format_value_for_error(given: object) -> str:
     """Format a value for an error message, truncated to one short printable line."""
     text = "nothing" if given is None else repr(given)
     text = text.encode("utf-8", "backslashreplace").decode()
@@ -137,7 +141,9 @@ def did_you_mean(name: object, known: Iterable[str]) -> str:
     return f"did you mean {lowered[close[0]]!r}?" if close else ""
 
 
-def unknown_name(name: object, known: Iterable[str], what: str, path: Path = ()) -> FieldError:
+def unknown_name_error(
+    name: object, known: Iterable[str], what: str, path: Path = ()
+) -> FieldError:
     """Build the error for a `name` that is not in `known`; `what` describes the valid names."""
     names = tuple(known)
     listed = ", ".join(names[:20]) + (", ..." if len(names) > 20 else "")
@@ -146,7 +152,7 @@ def unknown_name(name: object, known: Iterable[str], what: str, path: Path = ())
     )
 
 
-def parse_whole(value: object, *, minimum: int = 0, maximum: int | None = None) -> int:
+def parse_integer(value: object, *, minimum: int = 0, maximum: int | None = None) -> int:
     """Parse an integer between `minimum` and `maximum` inclusive, or raise FieldError."""
     whole = isinstance(value, int) and not isinstance(value, bool)
     if whole and cast(int, value) >= minimum and (maximum is None or cast(int, value) <= maximum):
@@ -198,7 +204,7 @@ def parse_each_value(items: Iterable[tuple[K, S]], parse: Callable[[S], T]) -> d
         try:
             parsed[key] = parse(value)
         except FieldError as error:
-            errors.append(error.under(key))
+            errors.append(error.with_path_prefix(key))
     if errors:
         raise FieldErrors(errors)
     return parsed
@@ -232,8 +238,8 @@ def check_probability(name: str, value: object) -> None:
 class Fields:
     """Reads a mapping from a scenario file key by key and collects validation errors.
 
-    Read each key with `read` or `require`, then call `raise_errors` or `build` to raise the
-    collected errors as `FieldErrors`. Until then, an invalid value is returned as None.
+    Read each key with `read_optional` or `require`, then call `raise_errors` or `build` to raise
+    the collected errors as `FieldErrors`. Until then, an invalid value is returned as None.
     """
 
     def __init__(self, value: object, known: Iterable[str], what: str) -> None:
@@ -248,14 +254,14 @@ class Fields:
         before: object = None
         for key, one in value.items():
             if key not in names:
-                error = unknown_name(key, names, f"the keys of {what}", (_path_segment(key),))
-                hint = _stray_key_hint(str(key), before) if one is None else ""
+                error = unknown_name_error(key, names, f"the keys of {what}", (_path_segment(key),))
+                hint = _valueless_key_hint(str(key), before) if one is None else ""
                 self.errors.append(
                     FieldError(key, error.allowed, path=error.path, hint=hint or error.hint)
                 )
             before = one
 
-    def read(self, key: str, parse: Callable[[object], T], default: D) -> T | D:
+    def read_optional(self, key: str, parse: Callable[[object], T], default: D) -> T | D:
         """Parse an optional key, returning `default` if it is absent."""
         return self.try_read(key, parse) if key in self.value else default
 
@@ -274,7 +280,7 @@ class Fields:
         try:
             return parse(self.value[key])
         except FieldError as error:
-            self.errors.append(error.under(key))
+            self.errors.append(error.with_path_prefix(key))
             return cast(T, None)
 
     def read_or_raise(self, key: str, parse: Callable[[object], T]) -> T:
@@ -300,7 +306,7 @@ class Fields:
             raise FieldErrors([error]) from None
 
 
-def _stray_key_hint(key: str, before: object) -> str:
+def _valueless_key_hint(key: str, before: object) -> str:
     """Suggest a fix for a YAML key that has no value.
 
     Such a key usually comes from a stray comma, or from a missing space after a colon.

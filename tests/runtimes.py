@@ -63,10 +63,10 @@ class SimulatorRuntime(Runtime):
         for node, process in processes.items():
             self.cluster.add(node, process)
         if way != "direct":
-            self.cluster.record(Recorder({"seed": 1}))
+            self.cluster.attach_recorder(Recorder({"seed": 1}))
         for node in processes:
             if way == "careful":
-                self.cluster.instrument(node)
+                self.cluster.instrument_node(node)
             if sync_us:
                 self.cluster.nodes[node].ensure_disk().sync_us = lambda: sync_us
         self.cluster.observers.append(lambda t, n, o: self.told.append((t, n, o)))
@@ -111,7 +111,7 @@ class ModelCheckerRuntime(Runtime):
         self.answers: dict[int, Outcome] = {}
         self.rng = Random(1)
         for slot, node in enumerate(processes):
-            self._take(node, self.locals.initial(slot))
+            self._take(node, self.locals.startup_transitions(slot))
 
     def _take(self, node: NodeId, outcomes: Any) -> None:
         """Pick one outcome of a step, apply its state and schedule its effects."""
@@ -140,13 +140,15 @@ class ModelCheckerRuntime(Runtime):
             return
         armed = next(one for one in self.states[node].timers if one.timer == timer)
         assert not armed.after, f"the explorer would let {armed.after} fire before {timer}"
-        self.states[node] = self.locals.after_timer_fires(self.states[node], armed)
+        self.states[node] = self.locals.state_after_timer_fires(self.states[node], armed)
         self._event(node, Fire(timer))
 
     def _event(self, node: NodeId, event: Any) -> None:
         local = self.states[node]
         if local.state is not None:
-            self._take(node, self.locals.run(local._replace(now_us=self.now_us), event))
+            self._take(
+                node, self.locals.handler_transitions(local._replace(now_us=self.now_us), event)
+            )
 
     def run_until(self, until_us: int) -> None:
         while self.queue and self.queue[0][0] <= until_us:
@@ -172,7 +174,7 @@ class ModelCheckerRuntime(Runtime):
         self.due = {key: at for key, at in self.due.items() if key[0] != node}
 
     def recover(self, node: NodeId) -> None:
-        self._take(node, self.locals.recover(self.states[node]))
+        self._take(node, self.locals.recovery_transitions(self.states[node]))
 
 
 class HostRuntime(Runtime):

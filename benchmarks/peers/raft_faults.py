@@ -77,4 +77,4 @@ def library_raft(seed: int, *, trace: bool = True) -> dict[str, int]:
     assert run.passed, run.verdict.why
     assert bool(run.digest) == trace
     writes = sum(call.outcome == sb.ok(None) for call in run.history)
-    return {"messages": run.cluster.delivered, "writes": writes}
+    return {"messages": run.cluster.delivered_count, "writes": writes}

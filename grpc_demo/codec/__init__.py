@@ -32,9 +32,9 @@ from splitbrain.grpc_demo.codec.class_discovery import (
     with_machine_classes,
 )
 from splitbrain.grpc_demo.codec.field_types import field_checks
-from splitbrain.protocols.canonical import LEAVES, is_value_class, why_mutable
+from splitbrain.protocols.canonical import LEAVES, describe_mutability, is_value_class
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import Log, Map, Signed, signed
+from splitbrain.protocols.values import Log, Map, Signed, make_signed
 
 __all__ = ["VERSION", "Codec", "CodecError"]
 
@@ -123,7 +123,7 @@ class Codec:
         """Return a decoder for ``cls``; its field type checks are built on first use."""
         checks: list[Callable[[Any], bool] | None] | None = None
         count, build = len(names) + 1, self._from_plain
-        new = signed if cls is Signed else cls
+        new = make_signed if cls is Signed else cls
         by_position = not any(f.kw_only for f in dataclasses.fields(cls))
 
         def make(x: list[Any]) -> Any:
@@ -229,7 +229,7 @@ def _with_big_integers(plain: Any) -> Any:
 
 
 def _unencodable_reason(value: object) -> str:
-    why = why_mutable(value)
+    why = describe_mutability(value)
     if why:
         return f"{value!r:.80}: {why}"
     cls = type(value)

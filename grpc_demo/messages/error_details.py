@@ -19,7 +19,7 @@ from splitbrain.protocols.clients.messages import (
     SESSION_EXPIRED,
     SHUTTING_DOWN,
 )
-from splitbrain.protocols.machines import read_only
+from splitbrain.protocols.machines import is_read_only
 
 DETAILS = "grpc-status-details-bin"
 TOO_LONG = "answer-too-long"
@@ -51,7 +51,7 @@ def too_long(command: object, answer: Message) -> pb.Refusal | None:
     """Return a Refusal if the response to ``command`` exceeds the size limit, otherwise None."""
     if answer.ByteSize() <= ANSWER_BYTES:
         return None
-    return pb.Refusal(reason=TOO_LONG, surely_not=read_only(command))
+    return pb.Refusal(reason=TOO_LONG, surely_not=is_read_only(command))
 
 
 async def refuse(

@@ -14,7 +14,7 @@ from splitbrain.grpc_demo.messages.fault_rules import rule_of
 from splitbrain.grpc_demo.protos.splitbrain.v1 import admin_pb2 as pb
 from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2_grpc import AdminServicer
 from splitbrain.grpc_demo.services.node_interface import ServedNode
-from splitbrain.protocols.canonical import LEAVES, plain
+from splitbrain.protocols.canonical import LEAVES, to_json_data
 from splitbrain.protocols.clients.messages import NOT_LEADER
 from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLeadership
 from splitbrain.protocols.consensus.raft.configuration import AddLearner, AddVoter, Remove
@@ -151,7 +151,7 @@ def _format_json(value: object) -> str | None:
         return json.dumps(_format_text(value))
     few = isinstance(value, Map | tuple | frozenset) and len(value) <= 100
     if few or type(value) in LEAVES or isinstance(value, Enum):
-        text = json.dumps(plain(value))
+        text = json.dumps(to_json_data(value))
         return text if len(text) <= 2000 else None
     return None
 

@@ -19,7 +19,7 @@ from splitbrain.grpc_demo.services.node_interface import ServedNode
 from splitbrain.grpc_demo.services.session import ServedSession, scoped_client_name
 from splitbrain.grpc_demo.services.watch import INDEX
 from splitbrain.protocols.clients.messages import NOT_LEADER
-from splitbrain.protocols.machines import read_only
+from splitbrain.protocols.machines import is_read_only
 
 FORWARD = "splitbrain-forward"
 """Metadata key that asks a follower to forward the call to the leader."""
@@ -53,7 +53,7 @@ class KvService(KVServicer):
             key, acked = _session_of(sent)
         except ValueError as error:
             await context.abort(Code.INVALID_ARGUMENT, str(error))
-        if key is None and RETRY in sent and not read_only(command):
+        if key is None and RETRY in sent and not is_read_only(command):
             await refuse(context, pb.Refusal(reason=UNSAFE_RETRY))
         while True:
             try:

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from splitbrain.grpc_demo.host import Host
 from splitbrain.protocols.api import Map
 from splitbrain.protocols.clients.messages import Request
-from splitbrain.protocols.machines import read_only
+from splitbrain.protocols.machines import is_read_only
 from splitbrain.protocols.machines.transactions import Txn
 
 QUEUE_CHANGES = 10_000
@@ -124,5 +124,5 @@ class Watches:
             if type(entry.command) is Request:
                 command = entry.command.command
                 for part in command.commands if type(command) is Txn else (command,):
-                    if hasattr(part, "key") and not read_only(part):
+                    if hasattr(part, "key") and not is_read_only(part):
                         yield part.key

@@ -59,11 +59,11 @@ class CausalBroadcast(FifoBroadcast):
         """Return a sender whose next message is deliverable, or None."""
         for sender, log in self.messages.items():
             number = self.delivered.get(sender, 0) + 1
-            if number <= log.last_index and self.dependencies_delivered(log[number]):
+            if number <= log.last_index and self.are_dependencies_delivered(log[number]):
                 return sender
         return None
 
-    def dependencies_delivered(self, m: Stamped) -> bool:
+    def are_dependencies_delivered(self, m: Stamped) -> bool:
         """Return whether this node has delivered every causal predecessor of the message.
 
         In CBCAST's notation, VT(m)[k] ≤ VT(p)[k] for message m, this node p and every node k.

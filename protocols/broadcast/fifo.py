@@ -143,7 +143,7 @@ class FifoBroadcast:
         ctx.set_timer(t, after=self.ask_every_us)
 
     @on(Have)
-    def receive_have(self, ctx: Context, src: NodeId, m: Have) -> None:
+    def retransmit_missing(self, ctx: Context, src: NodeId, m: Have) -> None:
         """Retransmit the messages that the requester lacks."""
         for sender, log in self.messages.items():
             first = m.counts.get(sender, 0) + 1

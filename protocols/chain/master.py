@@ -39,7 +39,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Chain", "Master", "Member", "NewChain", "Ping", "Pong", "TickDue", "check_parameters"]
 
@@ -136,16 +136,16 @@ class Master:
         )
 
     @on_timer(TickDue)
-    def tick(self, ctx: Context, t: TickDue) -> None:
+    def reconfigure_if_needed(self, ctx: Context, t: TickDue) -> None:
         """Reconfigure the chain if a server has failed or joined.
 
         See van Renesse and Schneider (2004), section 3.2.
         """
         self.missed = Map((server, missed + 1) for server, missed in self.missed.items())
         number = self.chain.number + 1
-        members = self.next_members(number)
+        members = self.next_chain_members(number)
         # Leave chain 1 promptly: in it, a server that lost its disk installs the initial state.
-        initialized = self.chain.number == 1 and all(map(self.has_data, members))
+        initialized = self.chain.number == 1 and all(map(self.member_has_state, members))
         if initialized or members != self.chain.members:
             self.chain = Chain(number, members)
             ctx.observe(NewChain(number, tuple(member.server for member in members)))
@@ -153,7 +153,7 @@ class Master:
                 ctx.send(member.server, Pong(self.chain, 0))
         ctx.set_timer(TickDue(), after=self.ping_interval_us)
 
-    def next_members(self, number: int) -> tuple[Member, ...]:
+    def next_chain_members(self, number: int) -> tuple[Member, ...]:
         """Return the members of the next chain: the survivors, followed by joining servers."""
         living = [server for server, missed in self.missed.items() if missed <= self.dead_pings]
         if not self.chain.members:
@@ -161,19 +161,19 @@ class Master:
         stay = tuple(member for member in self.chain.members if member.server in living)
         # Only chain 1 lets a server start from the initial state, so no survivor may skip it.
         needed = stay if self.chain.number == 1 else stay[:1]
-        if not stay or not all(map(self.has_data, needed)):
+        if not stay or not all(map(self.member_has_state, needed)):
             return self.chain.members  # wait for a live server with the data
         known = [member.server for member in stay]
         return (*stay, *(Member(server, number) for server in living if server not in known))
 
-    def has_data(self, member: Member) -> bool:
+    def member_has_state(self, member: Member) -> bool:
         """Return whether ``member`` has reported that it holds the replicated state."""
         return self.data.get(member.server) == member.since
 
 
 def check_parameters(process: Master) -> None:
     """Raise ValueError for non-positive parameters, or a lease longer than the failure timeout."""
-    check_minimums(process, ping_interval_us=1, dead_pings=1, lease_pings=1)
+    check_parameter_minimums(process, ping_interval_us=1, dead_pings=1, lease_pings=1)
     if process.lease_pings is not None and process.lease_pings > process.dead_pings:
         raise ValueError(
             f"lease_pings {process.lease_pings} is invalid, expected: at most dead_pings "

@@ -45,10 +45,10 @@ from splitbrain.protocols.chain.client import ChainClient
 from splitbrain.protocols.chain.master import Chain, Member, Ping, Pong
 from splitbrain.protocols.client import fail, ok
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
-from splitbrain.protocols.clients.timestamps import stamp, unstamp
-from splitbrain.protocols.consensus.raft.sessions import Session, execute
-from splitbrain.protocols.machines import KeyValueStore, Machine, read_only
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.clients.timestamps import add_timestamp, split_timestamp
+from splitbrain.protocols.consensus.raft.sessions import Session, execute_unless_duplicate
+from splitbrain.protocols.machines import KeyValueStore, Machine, is_read_only
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = [
     "Ack",
@@ -139,13 +139,13 @@ class ChainServer:
 
     def on_start(self, ctx: Context) -> None:
         """Ping the master, and resume forwarding if this server is still a member."""
-        self.ping(ctx, PingDue())
+        self.ping_master(ctx, PingDue())
         self.resend_or_request_state(ctx)
 
     @on_timer(PingDue)
-    def ping(self, ctx: Context, t: PingDue) -> None:
+    def ping_master(self, ctx: Context, t: PingDue) -> None:
         """Send the master a heartbeat that says whether this server holds the replicated state."""
-        since = 0 if self.machine is None else self.member_since(self.chain)
+        since = 0 if self.machine is None else self.joined_configuration_number(self.chain)
         now_us = ctx.now() + self.set_back_us
         if now_us < self.next_ping_us:  # timers measure elapsed time, so the clock was set back
             self.set_back_us += self.next_ping_us - now_us
@@ -160,7 +160,9 @@ class ChainServer:
         self.until_us = max(self.until_us, m.until_us)
         if m.chain.number <= self.chain.number:
             return
-        if self.member_since(m.chain) != self.member_since(self.chain):
+        if self.joined_configuration_number(m.chain) != self.joined_configuration_number(
+            self.chain
+        ):
             self.machine, self.sessions, self.done, self.sent = None, Map(), 0, Map()
             if m.chain.number == 1:
                 self.machine = self.initial
@@ -168,7 +170,7 @@ class ChainServer:
         self.resend_or_request_state(ctx)
 
     @on_timer(ResendDue)
-    def resend(self, ctx: Context, t: ResendDue) -> None:
+    def on_resend_timeout(self, ctx: Context, t: ResendDue) -> None:
         """Retransmit unacknowledged updates or the state transfer request after a timeout."""
         self.resend_or_request_state(ctx)
 
@@ -181,7 +183,7 @@ class ChainServer:
             ctx.send(predecessor, DataWanted(self.chain.number))
             ctx.set_timer(ResendDue(), after=self.resend_us)
 
-    def member_since(self, chain: Chain) -> int:
+    def joined_configuration_number(self, chain: Chain) -> int:
         """Return the configuration number at which this server joined, or 0 for a non-member."""
         return next((one.since for one in chain.members if one.server == self.me), 0)
 
@@ -205,7 +207,7 @@ class ChainServer:
     @on(Request)
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         """Serve queries at the tail and updates at the head; otherwise redirect the client."""
-        queries = read_only(m.command)
+        queries = is_read_only(m.command)
         ends: tuple[Member, ...] = self.chain.members[-1:] if queries else self.chain.members[:1]
         wanted = ends[0].server if ends else None
         if wanted != self.me or not self.can_serve(ctx):
@@ -214,7 +216,7 @@ class ChainServer:
         elif queries:
             self.answer_query(ctx, m)
         else:
-            self.apply_update(ctx, stamp(m, ctx.now(), self.machine))
+            self.apply_update(ctx, add_timestamp(m, ctx.now(), self.machine))
 
     def answer_query(self, ctx: Context, request: Request) -> None:
         """Answer a query from the local state machine."""
@@ -225,7 +227,9 @@ class ChainServer:
     def answer_update(self, ctx: Context, request: Request) -> None:
         """Send the client the result of an update that has been applied."""
         assert self.machine is not None
-        _, _, outcome = execute(self.machine, self.sessions, *unstamp(request), 0)
+        _, _, outcome = execute_unless_duplicate(
+            self.machine, self.sessions, *split_timestamp(request), 0
+        )
         if outcome is not None:
             head = self.chain.members[0].server
             ctx.send(request.client, Response(request.session, request.sequence, outcome, head))
@@ -250,7 +254,9 @@ class ChainServer:
     def apply_update(self, ctx: Context, request: Request) -> None:
         """Apply the next update to the state machine and pass the update down the chain."""
         assert self.machine is not None
-        self.machine, self.sessions, _ = execute(self.machine, self.sessions, *unstamp(request), 0)
+        self.machine, self.sessions, _ = execute_unless_duplicate(
+            self.machine, self.sessions, *split_timestamp(request), 0
+        )
         self.done += 1
         self.sent = self.sent.set(self.done, request)
         self.forward_updates(ctx, Map({self.done: request}))
@@ -264,7 +270,7 @@ class ChainServer:
         if successor is None and self.can_serve(ctx):
             for request in self.sent.values():
                 self.answer_update(ctx, request)
-            self.acknowledge(ctx, self.done)
+            self.propagate_ack(ctx, self.done)
             return
         if successor is not None:
             for number, request in updates.items():
@@ -275,9 +281,9 @@ class ChainServer:
     @on(Ack)
     def receive_ack(self, ctx: Context, src: NodeId, m: Ack) -> None:
         if m.chain == self.chain.number:
-            self.acknowledge(ctx, m.number)
+            self.propagate_ack(ctx, m.number)
 
-    def acknowledge(self, ctx: Context, number: int) -> None:
+    def propagate_ack(self, ctx: Context, number: int) -> None:
         """Stop retransmitting updates up to ``number``, and pass the ack to the predecessor."""
         before = len(self.sent)
         for done in self.sent:
@@ -294,13 +300,13 @@ class ChainServer:
     # -- a new tail ---------------------------------------------------------------------------
 
     @on(DataWanted)
-    def receive_data_wanted(self, ctx: Context, src: NodeId, m: DataWanted) -> None:
+    def receive_state_request(self, ctx: Context, src: NodeId, m: DataWanted) -> None:
         """Send this server's full state to its new successor."""
         if m.chain == self.chain.number and self.machine is not None:
             ctx.send(src, Data(m.chain, self.machine, self.sessions, self.done, self.sent))
 
     @on(Data)
-    def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
+    def receive_state_transfer(self, ctx: Context, src: NodeId, m: Data) -> None:
         """Install the predecessor's state and start processing updates."""
         if m.chain == self.chain.number and self.machine is None:
             self.machine, self.sessions = m.machine, m.sessions
@@ -310,7 +316,7 @@ class ChainServer:
 
 def check_parameters(process: ChainServer) -> None:
     """Raise ValueError unless the ping and retransmission intervals are positive."""
-    check_minimums(process, ping_interval_us=1, resend_us=1)
+    check_parameter_minimums(process, ping_interval_us=1, resend_us=1)
 
 
 def updates_propagate(state: Any) -> str | None:

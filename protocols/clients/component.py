@@ -27,17 +27,17 @@ class Component:
     def _embed_in(self, part: str) -> None:
         self.part = part
 
-    def _own_context(self, outer_ctx: Context) -> Context:
+    def _inner_context(self, outer_ctx: Context) -> Context:
         if not self.part:
-            raise self._not_embedded()
+            raise self._not_embedded_error()
         return InnerContext(None, self.part, outer_ctx)
 
-    def _embedding(self, ctx: Context) -> InnerContext:
+    def _require_inner_context(self, ctx: Context) -> InnerContext:
         if not isinstance(ctx, InnerContext):
-            raise self._not_embedded()
+            raise self._not_embedded_error()
         return ctx
 
-    def _not_embedded(self) -> ProtocolError:
+    def _not_embedded_error(self) -> ProtocolError:
         name = type(self).__name__
         return ProtocolError(f"{name} must be an inner process: inner(lambda outer: {name}(…))")
 
@@ -49,7 +49,7 @@ class Component:
             f"then={name or then!r}: expected a method of the process, such as then=self.done"
         )
 
-    def _call_back(self, ctx: Context, name: str, request: object, outcome: Outcome) -> None:
+    def _invoke_callback(self, ctx: Context, name: str, request: object, outcome: Outcome) -> None:
         if name:
-            embedding = self._embedding(ctx)
+            embedding = self._require_inner_context(ctx)
             getattr(embedding.outer, name)(embedding.outer_ctx, request, outcome)

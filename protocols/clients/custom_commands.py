@@ -11,7 +11,7 @@ from splitbrain.protocols.spec import spec_of
 
 
 @cache
-def client_for(client: type, commands: tuple[type, ...]) -> type:
+def client_class_for_commands(client: type, commands: tuple[type, ...]) -> type:
     """Extend a `SessionClient` class to accept ``commands``. Return other classes unchanged."""
     missing = [command for command in commands if command not in spec_of(client).operations]
     if not missing or not issubclass(client, SessionClient):

@@ -100,7 +100,7 @@ class RemoteCall:
         ctx.set_timer(AnswerDue(number, attempt), after=self.timeout_us)
 
     @on(Work)
-    def receive_work(self, ctx: Context, src: NodeId, m: Work) -> None:
+    def receive_request(self, ctx: Context, src: NodeId, m: Work) -> None:
         """Execute the call unless it is a known duplicate, and respond."""
         if (src, m.number) not in self.known:
             self.done += 1
@@ -109,7 +109,7 @@ class RemoteCall:
         ctx.send(src, Done(m.number, self.done))
 
     @on(Done)
-    def receive_done(self, ctx: Context, src: NodeId, m: Done) -> None:
+    def receive_response(self, ctx: Context, src: NodeId, m: Done) -> None:
         """Complete the operation on the first response."""
         if m.number in self.waiting:
             self.waiting = self.waiting.delete(m.number)

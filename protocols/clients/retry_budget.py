@@ -52,17 +52,17 @@ class BudgetedClient(SessionClient):
         super().send_request(ctx, server)
 
     @on_timer(HedgeDue)
-    def hedge(self, ctx: Context, t: HedgeDue) -> None:
+    def send_hedged_request(self, ctx: Context, t: HedgeDue) -> None:
         """Send a hedged request if there is a token for it."""
         if self._has_token():
             before = self.attempts
-            super().hedge(ctx, t)
+            super().send_hedged_request(ctx, t)
             self.budget_spent += (self.attempts - before) * _TOKEN
 
     def _has_token(self) -> bool:
         return self.budget_spent <= (self.options.retry_budget.burst - 1) * _TOKEN
 
-    def attempts_used_up(self) -> bool:
+    def is_out_of_attempts(self) -> bool:
         """Return whether the attempt limit or the budget forbids another request."""
         exhausted = not self._has_token()
-        return super().attempts_used_up() or (exhausted and self.reason in (TIMEOUT, OVERLOADED))
+        return super().is_out_of_attempts() or (exhausted and self.reason in (TIMEOUT, OVERLOADED))

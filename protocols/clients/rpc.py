@@ -110,7 +110,7 @@ class Rpc(Component):
             then: A method of the calling process, called once as ``then(ctx, request, outcome)``
                 with ``ok(response)`` or ``info("timeout")``.
         """
-        self._begin(ctx, PendingRpc(request, (node,), None, self._callback_name(then)))
+        self._start_call(ctx, PendingRpc(request, (node,), None, self._callback_name(then)))
 
     def quorum(
         self,
@@ -133,20 +133,22 @@ class Rpc(Component):
         need = len(distinct) // 2 + 1 if need is None else need
         if not 1 <= need <= len(distinct):
             raise ProtocolError(f"need={need}: expected from 1 to the {len(distinct)} nodes given")
-        self._begin(ctx, PendingRpc(request, distinct, need, self._callback_name(then)))
+        self._start_call(ctx, PendingRpc(request, distinct, need, self._callback_name(then)))
 
-    def _begin(self, outer_ctx: Context, call: PendingRpc) -> None:
+    def _start_call(self, outer_ctx: Context, call: PendingRpc) -> None:
         if not self.issued:  # not in on_start, because the outer on_start runs first and may call
             self.incarnation += 1
         self.issued += 1
-        self._attempt(self._own_context(outer_ctx), (self.incarnation, self.issued), call)
+        self._send_attempt(self._inner_context(outer_ctx), (self.incarnation, self.issued), call)
 
-    def _attempt(self, ctx: Context, id: CallId, call: PendingRpc) -> None:
+    def _send_attempt(self, ctx: Context, id: CallId, call: PendingRpc) -> None:
         self.pending = self.pending.set(id, call)
-        embedding = self._embedding(ctx)
+        embedding = self._require_inner_context(ctx)
         for node in call.nodes:
             if node not in call.responses:
-                embedding.outer_ctx.send(node, RpcRequest(call.body, embedding.path, id))
+                embedding.outer_ctx.send(
+                    node, RpcRequest(call.body, embedding.dotted_field_path, id)
+                )
         ctx.set_timer(RpcTimeout(id), after=self.timeout_us)
 
     @on(RpcResponse)
@@ -159,16 +161,16 @@ class Rpc(Component):
             self.pending = self.pending.set(m.id, replace(call, responses=responses))
             return
         ctx.cancel_timer(RpcTimeout(m.id))
-        self._finish(ctx, m.id, ok(m.value if call.need is None else responses))
+        self._finish_call(ctx, m.id, ok(m.value if call.need is None else responses))
 
     @on_timer(RpcTimeout)
-    def _retry(self, ctx: Context, t: RpcTimeout) -> None:
+    def _retry_or_give_up(self, ctx: Context, t: RpcTimeout) -> None:
         call = self.pending[t.id]
         if self.attempts is None or call.attempt < self.attempts:
-            self._attempt(ctx, t.id, replace(call, attempt=call.attempt + 1))
+            self._send_attempt(ctx, t.id, replace(call, attempt=call.attempt + 1))
         else:
-            self._finish(ctx, t.id, info("timeout"))
+            self._finish_call(ctx, t.id, info("timeout"))
 
-    def _finish(self, ctx: Context, id: CallId, outcome: Outcome) -> None:
+    def _finish_call(self, ctx: Context, id: CallId, outcome: Outcome) -> None:
         call, self.pending = self.pending[id], self.pending.delete(id)
-        self._call_back(ctx, call.callback, call.body, outcome)
+        self._invoke_callback(ctx, call.callback, call.body, outcome)

@@ -43,7 +43,7 @@ class ServiceClient(Component, SessionClient):
             then: A method of the calling process, called later as ``then(ctx, command, outcome)``.
                 The outcome is ``ok(result)``, ``fail`` (no effect) or ``info`` (indeterminate).
         """
-        own = self._own_context(ctx)
+        own = self._inner_context(ctx)
         if not self.issued:
             self.session += 1
         self.issued += 1
@@ -52,7 +52,7 @@ class ServiceClient(Component, SessionClient):
 
     def send(self, ctx: Context, server: NodeId, request: Request) -> None:
         """Send the request without an envelope, as any other client would."""
-        self._embedding(ctx).outer_ctx.send(server, request)
+        self._require_inner_context(ctx).outer_ctx.send(server, request)
 
     def _report_outcome(self, ctx: Context, id: int, outcome: Outcome) -> None:
         # A callback may call again, so it must not run while the queue is being updated.
@@ -65,4 +65,4 @@ class ServiceClient(Component, SessionClient):
         for id, outcome in finished:
             name, command = self.callbacks[id]
             self.callbacks = self.callbacks.delete(id)
-            self._call_back(ctx, name, command, outcome)
+            self._invoke_callback(ctx, name, command, outcome)

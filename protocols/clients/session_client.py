@@ -60,7 +60,7 @@ from splitbrain.protocols.clients.timers import (
     RequestTimeout,
     RetryDue,
 )
-from splitbrain.protocols.machines import COMMANDS, read_only
+from splitbrain.protocols.machines import COMMANDS, is_read_only
 
 TIMEOUT: Final = "timeout"
 """The reason reported for an operation that timed out."""
@@ -79,7 +79,7 @@ class SessionClient:
     """A client that retries within a session. It starts from ``servers`` and follows leader hints.
 
     For operations other than those of :mod:`splitbrain.protocols.machines`, subclass it, add an
-    ``@on_operation`` handler that calls :meth:`invoke`, and override :meth:`has_no_effect`.
+    ``@on_operation`` handler that calls :meth:`invoke`, and override :meth:`is_read_only`.
 
     Invariant: ``asked`` is empty exactly when the client is idle or backing off.
     """
@@ -142,11 +142,11 @@ class SessionClient:
             self.attempts = self.unrefused = self.misses = self.pauses = 0
             self.start_attempt(ctx, self.leader or self.next_server(ctx))
 
-    def complete(self, ctx: Context, outcome: Outcome) -> None:
+    def complete_call(self, ctx: Context, outcome: Outcome) -> None:
         """Complete the current call and start the next."""
         ticket = self.ticket
         self._report_outcome(ctx, self.calls.open[ticket].id, outcome)
-        self.stop_waiting(ctx)
+        self.cancel_attempt_timers(ctx)
         if self.options.deadline_us is not None:
             ctx.cancel_timer(DeadlineDue(ticket))
         self.calls = self.calls.remove(ticket)
@@ -155,10 +155,10 @@ class SessionClient:
     def _report_outcome(self, ctx: Context, id: int, outcome: Outcome) -> None:
         ctx.reply(id, outcome)
 
-    def give_up(self, ctx: Context) -> None:
+    def abandon_call(self, ctx: Context) -> None:
         """Abandon the current call: ``fail`` if it definitely had no effect, otherwise ``info``."""
-        end = fail if self.surely_had_no_effect() else info
-        self.complete(ctx, end(self.reason))
+        end = fail if self.call_surely_had_no_effect() else info
+        self.complete_call(ctx, end(self.reason))
 
     @on_timer(DeadlineDue, QueueDue)
     def expire_call(self, ctx: Context, t: DeadlineDue | QueueDue) -> None:
@@ -166,7 +166,7 @@ class SessionClient:
         if t.ticket == self.ticket:
             if self.leader in self.asked:  # its timeout may be longer than any deadline
                 self.leader = None
-            self.give_up(ctx)
+            self.abandon_call(ctx)
         elif t.ticket in self.calls.open:
             self._report_outcome(ctx, self.calls.open[t.ticket].id, fail(TIMEOUT))
             self.calls = self.calls.remove(t.ticket)
@@ -174,21 +174,21 @@ class SessionClient:
                 ctx.cancel_timer(DeadlineDue(t.ticket))
 
     @property
-    def command(self) -> Any:
+    def current_command(self) -> Any:
         """The command of the current call."""
         return self.calls.open[self.ticket].command
 
-    def has_no_effect(self, command: Any) -> bool:
+    def is_read_only(self, command: Any) -> bool:
         """Return whether ``command`` is read-only, and so safe to abandon or repeat."""
-        return read_only(command)
+        return is_read_only(command)
 
-    def surely_had_no_effect(self) -> bool:
+    def call_surely_had_no_effect(self) -> bool:
         """Return whether the current call is certain not to change the servers' state.
 
         That holds for a read, and for a write that no server has accepted or can still accept.
         """
         refused = not self.unrefused and not self.options.network_duplicates
-        return refused or self.has_no_effect(self.command)
+        return refused or self.is_read_only(self.current_command)
 
     # -- requests -------------------------------------------------------------------------
 
@@ -209,22 +209,22 @@ class SessionClient:
         self.reason = TIMEOUT
         self.asked = (*self.asked, server)
         acked = self.sequence - 1
-        request = Request(self.me, self.session, self.sequence, self.command, acked)
+        request = Request(self.me, self.session, self.sequence, self.current_command, acked)
         self.send(ctx, server, request)
 
     def send(self, ctx: Context, server: NodeId, request: Request) -> None:
         """Send a request. Subclasses override this to wrap it for their servers."""
         ctx.send(server, request)
 
-    def attempts_used_up(self) -> bool:
+    def is_out_of_attempts(self) -> bool:
         """Return whether the current call has reached ``attempts_max``."""
         return self.attempts == self.options.attempts_max
 
     @on_timer(HedgeDue)
-    def hedge(self, ctx: Context, t: HedgeDue) -> None:
+    def send_hedged_request(self, ctx: Context, t: HedgeDue) -> None:
         """Send a hedged request to a second server. The first response wins."""
         unasked = any(server not in self.asked for server in self.servers)
-        if unasked and not self.attempts_used_up():
+        if unasked and not self.is_out_of_attempts():
             self.send_request(ctx, self.next_server(ctx))
 
     @on_timer(RequestTimeout)
@@ -237,7 +237,7 @@ class SessionClient:
         self.reason = TIMEOUT
         self.try_another_server(ctx, None)
 
-    def stop_waiting(self, ctx: Context) -> None:
+    def cancel_attempt_timers(self, ctx: Context) -> None:
         """Cancel the request timeout and hedge timer, or the backoff timer."""
         if not self.asked:
             ctx.cancel_timer(RetryDue())
@@ -253,7 +253,7 @@ class SessionClient:
         After an unsuccessful round of attempts, back off first.
         """
         self.misses += 1
-        if self.attempts_used_up() or self.misses >= len(self.servers):
+        if self.is_out_of_attempts() or self.misses >= len(self.servers):
             self.back_off(ctx)
         else:
             self.start_attempt(ctx, hint or self.next_server(ctx))
@@ -262,14 +262,14 @@ class SessionClient:
         """Back off, or abandon the call if no attempts remain."""
         if self.asked:  # a hedged request is in flight
             return
-        if self.attempts_used_up():
-            self.give_up(ctx)
+        if self.is_out_of_attempts():
+            self.abandon_call(ctx)
             return
         ctx.set_timer(RetryDue(), after=self.options.backoff.delay_range_us(self.pauses))
         self.pauses += 1
 
     @on_timer(RetryDue)
-    def retry(self, ctx: Context, t: RetryDue) -> None:
+    def retry_after_backoff(self, ctx: Context, t: RetryDue) -> None:
         """Start a new round of attempts after backing off."""
         self.misses = 0
         self.silent = ()
@@ -299,7 +299,7 @@ class SessionClient:
             return
         if m.outcome.kind == "ok":
             self.leader, self.probed = m.leader or src, None
-            self.complete(ctx, m.outcome)
+            self.complete_call(ctx, m.outcome)
             return
         self.reason = m.outcome.value
         if m.outcome.kind == "fail" and self.unrefused:
@@ -307,40 +307,40 @@ class SessionClient:
         if self.reason == SESSION_EXPIRED:
             self.renew_session(ctx, src)
         elif self.reason not in TRY_AGAIN:
-            self.give_up(ctx)
+            self.abandon_call(ctx)
         elif src in self.asked:
             self.handle_rejection(ctx, src, m.leader)
 
     def handle_rejection(self, ctx: Context, src: NodeId, leader: NodeId | None) -> None:
         """Handle a rejection: back off if overloaded, otherwise follow the leader hint."""
         if self.reason == OVERLOADED:
-            self.stop_waiting_for(ctx, src)
+            self.stop_awaiting_server(ctx, src)
             self.back_off(ctx)
             return
         hint = None if leader == src or leader in self.silent else leader
         if hint or self.leader == src:
             self.leader = hint
-        self.stop_waiting_for(ctx, src)
+        self.stop_awaiting_server(ctx, src)
         if not self.asked or (hint and hint not in self.asked):
             self.try_another_server(ctx, hint)
 
-    def stop_waiting_for(self, ctx: Context, server: NodeId) -> None:
+    def stop_awaiting_server(self, ctx: Context, server: NodeId) -> None:
         """Stop waiting for a response from ``server``."""
         others = tuple(asked for asked in self.asked if asked != server)
         if others:
             self.asked = others
         else:
-            self.stop_waiting(ctx)
+            self.cancel_attempt_timers(ctx)
 
     def renew_session(self, ctx: Context, src: NodeId) -> None:
         """Open a new session, and retry the current call if it definitely had no effect."""
-        again = self.surely_had_no_effect()
+        again = self.call_surely_had_no_effect()
         self.session += 1
         self.sequence = 0
         if not again:
-            self.complete(ctx, info(SESSION_EXPIRED))
+            self.complete_call(ctx, info(SESSION_EXPIRED))
             return
         self.sequence = 1
         self.unrefused = 0
-        self.stop_waiting(ctx)
+        self.cancel_attempt_timers(ctx)
         self.try_another_server(ctx, src)

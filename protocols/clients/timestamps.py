@@ -20,22 +20,22 @@ class TimedCommand:
     time_us: int
 
 
-def stamp(request: Request, time_us: int, machine: Machine | None) -> Request:
+def add_timestamp(request: Request, time_us: int, machine: Machine | None) -> Request:
     """Return ``request`` with a timestamp on its command. The time 0 is implicit.
 
     Machines known to ignore time get none, because older nodes cannot decode `TimedCommand`.
     """
     if not time_us or type(machine) in _TIME_INDEPENDENT:
         return request
-    return _with_command(request, TimedCommand(request.command, time_us))
+    return _replace_command(request, TimedCommand(request.command, time_us))
 
 
-def unstamp(request: Request) -> tuple[Request, int]:
+def split_timestamp(request: Request) -> tuple[Request, int]:
     """Return the client's original request and its timestamp."""
     if isinstance(request.command, TimedCommand):
-        return _with_command(request, request.command.command), request.command.time_us
+        return _replace_command(request, request.command.command), request.command.time_us
     return request, 0
 
 
-def _with_command(request: Request, command: Any) -> Request:
+def _replace_command(request: Request, command: Any) -> Request:
     return Request(request.client, request.session, request.sequence, command, request.acked)

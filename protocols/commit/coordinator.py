@@ -33,7 +33,7 @@ from splitbrain.protocols.commit.messages import (
     VotesDue,
 )
 from splitbrain.protocols.commit.rules import CommitNode
-from splitbrain.protocols.commit.transactions import Pairs, Transact, Tx, split
+from splitbrain.protocols.commit.transactions import Pairs, Transact, Tx, split_by_shard
 from splitbrain.protocols.value_class import value_class
 
 
@@ -71,9 +71,9 @@ class Coordinator(CommitNode):
     # -- phase 1: collect the votes --------------------------------------------------------
 
     @on_operation(Transact)
-    def begin(self, ctx: Context, id: int, op: Transact) -> None:
+    def begin_transaction(self, ctx: Context, id: int, op: Transact) -> None:
         """Send Prepare to every shard that holds a key of the transaction."""
-        parts = split(op, self.shards or self.members)
+        parts = split_by_shard(op, self.shards or self.members)
         if not parts:
             ctx.reply(id, ok(()))
             return
@@ -87,7 +87,7 @@ class Coordinator(CommitNode):
         for node, work in sorted(parts, key=lambda part: part[0] == self.me):
             # This node comes last: its Prepare is handled at once, and a no vote would send the
             # abort ahead of the other participants' Prepare.
-            self.send_to(ctx, node, Prepare(tx, names, work))
+            self.send_or_handle_locally(ctx, node, Prepare(tx, names, work))
 
     @on(Vote)
     def receive_vote(self, ctx: Context, src: NodeId, m: Vote) -> None:
@@ -135,7 +135,7 @@ class Coordinator(CommitNode):
         recipients = tuple(node for node in pending.participants if node != knows)
         # The commit point. The record must be on disk before the client or a participant hears of
         # the commit, because a coordinator that recovers without it aborts the transaction.
-        self.record_decision(ctx, Decision(tx, commit, recipients))
+        self.log_decision(ctx, Decision(tx, commit, recipients))
         ctx.observe(Decided(tx, commit))
         if pending.operation is not None:
             answer = ok(tuple(sorted(pending.found))) if commit else fail(f"aborted: {why}")
@@ -146,7 +146,7 @@ class Coordinator(CommitNode):
     def send_decision(self, ctx: Context, outcome: Decide, nodes: tuple[NodeId, ...]) -> None:
         """Send the decision to ``nodes``."""
         for node in nodes:
-            self.send_to(ctx, node, outcome)
+            self.send_or_handle_locally(ctx, node, outcome)
 
     def await_acks(self, ctx: Context, tx: Tx, pending: Pending) -> None:
         """Keep the decision until all participants have acknowledged it.
@@ -167,7 +167,7 @@ class Coordinator(CommitNode):
             ctx.set_timer(t, after=self.resend_us)
             for node in pending.participants:
                 if node in pending.waiting:
-                    self.send_to(ctx, node, Decide(t.tx, pending.commit))
+                    self.send_or_handle_locally(ctx, node, Decide(t.tx, pending.commit))
 
     @on(Ack)
     def receive_ack(self, ctx: Context, src: NodeId, m: Ack) -> None:
@@ -187,7 +187,7 @@ class Coordinator(CommitNode):
 
     # -- inquiries and recovery ------------------------------------------------------------
 
-    def answer_as_coordinator(self, ctx: Context, src: NodeId, tx: Tx) -> None:
+    def answer_inquiry_as_coordinator(self, ctx: Context, src: NodeId, tx: Tx) -> None:
         """Answer a participant's inquiry with the transaction's decision.
 
         If the transaction has been forgotten, answer with the presumed outcome.
@@ -196,11 +196,11 @@ class Coordinator(CommitNode):
         if pending is None:
             # The presumption is right for anyone still in doubt. The opposite decision stays in
             # the table until all have acknowledged it, and recovery puts it back there.
-            self.send_to(ctx, src, Decide(tx, self.presumes_commit()))
+            self.send_or_handle_locally(ctx, src, Decide(tx, self.presumes_commit()))
         elif pending.commit is not None:
-            self.send_to(ctx, src, Decide(tx, pending.commit))
+            self.send_or_handle_locally(ctx, src, Decide(tx, pending.commit))
 
-    def redo_as_coordinator(self, record: object) -> None:
+    def replay_coordinator_record(self, record: object) -> None:
         """Replay one log record into the coordinator's transaction table."""
         if isinstance(record, Collecting):
             # Abort unless a decision record follows: without one, no commit was ever announced.
@@ -236,7 +236,7 @@ class Coordinator(CommitNode):
         # would be answered with commit although some participant may have voted no.
         return self.presume == "commit"
 
-    def record_decision(self, ctx: Context, record: Decision) -> None:
+    def log_decision(self, ctx: Context, record: Decision) -> None:
         """Write the coordinator's commit or abort decision to its log.
 
         A commit record is always forced to disk before the decision is sent. An abort record is
@@ -250,4 +250,4 @@ class Coordinator(CommitNode):
 
     def must_await_acks(self, pending: Pending) -> bool:
         """Return whether the decision must be kept until the participants acknowledge it."""
-        return self.needs_ack(bool(pending.commit))
+        return self.decision_needs_ack(bool(pending.commit))

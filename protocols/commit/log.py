@@ -98,13 +98,13 @@ class WriteAheadLog:
         """
         self.stable = self.stable.extend(dict.fromkeys((*self.buffered, record)))
         self.buffered = ()
-        ctx.observe(Forced(_record_kind(record), record.tx))
+        ctx.observe(Forced(_record_type_name(record), record.tx))
 
     def write(self, ctx: Context, record: Record) -> None:
         """Append ``record`` to the log buffer without flushing it."""
         self.buffered = (*self.buffered, record)
-        ctx.observe(Wrote(_record_kind(record), record.tx))
+        ctx.observe(Wrote(_record_type_name(record), record.tx))
 
 
-def _record_kind(record: Record) -> str:
+def _record_type_name(record: Record) -> str:
     return type(record).__name__.lower()

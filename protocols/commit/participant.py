@@ -54,7 +54,7 @@ class Participant(CommitNode):
             if not self.outcomes[m.tx]:
                 self.send_vote(ctx, src, m.participants, Vote(m.tx, False))
             return
-        writes = m.work.new_values(self.data)
+        writes = m.work.values_to_write(self.data)
         if writes is None or not self.locks.can_acquire(m.tx, m.work.read, dict(writes)):
             self.vote_no(ctx, src, m)
         else:
@@ -64,10 +64,10 @@ class Participant(CommitNode):
     def vote_yes(self, ctx: Context, record: Prepared, found: Pairs) -> None:
         """Prepare and vote yes. From now on the participant cannot decide unilaterally."""
         self.prepared = self.prepared.set(record.tx, record)
-        self.hold_locks(record)
+        self.acquire_locks(record)
         # A yes promises that this node can commit whatever happens next. The locks keep other
         # transactions from invalidating the writes, and the forced record outlives a crash.
-        self.record_vote(ctx, record)
+        self.force_prepare_record(ctx, record)
         ctx.observe(Voted(record.tx, True))
         ctx.set_timer(StillInDoubt(record.tx), after=self.inquire_us)
         self.send_vote(ctx, record.coordinator, record.participants, Vote(record.tx, True, found))
@@ -81,18 +81,18 @@ class Participant(CommitNode):
         disk before another node relies on the abort.
         """
         ctx.observe(Voted(m.tx, False))
-        if self.must_force(False):
+        if self.must_force_decision(False):
             self.decide_locally(ctx, m.tx, False)
         else:
             self.apply_outcome(m.tx, False)
             self.write(ctx, Outcome(m.tx, False))
         self.send_vote(ctx, coordinator, m.participants, Vote(m.tx, False))
 
-    def hold_locks(self, record: Prepared) -> None:
+    def acquire_locks(self, record: Prepared) -> None:
         """Acquire the transaction's locks, which are held until it commits or aborts."""
         self.locks = self.locks.acquire(record.tx, record.read, dict(record.writes))
 
-    def record_vote(self, ctx: Context, record: Prepared) -> None:
+    def force_prepare_record(self, ctx: Context, record: Prepared) -> None:
         """Force the prepare record to disk before the yes vote is sent."""
         self.force(ctx, record)
 
@@ -100,7 +100,7 @@ class Participant(CommitNode):
         self, ctx: Context, coordinator: NodeId, participants: tuple[NodeId, ...], vote: Vote
     ) -> None:
         """Send the vote to the coordinator."""
-        self.send_to(ctx, coordinator, vote)
+        self.send_or_handle_locally(ctx, coordinator, vote)
 
     # -- phase 2: commit or abort ----------------------------------------------------------
 
@@ -109,8 +109,10 @@ class Participant(CommitNode):
         """Apply the coordinator's decision, and acknowledge it if the protocol variant requires."""
         if m.tx not in self.outcomes:
             self.decide_locally(ctx, m.tx, m.commit)
-        if self.needs_ack(m.commit):
-            self.send_to(ctx, m.tx[0], Ack(m.tx))  # to the coordinator, whoever sent the decision
+        if self.decision_needs_ack(m.commit):
+            self.send_or_handle_locally(
+                ctx, m.tx[0], Ack(m.tx)
+            )  # to the coordinator, whoever sent the decision
 
     def decide_locally(self, ctx: Context, tx: Tx, commit: bool) -> None:
         """Commit or abort locally, and log the outcome."""
@@ -119,7 +121,7 @@ class Participant(CommitNode):
         self.apply_outcome(tx, commit)
         # Once acknowledged, the decision may be forgotten by the coordinator, so it must be on disk
         # here. The presumed outcome can stay in the buffer: after a crash, an inquiry restores it.
-        log = self.force if self.must_force(commit) else self.write
+        log = self.force if self.must_force_decision(commit) else self.write
         log(ctx, Outcome(tx, commit))
         ctx.observe(Decided(tx, commit))
 
@@ -147,29 +149,29 @@ class Participant(CommitNode):
         if record is not None:
             others = [node for node in record.participants if node != self.me]
             for node in dict.fromkeys((record.coordinator, *(others if self.cooperative else ()))):
-                self.send_to(ctx, node, Inquire(t.tx))
+                self.send_or_handle_locally(ctx, node, Inquire(t.tx))
             if t.tx in self.prepared:  # a node that asks itself has its answer by now
                 ctx.set_timer(t, after=self.inquire_us)
 
-    def redo(self, record: object) -> None:
+    def replay_log_record(self, record: object) -> None:
         """Replay one log record into the participant's state."""
         if isinstance(record, Prepared):
             self.prepared = self.prepared.set(record.tx, record)
         elif isinstance(record, Outcome):
             self.apply_outcome(record.tx, record.commit)
 
-    def resume_in_doubt(self, ctx: Context) -> None:
+    def resume_in_doubt_transactions(self, ctx: Context) -> None:
         """Reacquire the locks of in-doubt transactions and inquire about their outcomes."""
         # This runs before any new Prepare is handled. A transaction that got these keys first
         # would be overwritten if the in-doubt one turned out to have committed.
         for tx, record in self.prepared.items():
-            self.hold_locks(record)
+            self.acquire_locks(record)
             ctx.observe(InDoubt(tx))
             ctx.set_timer(StillInDoubt(tx), after=0)
 
     # -- cooperative termination (Bernstein, Hadzilacos, Goodman 1987, §7.4) ---------------
 
-    def answer_as_participant(self, ctx: Context, src: NodeId, tx: Tx) -> None:
+    def answer_inquiry_as_participant(self, ctx: Context, src: NodeId, tx: Tx) -> None:
         """Send the outcome to an inquiring participant, unless this node is in doubt too.
 
         If this node has not voted yet, it first aborts the transaction.
@@ -180,7 +182,7 @@ class Participant(CommitNode):
             self.abort_unilaterally(ctx, tx)
         if tx in self.outcomes:
             self.force_abort_record(ctx, tx)
-            self.send_to(ctx, src, Decide(tx, self.outcomes[tx]))
+            self.send_or_handle_locally(ctx, src, Decide(tx, self.outcomes[tx]))
 
     def abort_unilaterally(self, ctx: Context, tx: Tx) -> None:
         """Abort a transaction on which this node has not voted yet.

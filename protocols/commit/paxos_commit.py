@@ -6,7 +6,7 @@ Algorithm
   2. An acceptor that has accepted every participant's vote forces them to its log and reports them
      to the leader (`receive_2a`).
   3. When a majority has reported in one ballot, the votes are chosen. The transaction commits if
-     all of them are yes (`learn`).
+     all of them are yes (`decide_from_chosen_votes`).
   4. A node that times out runs both phases of Paxos in a higher ballot (`start_ballot`). For each
      participant it proposes the vote of the highest ballot that any acceptor of a majority reports,
      or no if none reports one (`choose_vote`).
@@ -176,11 +176,13 @@ class PaxosCommit(TwoPhaseCommit):
 
         Ballot 0 is reserved for the participant, so Paxos phase 1 is skipped.
         """
-        nodes, majority = self.acceptors_and_majority()
+        nodes, majority = self.acceptors_and_quorum_size()
         for node in nodes[:majority]:
-            self.send_to(ctx, node, Phase2a(vote.tx, FIRST, participants, Map({self.me: vote})))
+            self.send_or_handle_locally(
+                ctx, node, Phase2a(vote.tx, FIRST, participants, Map({self.me: vote}))
+            )
 
-    def acceptors_and_majority(self) -> tuple[tuple[NodeId, ...], int]:
+    def acceptors_and_quorum_size(self) -> tuple[tuple[NodeId, ...], int]:
         """Return the acceptors and the size of a majority, F + 1."""
         nodes = self.acceptors or self.members
         return nodes, len(nodes) // 2 + 1
@@ -194,7 +196,7 @@ class PaxosCommit(TwoPhaseCommit):
         if m.ballot > state.ballot:
             state = replace(state, ballot=m.ballot)
             self.force_acceptor_state(ctx, state)
-        self.send_to(ctx, src, Phase1b(m.tx, state.ballot, state.votes))
+        self.send_or_handle_locally(ctx, src, Phase1b(m.tx, state.ballot, state.votes))
 
     @on(Phase2a)
     def receive_2a(self, ctx: Context, src: NodeId, m: Phase2a) -> None:
@@ -215,7 +217,7 @@ class PaxosCommit(TwoPhaseCommit):
             )
             leader = m.ballot[1] or m.tx[0]
             for node in dict.fromkeys((leader, *(m.participants if self.faster else ()))):
-                self.send_to(ctx, node, response)
+                self.send_or_handle_locally(ctx, node, response)
 
     def force_acceptor_state(self, ctx: Context, state: Accepted) -> None:
         """Update the acceptor's state and force it to the log."""
@@ -231,17 +233,17 @@ class PaxosCommit(TwoPhaseCommit):
         Decide the transaction once a majority of acceptors has accepted the participants' votes in
         the same ballot.
         """
-        if self.awaits_outcome(m.tx):
+        if self.is_awaiting_outcome(m.tx):
             ballots = self.learned.get(m.tx, Map()).set(src, m.ballot)
             self.learned = self.learned.set(m.tx, ballots)
-            if self.is_chosen(list(ballots.values()).count(m.ballot)):
-                self.learn(ctx, m.tx, m.votes)
+            if self.is_acceptor_majority(list(ballots.values()).count(m.ballot)):
+                self.decide_from_chosen_votes(ctx, m.tx, m.votes)
 
-    def is_chosen(self, acceptors: int) -> bool:
+    def is_acceptor_majority(self, acceptors: int) -> bool:
         """Return whether this number of acceptors is a majority."""
-        return acceptors >= self.acceptors_and_majority()[1]
+        return acceptors >= self.acceptors_and_quorum_size()[1]
 
-    def learn(self, ctx: Context, tx: Tx, votes: Votes) -> None:
+    def decide_from_chosen_votes(self, ctx: Context, tx: Tx, votes: Votes) -> None:
         """Decide the transaction from the votes that Paxos chose, and notify the participants.
 
         The transaction commits only if every vote is yes. This is phase 3 of Paxos Commit.
@@ -250,11 +252,11 @@ class PaxosCommit(TwoPhaseCommit):
         if pending is None:
             self.send_decision(ctx, Decide(tx, commit), tuple(votes))
         else:
-            self.table = self.table.set(tx, self.with_chosen_votes(ctx, pending, votes))
+            self.table = self.table.set(tx, self.pending_with_chosen_votes(ctx, pending, votes))
             self.decide(ctx, tx, commit, "a participant voted no, or not in time")
         self.discard_ballots(tx)
 
-    def with_chosen_votes(self, ctx: Context, pending: Pending, votes: Votes) -> Pending:
+    def pending_with_chosen_votes(self, ctx: Context, pending: Pending, votes: Votes) -> Pending:
         """Return the coordinator's transaction record with the chosen yes votes added.
 
         Each yes vote also contributes the values that its participant read.
@@ -308,14 +310,14 @@ class PaxosCommit(TwoPhaseCommit):
         self.number += 1
         ballot = (self.number, self.me, self.boots)
         self.leads = self.leads.set(tx, Leading(ballot, Map()))
-        for node in self.acceptors_and_majority()[0]:
-            self.send_to(ctx, node, Phase1a(tx, ballot))
+        for node in self.acceptors_and_quorum_size()[0]:
+            self.send_or_handle_locally(ctx, node, Phase1a(tx, ballot))
 
     @on(Phase1b)
     def receive_1b(self, ctx: Context, src: NodeId, m: Phase1b) -> None:
         """Record a promise, and send phase 2a once a majority has promised."""
         self.number = max(self.number, m.ballot[0])
-        leading, (nodes, majority) = self.leads.get(m.tx), self.acceptors_and_majority()
+        leading, (nodes, majority) = self.leads.get(m.tx), self.acceptors_and_quorum_size()
         if leading is None:
             return
         backoff = self.backoffs.get(m.tx, Backoff())
@@ -328,7 +330,7 @@ class PaxosCommit(TwoPhaseCommit):
             voters = self.participants_of(m.tx)
             votes = Map({node: self.choose_vote(leading, m.tx, node) for node in voters})
             for node in nodes:
-                self.send_to(ctx, node, Phase2a(m.tx, m.ballot, voters, votes))
+                self.send_or_handle_locally(ctx, node, Phase2a(m.tx, m.ballot, voters, votes))
 
     def choose_vote(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
         """Return the vote to propose for ``participant`` in phase 2a.
@@ -352,33 +354,33 @@ class PaxosCommit(TwoPhaseCommit):
         capped because ballots also fail by message loss.
         """
         backoff = self.backoffs.get(tx, Backoff())
-        if len(backoff.answered) >= self.acceptors_and_majority()[1]:
+        if len(backoff.answered) >= self.acceptors_and_quorum_size()[1]:
             backoff = Backoff(min(backoff.factor + 1, MAX_BACKOFF))
             self.backoffs = self.backoffs.set(tx, backoff)
         return backoff.factor * timeout_us, 2 * backoff.factor * timeout_us
 
     # -- logging and recovery --------------------------------------------------------------
 
-    def needs_ack(self, commit: bool) -> bool:
+    def decision_needs_ack(self, commit: bool) -> bool:
         """Return False: acks are unnecessary because the acceptors retain the outcome."""
         return False
 
-    def must_force(self, commit: bool) -> bool:
+    def must_force_decision(self, commit: bool) -> bool:
         """Return whether the outcome must be forced to the log, which is true only for an abort.
 
         Otherwise a participant could forget its no vote and propose a second vote in ballot 0.
         """
         return not commit
 
-    def record_decision(self, ctx: Context, record: Decision) -> None:
+    def log_decision(self, ctx: Context, record: Decision) -> None:
         """Log nothing: the acceptors already have the votes on stable storage."""
 
-    def redo(self, record: object) -> None:
+    def replay_log_record(self, record: object) -> None:
         """Replay one log record into the acceptor's or participant's state."""
         if isinstance(record, Accepted):
             self.accepted = self.accepted.set(record.tx, record)
         else:
-            super().redo(record)
+            super().replay_log_record(record)
 
 
 def shared_parameters() -> tuple[str, ...]:

@@ -48,18 +48,18 @@ class CommitNode(WriteAheadLog):
         """Return whether a forgotten transaction is presumed to have committed."""
         return self.presume == "commit"
 
-    def needs_ack(self, commit: bool) -> bool:
+    def decision_needs_ack(self, commit: bool) -> bool:
         """Return whether participants must acknowledge the given decision (commit or abort)."""
         return self.presume == "nothing" or commit != self.presumes_commit()
 
-    def must_force(self, commit: bool) -> bool:
+    def must_force_decision(self, commit: bool) -> bool:
         """Return whether participants must force the given decision to their logs.
 
         A decision must be forced before it is acknowledged.
         """
-        return self.needs_ack(commit)
+        return self.decision_needs_ack(commit)
 
-    def send_to(self, ctx: Context, dst: NodeId, m: object) -> None:
+    def send_or_handle_locally(self, ctx: Context, dst: NodeId, m: object) -> None:
         """Send a message, or handle it immediately if it is addressed to this node."""
         if dst == self.me:
             dispatch(self, Receive(dst, m), ctx)

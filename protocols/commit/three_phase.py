@@ -173,7 +173,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
         self.awaited = self.awaited.set(tx, frozenset(recipients))
         ctx.set_timer(PreCommitsDue(tx), after=self.answer_timeout_us)
         for node in recipients:
-            self.send_to(ctx, node, PreCommit(tx))
+            self.send_or_handle_locally(ctx, node, PreCommit(tx))
 
     @on(PreCommit)
     def receive_pre_commit(self, ctx: Context, src: NodeId, m: PreCommit) -> None:
@@ -186,10 +186,10 @@ class ThreePhaseCommit(TwoPhaseCommit):
             self.committable = self.committable | {m.tx}
             ctx.set_timer(StillInDoubt(m.tx), after=self.inquire_us)
         if m.tx in self.prepared or self.outcomes.get(m.tx):
-            self.send_to(ctx, src, PreCommitted(m.tx))
+            self.send_or_handle_locally(ctx, src, PreCommitted(m.tx))
 
     @on(PreCommitted)
-    def receive_pre_committed(self, ctx: Context, src: NodeId, m: PreCommitted) -> None:
+    def receive_pre_commit_ack(self, ctx: Context, src: NodeId, m: PreCommitted) -> None:
         """Commit once every PreCommit has been acknowledged."""
         if m.tx in self.awaited:
             self.awaited = self.awaited.set(m.tx, self.awaited[m.tx] - {src})
@@ -223,18 +223,18 @@ class ThreePhaseCommit(TwoPhaseCommit):
         if self.is_recovered_in_doubt(t.tx):
             ctx.set_timer(t, after=self.inquire_us)
             self.collect_states(ctx, Inquire(t.tx))
-        elif self.awaits_outcome(t.tx):
+        elif self.is_awaiting_outcome(t.tx):
             order, turn = self.participants_of(t.tx), self.tried.get(t.tx, 0)
             self.tried = self.tried.set(t.tx, turn + 1)
             ctx.set_timer(t, after=self.inquire_us)
-            self.send_to(ctx, order[turn % len(order)], TakeOver(t.tx))
+            self.send_or_handle_locally(ctx, order[turn % len(order)], TakeOver(t.tx))
 
     @on(TakeOver)
-    def receive_take_over(self, ctx: Context, src: NodeId, m: TakeOver) -> None:
+    def receive_takeover_request(self, ctx: Context, src: NodeId, m: TakeOver) -> None:
         """Reply with the outcome if it is known; otherwise request every node's state."""
-        state = self.state_of(ctx, m.tx)
+        state = self.transaction_state(ctx, m.tx)
         if state in (State.COMMITTED, State.ABORTED):
-            self.send_to(ctx, src, Decide(m.tx, state is State.COMMITTED))
+            self.send_or_handle_locally(ctx, src, Decide(m.tx, state is State.COMMITTED))
         elif not (self.is_recovered_in_doubt(m.tx) or m.tx in self.states or m.tx in self.awaited):
             self.collect_states(ctx, StateRequest(m.tx))
 
@@ -243,18 +243,18 @@ class ThreePhaseCommit(TwoPhaseCommit):
 
         That is the case if it recovered from a crash without knowing the transaction's outcome.
         """
-        return tx in self.back and self.awaits_outcome(tx)
+        return tx in self.back and self.is_awaiting_outcome(tx)
 
     def collect_states(self, ctx: Context, request: StateRequest | Inquire) -> None:
         """Send ``request`` to the transaction's other nodes and wait for their states."""
         tx = request.tx
-        self.states = self.states.set(tx, Map({self.me: self.state_of(ctx, tx)}))
+        self.states = self.states.set(tx, Map({self.me: self.transaction_state(ctx, tx)}))
         ctx.set_timer(StatesDue(tx), after=self.answer_timeout_us)
-        for node in self.nodes_of(tx):
+        for node in self.transaction_nodes(tx):
             if node != self.me:
                 ctx.send(node, request)
 
-    def nodes_of(self, tx: Tx) -> tuple[NodeId, ...]:
+    def transaction_nodes(self, tx: Tx) -> tuple[NodeId, ...]:
         """Return the transaction's coordinator and participants."""
         return tuple(dict.fromkeys((tx[0], *self.participants_of(tx))))
 
@@ -262,7 +262,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
     def receive_state_request(self, ctx: Context, src: NodeId, m: StateRequest) -> None:
         """Report this node's state and wait for the new coordinator."""
         self.receive_inquiry(ctx, src, Inquire(m.tx))
-        if self.awaits_outcome(m.tx):
+        if self.is_awaiting_outcome(m.tx):
             ctx.set_timer(StillInDoubt(m.tx), after=self.inquire_us)
 
     @on(Inquire)
@@ -274,16 +274,16 @@ class ThreePhaseCommit(TwoPhaseCommit):
         """
         if m.tx[0] == self.me and m.tx not in self.table and m.tx not in self.outcomes:
             return
-        ctx.send(src, StateReply(m.tx, self.state_of(ctx, m.tx)))
+        ctx.send(src, StateReply(m.tx, self.transaction_state(ctx, m.tx)))
 
-    def state_of(self, ctx: Context, tx: Tx) -> State:
+    def transaction_state(self, ctx: Context, tx: Tx) -> State:
         """Return this node's state for the transaction.
 
         A node that has not voted, or is still collecting votes, first aborts the transaction.
         """
-        if tx in self.back and self.awaits_outcome(tx):
+        if tx in self.back and self.is_awaiting_outcome(tx):
             return State.BACK
-        if tx in self.committable and self.awaits_outcome(tx):
+        if tx in self.committable and self.is_awaiting_outcome(tx):
             return State.COMMITTABLE
         if self.is_undecided(tx):
             self.decide(ctx, tx, False, "somebody has taken over")
@@ -300,7 +300,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
         """Record a node's transaction state; apply the termination rules once all nodes reply."""
         if m.tx in self.states:
             self.states = self.states.set(m.tx, self.states[m.tx].set(src, m.state))
-            if len(self.states[m.tx]) == len(self.nodes_of(m.tx)):
+            if len(self.states[m.tx]) == len(self.transaction_nodes(m.tx)):
                 self.apply_termination_rules(ctx, StatesDue(m.tx))
 
     @on_timer(StatesDue)
@@ -312,7 +312,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
         ctx.cancel_timer(t)
         reports = self.states[t.tx]
         self.states = self.states.delete(t.tx)
-        if not self.awaits_outcome(t.tx):
+        if not self.is_awaiting_outcome(t.tx):
             return
         found = set(reports.values())
         if State.ABORTED in found:  # TR1
@@ -326,7 +326,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
             # phase first, or a crash of this node could leave only uncertain nodes, which abort.
             uncertain = [node for node, state in reports.items() if state is not State.COMMITTABLE]
             self.send_pre_commit(ctx, t.tx, uncertain or [self.me])
-        elif State.UNCERTAIN in found or len(reports) == len(self.nodes_of(t.tx)):
+        elif State.UNCERTAIN in found or len(reports) == len(self.transaction_nodes(t.tx)):
             # TR3: an operational node is uncertain, so no node has committed. The same holds if
             # every node has answered and none has decided.
             self.decide_and_broadcast(ctx, t.tx, False)
@@ -336,9 +336,9 @@ class ThreePhaseCommit(TwoPhaseCommit):
 
     def decide_and_broadcast(self, ctx: Context, tx: Tx, commit: bool) -> None:
         """Decide locally and send the decision to all other nodes of the transaction."""
-        if not self.awaits_outcome(tx):
+        if not self.is_awaiting_outcome(tx):
             return
-        others = [node for node in self.nodes_of(tx) if node != self.me]
+        others = [node for node in self.transaction_nodes(tx) if node != self.me]
         self.receive_decide(ctx, self.me, Decide(tx, commit))
         if tx[0] != self.me:  # the coordinator has already sent it, in `decide`
             for node in others:
@@ -362,9 +362,9 @@ class ThreePhaseCommit(TwoPhaseCommit):
         super().on_start(ctx)
         self.back = frozenset((*self.prepared, *filter(self.is_undecided, self.table)))
 
-    def redo_as_coordinator(self, record: object) -> None:
+    def replay_coordinator_record(self, record: object) -> None:
         """Replay a log record, leaving a transaction without a decision record undecided."""
-        super().redo_as_coordinator(record)
+        super().replay_coordinator_record(record)
         if isinstance(record, Collecting):
             begun = replace(self.table[record.tx], commit=None)
             self.table = self.table.set(record.tx, begun)

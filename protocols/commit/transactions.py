@@ -43,7 +43,7 @@ class Work:
     write: Pairs = ()
     add: tuple[tuple[str, int], ...] = ()
 
-    def new_values(self, data: Map[str, Any]) -> Pairs | None:
+    def values_to_write(self, data: Map[str, Any]) -> Pairs | None:
         """Return the values that this participant must write if the transaction commits.
 
         Return None if an increment applies to a non-integer or would give a negative result.
@@ -73,10 +73,13 @@ def shard_of(key: str, shards: tuple[NodeId, ...]) -> NodeId:
     return shards[crc32(key.encode()) % len(shards)]
 
 
-def split(transaction: Transact, shards: tuple[NodeId, ...]) -> tuple[tuple[NodeId, Work], ...]:
+def split_by_shard(
+    transaction: Transact, shards: tuple[NodeId, ...]
+) -> tuple[tuple[NodeId, Work], ...]:
     """Split a transaction into each participant's work, in the order of ``shards``."""
     read, write, add = (
-        _by_shard(keys, shards) for keys in (transaction.read, transaction.write, transaction.add)
+        _group_keys_by_shard(keys, shards)
+        for keys in (transaction.read, transaction.write, transaction.add)
     )
     parts = []
     for node in shards:
@@ -87,7 +90,9 @@ def split(transaction: Transact, shards: tuple[NodeId, ...]) -> tuple[tuple[Node
     return tuple(parts)
 
 
-def _by_shard(keys: Iterable[str], shards: tuple[NodeId, ...]) -> dict[NodeId, list[str]]:
+def _group_keys_by_shard(
+    keys: Iterable[str], shards: tuple[NodeId, ...]
+) -> dict[NodeId, list[str]]:
     grouped: dict[NodeId, list[str]] = {}
     for key in sorted(dict.fromkeys(keys)):
         grouped.setdefault(shard_of(key, shards), []).append(key)

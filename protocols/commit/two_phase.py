@@ -1,7 +1,7 @@
 """Two-phase commit: every participant of a transaction commits it, or none does.
 
 Algorithm
-  1. The coordinator sends Prepare to every participant (`Coordinator.begin`).
+  1. The coordinator sends Prepare to every participant (`Coordinator.begin_transaction`).
   2. A participant that can commit takes its locks, forces a prepare record to its log and votes
      yes. Any other votes no and aborts (`Participant.receive_prepare`).
   3. If all vote yes, the coordinator forces a commit record. That write is the commit point. A no
@@ -67,9 +67,9 @@ class TwoPhaseCommit(Participant, Coordinator):
         # duplicate. A new incarnation number makes every id from now on fresh.
         self.boots += 1
         for record in self.stable:
-            self.redo(record)
-            self.redo_as_coordinator(record)
-        self.resume_in_doubt(ctx)
+            self.replay_log_record(record)
+            self.replay_coordinator_record(record)
+        self.resume_in_doubt_transactions(ctx)
         self.resume_as_coordinator(ctx)
 
     @on(Inquire)
@@ -80,16 +80,16 @@ class TwoPhaseCommit(Participant, Coordinator):
         in its participant role.
         """
         if m.tx[0] == self.me:
-            self.answer_as_coordinator(ctx, src, m.tx)
+            self.answer_inquiry_as_coordinator(ctx, src, m.tx)
         else:
-            self.answer_as_participant(ctx, src, m.tx)
+            self.answer_inquiry_as_participant(ctx, src, m.tx)
 
     def participants_of(self, tx: Tx) -> tuple[NodeId, ...]:
         """Return the participants of a transaction whose outcome this node awaits."""
         known = self.prepared.get(tx) or self.table.get(tx)
         return () if known is None else known.participants
 
-    def awaits_outcome(self, tx: Tx) -> bool:
+    def is_awaiting_outcome(self, tx: Tx) -> bool:
         """Return whether this node is still waiting for the outcome of ``tx``."""
         return tx in self.prepared or self.is_undecided(tx)
 

@@ -129,7 +129,7 @@ class BenOr:
         Raises ValueError if ``tolerates``, the number of crashes to tolerate, is so large that a
         server would wait for no messages from other servers.
         """
-        _require_a_peer(self)
+        _check_quorum_needs_peer(self)
         if self.round:
             self.recover(ctx)
             return
@@ -143,10 +143,10 @@ class BenOr:
         self.broadcast(ctx, Back(self.round))
         for node in self.nodes:
             if node != self.me:
-                self.resend_round(ctx, node, self.round)
+                self.resend_round_messages(ctx, node, self.round)
 
     @on(Back)
-    def receive_back(self, ctx: Context, src: NodeId, m: Back) -> None:
+    def receive_recovery_notice(self, ctx: Context, src: NodeId, m: Back) -> None:
         """Retransmit the messages that a recovering server missed.
 
         If that server is in a later round, also ask it to retransmit its own messages. It may have
@@ -155,9 +155,9 @@ class BenOr:
         if m.round > self.round:
             ctx.send(src, Back(self.round))
         for number in range(m.round, self.round + 1):
-            self.resend_round(ctx, src, number)
+            self.resend_round_messages(ctx, src, number)
 
-    def resend_round(self, ctx: Context, node: NodeId, number: int) -> None:
+    def resend_round_messages(self, ctx: Context, node: NodeId, number: int) -> None:
         """Resend this server's report and proposal for round ``number`` to ``node``."""
         held = self.reports[number][self.me]
         assert held is not None, "a report has a value"
@@ -171,7 +171,7 @@ class BenOr:
         self.round += 1
         self.proposed = False
         self.broadcast(ctx, Report(self.round, self.value))
-        self.reports = with_message(self.reports, self.round, self.me, self.value)
+        self.reports = with_round_message(self.reports, self.round, self.me, self.value)
 
     def broadcast(self, ctx: Context, message: Report | Proposal | Back) -> None:
         """Send ``message`` to all other servers."""
@@ -182,13 +182,13 @@ class BenOr:
     @on(Report)
     def receive_report(self, ctx: Context, src: NodeId, m: Report) -> None:
         """Record another server's report and advance if possible."""
-        self.reports = with_message(self.reports, m.round, src, m.value)
+        self.reports = with_round_message(self.reports, m.round, src, m.value)
         self.advance_rounds(ctx)
 
     @on(Proposal)
     def receive_proposal(self, ctx: Context, src: NodeId, m: Proposal) -> None:
         """Record another server's proposal and advance if possible."""
-        self.proposals = with_message(self.proposals, m.round, src, m.value)
+        self.proposals = with_round_message(self.proposals, m.round, src, m.value)
         self.advance_rounds(ctx)
 
     def advance_rounds(self, ctx: Context) -> None:
@@ -208,7 +208,7 @@ class BenOr:
         majority = [value for value in (0, 1) if self.is_majority(held.count(value), len(held))]
         proposal = Proposal(self.round, majority[0] if majority else None)
         self.broadcast(ctx, proposal)
-        self.proposals = with_message(self.proposals, self.round, self.me, proposal.value)
+        self.proposals = with_round_message(self.proposals, self.round, self.me, proposal.value)
 
     def is_majority(self, count: int, heard: int) -> bool:
         """Return whether ``count`` reports are a majority of the whole cluster.
@@ -258,7 +258,7 @@ def check_parameters(process: BenOr) -> None:
     Raise ValueError if a server would wait for no other server and so could loop forever. Warn if
     the servers may never decide.
     """
-    _require_a_peer(process)
+    _check_quorum_needs_peer(process)
     max_crashes = (len(process.nodes) - 1) // 2
     if not 0 <= process.bears <= max_crashes:
         text = (
@@ -270,7 +270,7 @@ def check_parameters(process: BenOr) -> None:
         warnings.warn(text, stacklevel=2)
 
 
-def _require_a_peer(process: BenOr) -> None:
+def _check_quorum_needs_peer(process: BenOr) -> None:
     """Raise ValueError if ``tolerates`` is so large that a server waits only for its own messages.
 
     Such a server could run rounds forever without returning from its handler.
@@ -284,7 +284,7 @@ def _require_a_peer(process: BenOr) -> None:
         )
 
 
-def with_message(
+def with_round_message(
     messages: Map[int, ValuesByNode], round: int, src: NodeId, value: int | None
 ) -> Map[int, ValuesByNode]:
     """Return ``messages`` with the value from ``src`` in ``round`` added, ignoring duplicates."""

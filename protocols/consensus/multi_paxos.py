@@ -14,7 +14,7 @@ Assumptions
 The paper's parts
   Phase 1 (§2.2)     ``become_candidate``, ``receive_prepare``, ``receive_promise``
   Phase 2 (§2.2)     ``propose``, ``receive_accept``, ``receive_accepted``
-  Learning (§2.3)    ``learn``, ``receive_heartbeat``, ``receive_missing``
+  Learning (§2.3)    ``learn``, ``receive_heartbeat``, ``receive_catch_up_request``
   One leader (§2.4)  ``on_election_timeout``, ``on_heartbeat_timeout``
   The log (§3)       ``become_leader``: what was accepted is proposed again, and gaps are filled
 Left out
@@ -45,12 +45,12 @@ from splitbrain.protocols.api import (
 from splitbrain.protocols.client import Outcome, fail, info
 from splitbrain.protocols.clients.messages import NOT_LEADER, STEPPED_DOWN, Request, Response
 from splitbrain.protocols.consensus.paxos import NO_BALLOT, Ballot
-from splitbrain.protocols.consensus.raft.sessions import Session, execute
+from splitbrain.protocols.consensus.raft.sessions import Session, execute_unless_duplicate
 from splitbrain.protocols.election.leading import Role
 from splitbrain.protocols.election.observations import BecameLeader, SteppedDown
 from splitbrain.protocols.machines.kv import KeyValueStore
 from splitbrain.protocols.machines.machine import Machine
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["MultiPaxos", "check_parameters", "shared_parameters"]
 
@@ -189,11 +189,11 @@ class MultiPaxos:
     def on_start(self, ctx: Context) -> None:
         """Apply the chosen log entries and start the election timer."""
         self.machine = self.initial
-        self.apply(ctx)
+        self.apply_chosen(ctx)
         self.reset_election_timer(ctx)
 
     @property
-    def others(self) -> tuple[NodeId, ...]:
+    def other_servers(self) -> tuple[NodeId, ...]:
         """All servers but this one."""
         return tuple(node for node in self.members if node != self.me)
 
@@ -245,10 +245,10 @@ class MultiPaxos:
         self.ballot = (self.ballot[0] + 1, self.me)
         self.role, self.leader = Role.CANDIDATE, None
         self.promises = Map({self.me: self.accepted})
-        for node in self.others:
+        for node in self.other_servers:
             ctx.send(node, Prepare(self.ballot, self.chosen.last_index + 1))
         self.reset_election_timer(ctx)
-        self.count_promises(ctx)
+        self.become_leader_if_quorum(ctx)
 
     @on(Prepare)
     def receive_prepare(self, ctx: Context, src: NodeId, m: Prepare) -> None:
@@ -266,9 +266,9 @@ class MultiPaxos:
         if m.ballot == self.ballot and self.role is Role.CANDIDATE:
             self.learn(ctx, m.first, m.chosen)
             self.promises = self.promises.set(src, m.accepted)
-            self.count_promises(ctx)
+            self.become_leader_if_quorum(ctx)
 
-    def count_promises(self, ctx: Context) -> None:
+    def become_leader_if_quorum(self, ctx: Context) -> None:
         """Become leader once a phase 1 quorum has promised."""
         if self.is_quorum(len(self.promises), self.phase_1):
             self.become_leader(ctx)
@@ -282,12 +282,12 @@ class MultiPaxos:
         ctx.observe(BecameLeader(self.ballot[0]))
         self.heard = frozenset()
         self.reset_election_timer(ctx)  # phase 1 has used up part of the candidate's timeout
-        votes = self.highest_votes()
+        votes = self.highest_ballot_votes()
         for slot in range(self.chosen.last_index + 1, max(votes, default=0) + 1):
             self.propose(ctx, slot, votes[slot].value if slot in votes else Value(None))
         self.on_heartbeat_timeout(ctx, HeartbeatDue())
 
-    def highest_votes(self) -> dict[int, Vote]:
+    def highest_ballot_votes(self) -> dict[int, Vote]:
         """Return the highest-ballot vote reported for each slot.
 
         See "Paxos Made Simple", §2.2, P2c.
@@ -305,9 +305,9 @@ class MultiPaxos:
         """Phase 2a: accept ``value`` locally and ask the other servers to accept it."""
         self.accepted = self.accepted.set(place, Vote(self.ballot, value))
         self.accepts = self.accepts.set(place, frozenset((self.me,)))
-        for node in self.others:
+        for node in self.other_servers:
             ctx.send(node, Accept(self.ballot, place, value))
-        self.count_accepts(ctx)
+        self.learn_quorum_accepted(ctx)
 
     @on(Accept)
     def receive_accept(self, ctx: Context, src: NodeId, m: Accept) -> None:
@@ -335,9 +335,9 @@ class MultiPaxos:
         self.heard = self.heard | {src}
         if m.place in self.accepts:
             self.accepts = self.accepts.set(m.place, self.accepts[m.place] | {src})
-            self.count_accepts(ctx)
+            self.learn_quorum_accepted(ctx)
 
-    def count_accepts(self, ctx: Context) -> None:
+    def learn_quorum_accepted(self, ctx: Context) -> None:
         """Learn, in log order, the values that a phase 2 quorum has accepted."""
         chosen, slot = [], self.chosen.last_index + 1
         while self.is_quorum(len(self.accepts.get(slot, ())), self.phase_2):
@@ -357,19 +357,19 @@ class MultiPaxos:
             if slot > self.chosen.last_index:
                 break
             self.accepted = self.accepted.delete(slot)
-        self.apply(ctx)
+        self.apply_chosen(ctx)
         for slot in self.accepts:
             if slot > self.chosen.last_index:
                 break
             self.accepts = self.accepts.delete(slot)
 
-    def apply(self, ctx: Context) -> None:
+    def apply_chosen(self, ctx: Context) -> None:
         """Apply newly chosen commands and, as leader, respond to their clients."""
         while self.last_applied < self.chosen.last_index:
             self.last_applied += 1
             value = self.chosen[self.last_applied]
             if value.request is not None:
-                self.machine, self.sessions, outcome = execute(
+                self.machine, self.sessions, outcome = execute_unless_duplicate(
                     self.machine, self.sessions, value.request, value.time_us, 0
                 )
                 if outcome is not None and self.last_applied in self.accepts:
@@ -379,10 +379,10 @@ class MultiPaxos:
     def on_heartbeat_timeout(self, ctx: Context, t: HeartbeatDue) -> None:
         """Send heartbeats and retransmit unacknowledged Accept messages."""
         ctx.set_timer(t, after=self.heartbeat_us)
-        for node in self.others:
+        for node in self.other_servers:
             ctx.send(node, Heartbeat(self.ballot, self.chosen.last_index))
         for slot, nodes in self.accepts.items():
-            for node in self.others:
+            for node in self.other_servers:
                 if node not in nodes:
                     ctx.send(node, Accept(self.ballot, slot, self.accepted[slot].value))
 
@@ -398,13 +398,13 @@ class MultiPaxos:
             return
         self.on_leader_contact(ctx, src, m.ballot)
         values, slot = [], self.chosen.last_index + 1
-        while slot <= m.last and self.accepted_in_ballot(self.accepted.get(slot), m.ballot):
+        while slot <= m.last and self.was_accepted_in_ballot(self.accepted.get(slot), m.ballot):
             values.append(self.accepted[slot].value)
             slot += 1
         self.learn(ctx, self.chosen.last_index + 1, tuple(values))
         ctx.send(src, Missing(m.ballot, self.chosen.last_index + 1))
 
-    def accepted_in_ballot(self, vote: Vote | None, ballot: Ballot) -> bool:
+    def was_accepted_in_ballot(self, vote: Vote | None, ballot: Ballot) -> bool:
         """Return whether this server accepted ``vote`` in the leader's ``ballot``.
 
         A value accepted in an older ballot may differ from the chosen value.
@@ -412,7 +412,7 @@ class MultiPaxos:
         return vote is not None and vote.ballot == ballot
 
     @on(Missing)
-    def receive_missing(self, ctx: Context, src: NodeId, m: Missing) -> None:
+    def receive_catch_up_request(self, ctx: Context, src: NodeId, m: Missing) -> None:
         """Send a follower the chosen values that it lacks."""
         if m.ballot == self.ballot and self.role is Role.LEADER:
             self.heard = self.heard | {src}
@@ -467,7 +467,7 @@ def check_parameters(process: MultiPaxos) -> None:
             f"together more than {size} servers in phases 1 and 2. Otherwise a new leader could "
             "miss a chosen value; increase one of the quorum sizes"
         )
-    check_minimums(process, heartbeat_us=1)
+    check_parameter_minimums(process, heartbeat_us=1)
     low, high = process.election_timeout_us
     if not 0 < low <= high:
         raise ValueError(

@@ -177,7 +177,7 @@ class PaxosServer:
     is_decided: bool = durable(False)
 
     @property
-    def majority(self) -> int:
+    def majority_size(self) -> int:
         """The number of servers in a majority."""
         return (len(self.peers) + 1) // 2 + 1
 
@@ -224,25 +224,25 @@ class PaxosServer:
             ctx.set_timer(RetryDue(self.ballot), after=(self.retry_least_us, max_us))
         for peer in self.peers:
             ctx.send(peer, Prepare(self.ballot))
-        self.ask_to_accept(ctx)
+        self.send_accept_if_quorum(ctx)
 
     @on(Prepared)
-    def receive_prepared(self, ctx: Context, src: NodeId, m: Prepared) -> None:
+    def receive_promise(self, ctx: Context, src: NodeId, m: Prepared) -> None:
         """Record a promise for the current ballot."""
         if m.ballot != self.ballot or self.is_decided or self.proposal is None:
             return
         self.prepares = self.prepares.set(src, m.last)
-        self.ask_to_accept(ctx)
+        self.send_accept_if_quorum(ctx)
 
-    def ask_to_accept(self, ctx: Context) -> None:
+    def send_accept_if_quorum(self, ctx: Context) -> None:
         """Phase 2a: send Accept once a majority, including this server, has promised."""
-        if self.proposal is not None and len(self.prepares) == self.majority:
+        if self.proposal is not None and len(self.prepares) == self.majority_size:
             self.proposal = self.choose_proposal(self.proposal)
             self.accepted = (self.ballot, self.proposal)
             self.accepts = frozenset((self.me,))
             for peer in self.peers:
                 ctx.send(peer, Accept(self.ballot, self.proposal))
-            self.decide(ctx)
+            self.decide_if_quorum(ctx)
 
     def choose_proposal(self, own: Proposal) -> Proposal:
         """Return the highest-ballot accepted proposal, or ``own`` if there is none.
@@ -258,11 +258,11 @@ class PaxosServer:
         if m.ballot != self.ballot or self.is_decided or not self.accepts:
             return
         self.accepts = self.accepts | {src}
-        self.decide(ctx)
+        self.decide_if_quorum(ctx)
 
-    def decide(self, ctx: Context) -> None:
+    def decide_if_quorum(self, ctx: Context) -> None:
         """Announce the proposal as chosen once a majority has accepted it."""
-        if self.proposal is not None and len(self.accepts) == self.majority:
+        if self.proposal is not None and len(self.accepts) == self.majority_size:
             self.learn(ctx, self.ballot, self.proposal)
             for peer in self.peers:
                 ctx.send(peer, Decided(self.ballot, self.proposal))
@@ -270,7 +270,7 @@ class PaxosServer:
                 ctx.send(self.proposal.client, PutOk(self.proposal.request))
 
     @on_timer(RetryDue)
-    def try_again(self, ctx: Context, t: RetryDue) -> None:
+    def retry_with_higher_ballot(self, ctx: Context, t: RetryDue) -> None:
         """Retry with a higher ballot unless a value has been chosen."""
         if not self.is_decided and self.proposal is not None:
             self.begin_ballot(ctx)

@@ -71,7 +71,7 @@ class General:
     decision: str | None = volatile(None)
 
     @property
-    def last_expected_message(self) -> int:
+    def last_expected_message_number(self) -> int:
         """The number of the last message addressed to this general, or 0 if there is none."""
         odd = self.me != self.nodes[0]
         return self.messages if self.messages % 2 == odd else self.messages - 1
@@ -98,7 +98,7 @@ class General:
     @on_timer(Dawn)
     def decide(self, ctx: Context, t: Dawn) -> None:
         """Attack only if all expected messages have arrived."""
-        self.decision = "attack" if self.heard >= self.last_expected_message else "stay"
+        self.decision = "attack" if self.heard >= self.last_expected_message_number else "stay"
         ctx.observe(Decided(self.decision))
 
 

@@ -26,7 +26,7 @@ from dataclasses import dataclass
 from math import ceil
 
 from splitbrain.protocols.detectors.chen import expected_arrival_us
-from splitbrain.protocols.detectors.estimator import Estimator, check_at_least
+from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
 from splitbrain.protocols.detectors.window import Window
 
 _EMPTY = Window(1000)
@@ -55,8 +55,10 @@ class Bertier(Estimator):
     def __post_init__(self) -> None:
         if self.highest:
             return
-        check_at_least(1, eta_us=self.eta_us, window=self.window.size)
-        check_at_least(0, beta=self.beta, phi=self.phi, first_margin_us=self.first_margin_us)
+        check_parameters_at_least(1, eta_us=self.eta_us, window=self.window.size)
+        check_parameters_at_least(
+            0, beta=self.beta, phi=self.phi, first_margin_us=self.first_margin_us
+        )
         if not 0 < self.gamma <= 1:
             raise ValueError(
                 f"gamma = {self.gamma!r}: give a gain above 0, at most 1; gamma is the weight of "
@@ -67,12 +69,12 @@ class Bertier(Estimator):
         """Return the estimator updated with a heartbeat. Out-of-order heartbeats are ignored."""
         if sequence <= self.highest or (self.last_us is not None and now_us < self.last_us):
             return self
-        delay, variation = self._estimates_after(sequence, now_us)
+        delay, variation = self._updated_delay_and_variation(sequence, now_us)
         window = self.window.append(now_us - self.eta_us * sequence)
         fixed = (self.eta_us, self.gamma, self.beta, self.phi, self.first_margin_us)
         return self.__class__(*fixed, window, delay, variation, sequence, now_us)
 
-    def _estimates_after(self, sequence: int, now_us: int) -> tuple[float, float]:
+    def _updated_delay_and_variation(self, sequence: int, now_us: int) -> tuple[float, float]:
         if not self.highest:
             margin = self.eta_us if self.first_margin_us is None else self.first_margin_us
             return 0.0, margin / self.phi if self.phi else 0.0

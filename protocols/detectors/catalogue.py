@@ -22,15 +22,17 @@ _PHI: dict[str, object] = {
 }
 
 
-def _phi(**params: object) -> PhiAccrual:
+def _build_phi_accrual(**params: object) -> PhiAccrual:
     return PhiAccrual(PhiOptions(**params))  # type: ignore[arg-type]
 
 
-def _with_window(make: Callable[..., Estimator], size: int) -> Callable[..., Estimator]:
-    def build(*, window: int = size, **params: object) -> Estimator:
+def _windowed_estimator_factory(
+    make: Callable[..., Estimator], size: int
+) -> Callable[..., Estimator]:
+    def build_with_window(*, window: int = size, **params: object) -> Estimator:
         return make(window=Window(window), **params)
 
-    return build
+    return build_with_window
 
 
 _NFD_E = {"eta_us": _REQUIRED, "alpha_us": _REQUIRED, "window": 32}
@@ -46,7 +48,7 @@ _BERTIER = {
 KINDS: dict[str, tuple[Callable[..., Estimator], Mapping[str, object]]] = {
     "fixed": (FixedTimeout, {"timeout_us": _REQUIRED}),
     "deadline": (Deadline, {"interval_us": 3_000_000, "acceptable_pause_us": 10_000_000}),
-    "phi": (_phi, _PHI),
+    "phi": (_build_phi_accrual, _PHI),
     "akka": (phi_presets.akka, _PHI),
     "pekko-remote-watch": (phi_presets.pekko_remote_watch, _PHI),
     "cassandra": (phi_presets.cassandra, _PHI),
@@ -54,13 +56,13 @@ KINDS: dict[str, tuple[Callable[..., Estimator], Mapping[str, object]]] = {
     "chitchat": (phi_presets.chitchat, _PHI),
     "greptime": (phi_presets.greptime, _PHI),
     "nfd-s": (NfdS, {"eta_us": _REQUIRED, "delta_us": _REQUIRED, "origin_us": 0}),
-    "nfd-e": (_with_window(NfdE, 32), _NFD_E),
-    "bertier": (_with_window(Bertier, 1000), _BERTIER),
+    "nfd-e": (_windowed_estimator_factory(NfdE, 32), _NFD_E),
+    "bertier": (_windowed_estimator_factory(Bertier, 1000), _BERTIER),
 }
 """The factory and the accepted parameters of each estimator, by name."""
 
 
-def estimator(name: str, **params: object) -> Estimator:
+def build_estimator(name: str, **params: object) -> Estimator:
     """Return a fresh estimator of the kind ``name``.
 
     Raises ValueError for an unknown kind or a value out of range. Raises TypeError for a parameter
@@ -68,24 +70,26 @@ def estimator(name: str, **params: object) -> Estimator:
     """
     if name not in KINDS:
         raise ValueError(
-            f"no detector is called {name!r}{_hint(name, KINDS)}; choose one of {', '.join(KINDS)}"
+            f"no detector is called {name!r}{_did_you_mean_hint(name, KINDS)}; "
+            f"choose one of {', '.join(KINDS)}"
         )
     make, takes = KINDS[name]
     for given in params:
         if given not in takes:
             raise TypeError(
-                f"the detector {name!r} has no parameter {given!r}{_hint(given, takes)}; "
+                f"the detector {name!r} has no parameter {given!r}"
+                f"{_did_you_mean_hint(given, takes)}; "
                 f"it takes: {', '.join(takes)}"
             )
     missing = [p for p, default in takes.items() if default is _REQUIRED and p not in params]
     if missing:
         raise TypeError(f"the detector {name!r} needs {', '.join(missing)}, in microseconds")
     for given, value in params.items():
-        _check_kind_of_value(name, given, value, takes[given])
+        _check_parameter_type(name, given, value, takes[given])
     return make(**params)
 
 
-def _check_kind_of_value(name: str, parameter: str, value: object, default: object) -> None:
+def _check_parameter_type(name: str, parameter: str, value: object, default: object) -> None:
     """Raise TypeError for a parameter of the wrong type, which would otherwise fail much later."""
     if value is None and (default is None or parameter == "first_heartbeat_estimate_us"):
         return
@@ -99,6 +103,6 @@ def _check_kind_of_value(name: str, parameter: str, value: object, default: obje
         raise TypeError(f"the detector {name!r}: {parameter} = {value!r}: give {expected_type}")
 
 
-def _hint(word: str, known: Mapping[str, object]) -> str:
+def _did_you_mean_hint(word: str, known: Mapping[str, object]) -> str:
     near = get_close_matches(word, known, n=1)
     return f"; did you mean {near[0]!r}?" if near else ""

@@ -26,7 +26,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from splitbrain.protocols.detectors.estimator import Estimator, check_at_least
+from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
 from splitbrain.protocols.detectors.window import Window
 
 _EMPTY = Window(32)
@@ -51,8 +51,8 @@ class NfdS(Estimator):
 
     def __post_init__(self) -> None:
         if not self.highest:
-            check_at_least(1, eta_us=self.eta_us)
-            check_at_least(0, delta_us=self.delta_us)
+            check_parameters_at_least(1, eta_us=self.eta_us)
+            check_parameters_at_least(0, delta_us=self.delta_us)
 
     def heartbeat(self, sequence: int, now_us: int) -> NfdS:
         """Return the estimator updated with a heartbeat. Out-of-order heartbeats are ignored."""
@@ -90,8 +90,8 @@ class NfdE(Estimator):
 
     def __post_init__(self) -> None:
         if not self.highest:
-            check_at_least(1, eta_us=self.eta_us, window=self.window.size)
-            check_at_least(0, alpha_us=self.alpha_us)
+            check_parameters_at_least(1, eta_us=self.eta_us, window=self.window.size)
+            check_parameters_at_least(0, alpha_us=self.alpha_us)
 
     def heartbeat(self, sequence: int, now_us: int) -> NfdE:
         """Return the estimator updated with a heartbeat. Out-of-order heartbeats are ignored."""

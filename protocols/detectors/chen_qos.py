@@ -48,7 +48,7 @@ def qos_nfd_s(eta: float, delta: float, loss: float, delay_cdf: Cdf) -> Qos:
     loss)·P(D > δ + x - jη), u(x) = Π_{j=0..k} p_j(x), k = ⌈δ/η⌉; p_s = (1 - loss)·P(D < δ +
     η)·u(0); E(T_MR) = η/p_s; E(T_M) = ∫u/p_s; P_A = 1 - ∫u/η.
     """
-    _check_loss(loss)
+    _check_loss_probability(loss)
     if not (eta > 0 and delta >= 0):
         raise ValueError(
             f"eta = {eta!r}, delta = {delta!r}: give eta > 0 and delta ≥ 0, where eta is the "
@@ -57,15 +57,17 @@ def qos_nfd_s(eta: float, delta: float, loss: float, delay_cdf: Cdf) -> Qos:
         )
     k = ceil(delta / eta)
 
-    def all_late(x: float) -> float:
+    def probability_all_late(x: float) -> float:
         product = 1.0
         for j in range(k + 1):
             product *= loss + (1 - loss) * (1 - delay_cdf(delta + x - j * eta))
         return product
 
-    mistake = (1 - loss) * delay_cdf(delta + eta) * all_late(0.0)
+    mistake = (1 - loss) * delay_cdf(delta + eta) * probability_all_late(0.0)
     kinks = [j * eta - delta for j in range(k + 1)]
-    wrong = _integral(all_late, [0.0, *sorted(x for x in kinks if 0 < x < eta), eta])
+    wrong = _integrate_piecewise(
+        probability_all_late, [0.0, *sorted(x for x in kinks if 0 < x < eta), eta]
+    )
     if not mistake:
         return Qos(delta + eta, inf, 0.0, 1.0 - wrong / eta, 0.0)
     return Qos(delta + eta, eta / mistake, wrong / mistake, 1.0 - wrong / eta, mistake)
@@ -93,11 +95,11 @@ def configure_known_distribution(
     For message delay D, Chen et al. 2002, §4 requires η ≤ q·T_M^U and f(η) ≥ T_MR^L, where q = (1 -
     loss)·P(D < T_D^U) and f(η) = η/(q·Π_{j=1}^{⌈T_D^U/η⌉-1} [loss + (1 - loss)·P(D > T_D^U - jη)]).
     """
-    _check_loss(loss)
-    _check_targets(detection_max, recurrence_min, duration_max)
+    _check_loss_probability(loss)
+    _check_qos_targets(detection_max, recurrence_min, duration_max)
     arrives = (1 - loss) * delay_cdf(detection_max)
 
-    def recurrence(eta: float) -> float:
+    def mistake_recurrence_time(eta: float) -> float:
         product = arrives
         for j in range(1, ceil(detection_max / eta)):
             product *= loss + (1 - loss) * (1 - delay_cdf(detection_max - j * eta))
@@ -105,7 +107,9 @@ def configure_known_distribution(
 
     if not arrives:
         return None
-    eta = _largest_solution(recurrence, recurrence_min, min(arrives * duration_max, detection_max))
+    eta = _find_largest_x_reaching(
+        mistake_recurrence_time, recurrence_min, min(arrives * duration_max, detection_max)
+    )
     return Choice(eta, detection_max - eta)
 
 
@@ -127,13 +131,13 @@ def configure_unknown_distribution(
     ``duration_max``·(1 - loss)·T²/(V + T²), and η·Π_{j=1}^{⌈T/η⌉-1} (V + z_j²)/(V + loss·z_j²) must
     be at least ``recurrence_min``.
     """
-    _check_loss(loss)
-    _check_targets(detection_max, recurrence_min, duration_max)
+    _check_loss_probability(loss)
+    _check_qos_targets(detection_max, recurrence_min, duration_max)
     slack = detection_max - mean
     if slack <= 0 or loss == 1:
         return None
 
-    def recurrence(eta: float) -> float:
+    def mistake_recurrence_bound(eta: float) -> float:
         product = eta
         for j in range(1, ceil(slack / eta)):
             z2 = (slack - j * eta) ** 2
@@ -142,16 +146,18 @@ def configure_unknown_distribution(
         return product
 
     arrives = (1 - loss) * slack * slack / (variance + slack * slack)
-    eta = _largest_solution(recurrence, recurrence_min, min(arrives * duration_max, slack))
+    eta = _find_largest_x_reaching(
+        mistake_recurrence_bound, recurrence_min, min(arrives * duration_max, slack)
+    )
     return Choice(eta, detection_max - eta)
 
 
-def _check_loss(loss: float) -> None:
+def _check_loss_probability(loss: float) -> None:
     if not 0 <= loss <= 1:
         raise ValueError(f"loss = {loss!r}: give a probability, from 0 to 1")
 
 
-def _check_targets(*demands: float) -> None:
+def _check_qos_targets(*demands: float) -> None:
     if not all(0 < demand < inf for demand in demands):
         raise ValueError(
             f"detection_max, recurrence_min, duration_max = {demands}: give positive, finite times "
@@ -162,7 +168,7 @@ def _check_targets(*demands: float) -> None:
 _STEPS = 400
 
 
-def _largest_solution(f: Callable[[float], float], least: float, top: float) -> float:
+def _find_largest_x_reaching(f: Callable[[float], float], least: float, top: float) -> float:
     """Return the largest x ≤ ``top`` with f(x) ≥ ``least``.
 
     f(x) must tend to infinity as x approaches 0. The search lowers x from ``top`` in steps of 0.25
@@ -182,17 +188,17 @@ def _largest_solution(f: Callable[[float], float], least: float, top: float) -> 
         good, bad = (middle, bad) if f(middle) >= least else (good, middle)
 
 
-def _integral(f: Callable[[float], float], cuts: list[float]) -> float:
+def _integrate_piecewise(f: Callable[[float], float], cuts: list[float]) -> float:
     """Integrate ``f`` between the breakpoints ``cuts`` by adaptive Simpson, to within 1e-12."""
     total = 0.0
     for low, high in pairwise(cuts):
         middle = (low + high) / 2
         ends = (f(low), f(middle), f(high))
-        total += _simpson(f, low, high, ends, 1e-13 * (high - low), 48)
+        total += _integrate_adaptive_simpson(f, low, high, ends, 1e-13 * (high - low), 48)
     return total
 
 
-def _simpson(
+def _integrate_adaptive_simpson(
     f: Callable[[float], float],
     low: float,
     high: float,
@@ -207,5 +213,9 @@ def _simpson(
     fine = width / 12 * (at_low + 4 * left + 2 * at_middle + 4 * right + at_high)
     if depth == 0 or (depth < 44 and abs(fine - coarse) <= 15 * tolerance):
         return fine + (fine - coarse) / 15
-    first = _simpson(f, low, middle, (at_low, left, at_middle), tolerance / 2, depth - 1)
-    return first + _simpson(f, middle, high, (at_middle, right, at_high), tolerance / 2, depth - 1)
+    first = _integrate_adaptive_simpson(
+        f, low, middle, (at_low, left, at_middle), tolerance / 2, depth - 1
+    )
+    return first + _integrate_adaptive_simpson(
+        f, middle, high, (at_middle, right, at_high), tolerance / 2, depth - 1
+    )

@@ -63,7 +63,7 @@ def feed_heartbeats(estimator: E, arrivals_us: Iterable[int]) -> E:
     return estimator
 
 
-def check_at_least(least: float, **given: float | None) -> None:
+def check_parameters_at_least(least: float, **given: float | None) -> None:
     """Raise ValueError if any parameter in ``given`` is below ``least``. Skip None values."""
     for name, value in given.items():
         if value is not None and not value >= least:

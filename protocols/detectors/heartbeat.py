@@ -4,7 +4,7 @@ Algorithm
   1. Every node sends a heartbeat to its peers once per interval (`send_heartbeats`).
   2. On each heartbeat, the monitor trusts the sender and sets a timer for the deadline of the next
      one (`receive_heartbeat`, `update_suspicion`).
-  3. If that timer fires, the monitor suspects the peer (`on_deadline`).
+  3. If that timer fires, the monitor suspects the peer (`on_suspicion_deadline`).
 
   An `Estimator` computes the deadline: a fixed timeout, φ accrual, or Chen's freshness points.
 Claim
@@ -140,7 +140,7 @@ class PushHeartbeat:
         if self.sample_every_us:
             ctx.set_timer(SampleDue(), after=self.sample_every_us)
         fresh = Watch(_NEVER_HEARD, Map(self.detectors))
-        for peer in self.monitored:
+        for peer in self.monitored_peers:
             self.watched = self.watched.set(peer, fresh)
             for name, estimator in self.detectors:
                 if self.generation > 1:
@@ -148,7 +148,7 @@ class PushHeartbeat:
                 self.update_suspicion(ctx, name, peer, estimator)
 
     @property
-    def monitored(self) -> tuple[NodeId, ...]:
+    def monitored_peers(self) -> tuple[NodeId, ...]:
         """The peers that are monitored."""
         return self.peers if self.monitors is None else self.monitors
 
@@ -187,7 +187,7 @@ class PushHeartbeat:
         self, ctx: Context, src: NodeId, watch: Watch, number: tuple[int, int], now: int
     ) -> None:
         """Feed the heartbeat ``number``, which arrived at ``now``, to every detector."""
-        estimators, limit_us = watch.estimators, self.reset_gap_us
+        estimators, limit_us = watch.estimators, self.estimator_reset_gap_us
         missed_us = (number[1] - watch.heard[1]) * self.interval_us
         restarted = number[0] != watch.heard[0] or missed_us > limit_us
         for name, fresh in self.detectors:
@@ -222,7 +222,7 @@ class PushHeartbeat:
             ctx.cancel_timer(Expire(name, peer))
 
     @on_timer(Expire)
-    def on_deadline(self, ctx: Context, t: Expire) -> None:
+    def on_suspicion_deadline(self, ctx: Context, t: Expire) -> None:
         """Suspect a peer whose deadline has passed, unless this node was itself paused."""
         deadline = self.watched[t.peer].estimators[t.detector].deadline_us()
         if deadline is not None:
@@ -245,7 +245,7 @@ class PushHeartbeat:
     # -- beyond the papers: clock jumps, local pauses, and samples for plots ---------------
 
     @property
-    def reset_gap_us(self) -> int:
+    def estimator_reset_gap_us(self) -> int:
         """The gap between heartbeats above which an estimator is reset instead of updated."""
         return _RESET_GAP_INTERVALS * self.interval_us
 
@@ -270,7 +270,7 @@ class PushHeartbeat:
     def report_suspicion_levels(self, ctx: Context, t: SampleDue) -> None:
         """Emit each detector's current suspicion level for each peer."""
         now = ctx.now()
-        for peer in self.monitored:
+        for peer in self.monitored_peers:
             for name, estimator in self.watched[peer].estimators.items():
                 level = estimator.level(now)
                 if level is not None:

@@ -18,7 +18,7 @@ class RoundTrip:
     eightfold: int = 0
     fourfold: int = 0
 
-    def sample(self, took_us: int) -> RoundTrip:
+    def with_sample(self, took_us: int) -> RoundTrip:
         """Return the estimate updated with a round-trip sample, which is clamped to at least 1."""
         took_us = max(took_us, 1)
         if not self.eightfold:

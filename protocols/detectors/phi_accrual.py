@@ -37,12 +37,12 @@ from math import ceil, erfc, inf, log, log1p, log10, pi, sqrt
 from typing import Final, Literal
 
 from splitbrain.protocols.api import message
-from splitbrain.protocols.detectors.estimator import Estimator, check_at_least
+from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
 from splitbrain.protocols.detectors.phi_variants import (
     LOG10_E,
-    standard_exponential,
-    standard_logistic,
-    standard_ratio,
+    exponential_phi,
+    logistic_phi,
+    ratio_phi,
 )
 from splitbrain.protocols.detectors.window import Window
 from splitbrain.protocols.values import MS, SECOND
@@ -52,13 +52,13 @@ __all__ = [
     "Form",
     "PhiAccrual",
     "PhiOptions",
+    "clamped_z_score",
+    "exponential_phi",
     "inverse_phi",
+    "logistic_phi",
+    "normal_phi",
     "phi",
-    "standard_exponential",
-    "standard_logistic",
-    "standard_normal",
-    "standard_ratio",
-    "standardised",
+    "ratio_phi",
 ]
 
 Form = Literal["normal", "logistic", "exponential", "ratio"]
@@ -79,10 +79,10 @@ def phi(form: Form, t: float, location: float, scale: float) -> float:
     mean for the exponential and ratio forms. All three are in one unit of your choice. The result
     is finite for any finite arguments: where a formula would overflow, its asymptote takes over.
     """
-    return FORMS[form](standardised(t, location, scale))
+    return FORMS[form](clamped_z_score(t, location, scale))
 
 
-def standard_normal(y: float) -> float:
+def normal_phi(y: float) -> float:
     """Return the suspicion level φ for normally distributed heartbeat intervals.
 
     ``y`` is the time since the last heartbeat, in standard deviations above the mean interval. φ =
@@ -94,7 +94,7 @@ def standard_normal(y: float) -> float:
         return -log1p(-0.5 * erfc(-y / _SQRT_2)) * LOG10_E
     if y < _Y_JOIN:
         return -log10(0.5 * erfc(y / _SQRT_2))
-    return max(_tail_beyond_erfc(y), _PHI_JOIN)
+    return max(_asymptotic_normal_phi(y), _PHI_JOIN)
 
 
 @message  # never sent; used for its faster constructor
@@ -116,7 +116,7 @@ class PhiAccrual(Estimator):
         """
         last = self.last_us
         if last is None:
-            window = self.options.first_window()
+            window = self.options.initial_window()
         elif now_us < last:
             return self
         else:
@@ -229,12 +229,12 @@ class PhiOptions:
 
         φ is computed from (time since the last heartbeat - location) / scale.
         """
-        mean = self.mean_us(window)
+        mean = self.mean_interval_us(window)
         if self.form in ("exponential", "ratio"):
             return 0.0, max(mean, 1.0)
-        return mean + self.acceptable_pause_us, self.deviation_us(window)
+        return mean + self.acceptable_pause_us, self.standard_deviation_us(window)
 
-    def mean_us(self, window: Window) -> float:
+    def mean_interval_us(self, window: Window) -> float:
         """Return the mean heartbeat interval of a non-empty window.
 
         The prior ``prior_us`` counts as ``prior_weight`` additional samples.
@@ -244,13 +244,13 @@ class PhiOptions:
             return window.total / window.count
         return (window.total + weight * self.prior_us) / (window.count + weight)
 
-    def deviation_us(self, window: Window) -> float:
+    def standard_deviation_us(self, window: Window) -> float:
         """Return the standard deviation, clamped to at least ``min_std_us`` and 1 µs."""
         # Regular heartbeats have almost no variance. Without a floor, the first one that is a
         # millisecond late would be many deviations late, and the peer would be suspected.
         return max(sqrt(window.variance), self.min_std_us, 1.0)
 
-    def first_window(self) -> Window:
+    def initial_window(self) -> Window:
         """Return the initial window of heartbeat intervals.
 
         It is empty, or seeded with the configured estimate of the interval.
@@ -278,8 +278,8 @@ class PhiOptions:
                     f"one of {', '.join(allowed)}"
                 )
         estimate, deviation = self.first_heartbeat_estimate_us, self.first_heartbeat_deviation_us
-        check_at_least(1, window=self.window, first_heartbeat_estimate_us=estimate)
-        check_at_least(
+        check_parameters_at_least(1, window=self.window, first_heartbeat_estimate_us=estimate)
+        check_parameters_at_least(
             0,
             min_std_us=self.min_std_us,
             acceptable_pause_us=self.acceptable_pause_us,
@@ -302,10 +302,10 @@ class PhiOptions:
 
 
 FORMS: Final[dict[Form, Callable[[float], float]]] = {
-    "normal": standard_normal,
-    "logistic": standard_logistic,
-    "exponential": standard_exponential,
-    "ratio": standard_ratio,
+    "normal": normal_phi,
+    "logistic": logistic_phi,
+    "exponential": exponential_phi,
+    "ratio": ratio_phi,
 }
 _CHOICES: dict[str, tuple[str, ...]] = {
     "form": tuple(FORMS),
@@ -317,7 +317,7 @@ _CHOICES: dict[str, tuple[str, ...]] = {
 # -- numerics ----------------------------------------------------------------------------------
 
 
-def standardised(t: float, location: float, scale: float) -> float:
+def clamped_z_score(t: float, location: float, scale: float) -> float:
     """Return (t - location)/scale, kept within ±1e100; 0 if both t - location and scale are 0."""
     beyond = t - location
     if beyond == 0.0:
@@ -326,7 +326,7 @@ def standardised(t: float, location: float, scale: float) -> float:
     return min(max(y, -_Y_MAX), _Y_MAX)
 
 
-def _tail_beyond_erfc(y: float) -> float:
+def _asymptotic_normal_phi(y: float) -> float:
     """Compute -log10(Q(y)), where Q is the normal upper tail, for ``y`` too large for ``erfc``.
 
     This uses the asymptotic series Q(y) = exp(-y²/2)/(y√2π)·(1 - 1/y² + 3/y⁴ - 15/y⁶ + …). At y =

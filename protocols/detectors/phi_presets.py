@@ -23,12 +23,14 @@ def akka(**changed: object) -> PhiAccrual:
 
     Source: cluster/reference.conf and PhiAccrualFailureDetector.scala.
     """
-    return _preset(_AKKA, changed)
+    return _build_preset_detector(_AKKA, changed)
 
 
 def pekko_remote_watch(**changed: object) -> PhiAccrual:
     """Return Pekko's remote death watch detector (remote/reference.conf)."""
-    return _preset(_AKKA, changed, window=200, acceptable_pause_us=10 * SECOND, threshold=10.0)
+    return _build_preset_detector(
+        _AKKA, changed, window=200, acceptable_pause_us=10 * SECOND, threshold=10.0
+    )
 
 
 def hazelcast(**changed: object) -> PhiAccrual:
@@ -38,12 +40,14 @@ def hazelcast(**changed: object) -> PhiAccrual:
     (max-no-heartbeat-seconds). Hazelcast mistakenly records every pause as a heartbeat interval;
     this preset does not.
     """
-    return _preset(_AKKA, changed, window=200, acceptable_pause_us=60 * SECOND, threshold=10.0)
+    return _build_preset_detector(
+        _AKKA, changed, window=200, acceptable_pause_us=60 * SECOND, threshold=10.0
+    )
 
 
 def greptime(**changed: object) -> PhiAccrual:
     """Return GreptimeDB's detector: Akka's with a 10 s pause (meta-srv/src/failure_detector.rs)."""
-    return _preset(_AKKA, changed, acceptable_pause_us=10 * SECOND)
+    return _build_preset_detector(_AKKA, changed, acceptable_pause_us=10 * SECOND)
 
 
 def cassandra(**changed: object) -> PhiAccrual:
@@ -59,7 +63,7 @@ def cassandra(**changed: object) -> PhiAccrual:
         first_heartbeat_deviation_us=0,
         max_interval_us=2 * SECOND,
     )
-    return _preset(base, changed)
+    return _build_preset_detector(base, changed)
 
 
 def chitchat(**changed: object) -> PhiAccrual:
@@ -78,8 +82,10 @@ def chitchat(**changed: object) -> PhiAccrual:
         prior_us=5 * SECOND,
         prior_weight=5,
     )
-    return _preset(base, changed)
+    return _build_preset_detector(base, changed)
 
 
-def _preset(base: PhiOptions, changed: dict[str, object], **own: object) -> PhiAccrual:
+def _build_preset_detector(
+    base: PhiOptions, changed: dict[str, object], **own: object
+) -> PhiAccrual:
     return PhiAccrual(replace(base, **{**own, **changed}))  # type: ignore[arg-type]

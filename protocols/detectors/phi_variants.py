@@ -12,7 +12,7 @@ from typing import Final
 LOG10_E: Final = 1.0 / log(10.0)
 
 
-def standard_logistic(y: float) -> float:
+def logistic_phi(y: float) -> float:
     """Return φ by Akka's logistic approximation of the normal distribution.
 
     ``y`` is the time since the last heartbeat, in standard deviations above the mean interval. The
@@ -29,11 +29,11 @@ def standard_logistic(y: float) -> float:
     return log1p(exp(x)) * LOG10_E
 
 
-def standard_exponential(y: float) -> float:
+def exponential_phi(y: float) -> float:
     """Return Cassandra's φ, -log10(e^-y), after ``y`` mean intervals without a heartbeat."""
     return y * LOG10_E if y > 0.0 else 0.0
 
 
-def standard_ratio(y: float) -> float:
+def ratio_phi(y: float) -> float:
     """Return ``y``, elapsed time over mean interval, which Chitchat and Cassandra call "phi"."""
     return y if y > 0.0 else 0.0

@@ -1,7 +1,7 @@
 """A ping-ack failure detector, which suspects a peer after several unanswered pings.
 
 Algorithm
-  1. Once per interval, ping every peer (`begin_round`).
+  1. Once per interval, ping every peer (`begin_ping_round`).
   2. If a ping times out, send another. Suspect the peer once ``retries + 1`` pings in a row remain
      unanswered (`on_ack_timeout`).
   3. Trust the peer again at its next ack (`receive_ack`).
@@ -132,7 +132,7 @@ class PingAck:
         ctx.set_timer(PingDue(), after=first)
 
     @on_timer(PingDue)
-    def begin_round(self, ctx: Context, t: PingDue) -> None:
+    def begin_ping_round(self, ctx: Context, t: PingDue) -> None:
         """Ping every peer that has no probe in progress."""
         # Suspected peers are pinged too: only an ack can correct a false suspicion.
         for peer in self.peers:
@@ -165,7 +165,7 @@ class PingAck:
         timed = self.timed.get(src)
         # The ack names its ping, so a retry cannot make the sample ambiguous, as it does in TCP.
         if m.number == timed:
-            round_trip = probe.round_trip.sample(ctx.now() - probe.sent_us)
+            round_trip = probe.round_trip.with_sample(ctx.now() - probe.sent_us)
             probe = replace(probe, round_trip=round_trip)
         if timed is not None and m.number >= timed:
             self.timed = self.timed.delete(src)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from splitbrain.protocols.detectors.estimator import Estimator, check_at_least
+from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
 from splitbrain.protocols.values import SECOND
 
 
@@ -21,7 +21,7 @@ class FixedTimeout(Estimator):
 
     def __post_init__(self) -> None:
         if self.last_us is None:
-            check_at_least(1, timeout_us=self.timeout_us)
+            check_parameters_at_least(1, timeout_us=self.timeout_us)
 
     def heartbeat(self, sequence: int, now_us: int) -> FixedTimeout:
         """Return the estimator updated with a heartbeat that arrived at ``now_us``.
@@ -52,8 +52,8 @@ class Deadline(Estimator):
 
     def __post_init__(self) -> None:
         if self.last_us is None:
-            check_at_least(1, interval_us=self.interval_us)
-            check_at_least(0, acceptable_pause_us=self.acceptable_pause_us)
+            check_parameters_at_least(1, interval_us=self.interval_us)
+            check_parameters_at_least(0, acceptable_pause_us=self.acceptable_pause_us)
 
     def heartbeat(self, sequence: int, now_us: int) -> Deadline:
         """Return the estimator updated with a heartbeat that arrived at ``now_us``.

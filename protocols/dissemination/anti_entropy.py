@@ -3,8 +3,8 @@
 Algorithm
   1. A write gives its key a higher version (`put`).
   2. Once per period, each site picks a random partner, and the two exchange their entries
-     (`resolve_differences`).
-  3. For each key, a site keeps the newer entry (`merge`).
+     (`start_exchange`).
+  3. For each key, a site keeps the newer entry (`merge_entries`).
 Claim
   Despite message loss, every update eventually reaches every site, in O(log n) periods. If a
   fraction p of sites lacks it, one more period leaves p^2 with pull and about p/e with push.
@@ -115,17 +115,19 @@ class AntiEntropy:
     # -- resolving differences (§1.3) ------------------------------------------------------
 
     @on_timer(ExchangeDue)
-    def resolve_differences(self, ctx: Context, t: ExchangeDue) -> None:
+    def start_exchange(self, ctx: Context, t: ExchangeDue) -> None:
         """Drop expired death certificates, and start an exchange with a random partner."""
         ctx.set_timer(t, after=self.period_us)
         expired = [
-            k for k, entry in self.store.items() if self.certificate_age(ctx, entry) is Age.EXPIRED
+            k
+            for k, entry in self.store.items()
+            if self.death_certificate_status(ctx, entry) is Age.EXPIRED
         ]
-        self.store = self.store_without(expired)
+        self.store = self.store_without_keys(expired)
         for partner in choose_partners(ctx, self.me, self.neighbours or self.members, 1):
-            ctx.send(partner, self.first_message(ctx))
+            ctx.send(partner, self.build_opening_message(ctx))
 
-    def first_message(self, ctx: Context) -> Entries | Offer | Ask | Digest:
+    def build_opening_message(self, ctx: Context) -> Entries | Offer | Ask | Digest:
         """Build the first message of an exchange, according to ``mode`` and ``exchange``."""
         if self.exchange == "digest":
             versions = digest_of(self.entries_to_spread(ctx))
@@ -136,36 +138,36 @@ class AntiEntropy:
 
     @on(Entries)
     def receive_entries(self, ctx: Context, src: NodeId, m: Entries) -> None:
-        self.merge(ctx, m.entries)
+        self.merge_entries(ctx, m.entries)
 
     @on(Offer)
-    def receive_offer(self, ctx: Context, src: NodeId, m: Offer) -> None:
-        self.merge(ctx, m.entries)
+    def receive_push_pull(self, ctx: Context, src: NodeId, m: Offer) -> None:
+        self.merge_entries(ctx, m.entries)
         self.send_entries(
             ctx, src, newer_entries(self.entries_to_spread(ctx), digest_of(m.entries))
         )
 
     @on(Ask)
-    def receive_ask(self, ctx: Context, src: NodeId, m: Ask) -> None:
+    def receive_pull_request(self, ctx: Context, src: NodeId, m: Ask) -> None:
         self.send_entries(ctx, src, self.entries_to_spread(ctx))
 
     def send_entries(self, ctx: Context, dst: NodeId, entries: Map[str, Entry]) -> None:
         if entries:
             ctx.send(dst, Entries(entries))
 
-    def merge(self, ctx: Context, entries: Mapping[str, Entry]) -> None:
+    def merge_entries(self, ctx: Context, entries: Mapping[str, Entry]) -> None:
         """Keep the newer entry for each key."""
         # Taking a maximum is commutative and idempotent, so duplicated and reordered messages do
         # no harm, and a later exchange makes up for a lost one. Nothing needs an acknowledgement.
         for key, entry in entries.items():
             held = self.store.get(key)
             if held is None:
-                if self.certificate_age(ctx, entry) is Age.ACTIVE:
+                if self.death_certificate_status(ctx, entry) is Age.ACTIVE:
                     self.store_entry(ctx, key, entry)
             elif self.supersedes(entry, held):
                 self.store_entry(ctx, key, entry)
             else:
-                self.reactivate_certificate(ctx, key, entry.stamp)
+                self.reactivate_death_certificate(ctx, key, entry.ordering_key)
 
     def supersedes(self, new: Entry, held: Entry) -> bool:
         """Return whether ``new`` supersedes ``held``, by version and then writer.
@@ -174,7 +176,7 @@ class AntiEntropy:
         """
         # Concurrent writes can have the same version. Unless every site breaks the tie in the same
         # way, each keeps its own value and they never converge.
-        return new.stamp > held.stamp
+        return new.ordering_key > held.ordering_key
 
     def store_entry(self, ctx: Context, key: str, entry: Entry) -> None:
         self.store = self.store.set(key, entry)
@@ -216,22 +218,24 @@ class AntiEntropy:
     @on(Digest)
     def receive_digest(self, ctx: Context, src: NodeId, m: Digest) -> None:
         for key, stamp in m.versions.items():
-            self.reactivate_certificate(ctx, key, stamp)
+            self.reactivate_death_certificate(ctx, key, stamp)
         if m.pull:
             self.send_entries(ctx, src, newer_entries(self.entries_to_spread(ctx), m.versions))
         if m.push:
-            keys = tuple(key for key, stamp in m.versions.items() if self.lacks(key, stamp))
+            keys = tuple(
+                key for key, stamp in m.versions.items() if self.is_missing_or_older(key, stamp)
+            )
             if keys:
                 ctx.send(src, Request(keys))
 
     @on(Request)
-    def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
+    def receive_key_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         offered = self.entries_to_spread(ctx)
         self.send_entries(ctx, src, Map({k: offered[k] for k in m.keys if k in offered}))
 
-    def lacks(self, key: str, stamp: Stamp) -> bool:
+    def is_missing_or_older(self, key: str, stamp: Stamp) -> bool:
         entry = self.store.get(key)
-        return entry is None or entry.stamp < stamp
+        return entry is None or entry.ordering_key < stamp
 
     # -- death certificates (§2) -----------------------------------------------------------
 
@@ -244,7 +248,7 @@ class AntiEntropy:
         death = Death(ctx.now(), sites)
         self.store_entry(ctx, key, Entry(self.next_version(ctx, key), self.me, None, death))
 
-    def certificate_age(self, ctx: Context, entry: Entry) -> Age:
+    def death_certificate_status(self, ctx: Context, entry: Entry) -> Age:
         """Return whether a death certificate is active, dormant or expired at this site.
 
         An entry that has not been deleted is always active.
@@ -264,25 +268,25 @@ class AntiEntropy:
         hidden = [
             k
             for k, entry in self.store.items()
-            if self.certificate_age(ctx, entry) is not Age.ACTIVE
+            if self.death_certificate_status(ctx, entry) is not Age.ACTIVE
         ]
-        return self.store_without(hidden)
+        return self.store_without_keys(hidden)
 
-    def store_without(self, keys: Iterable[str]) -> Map[str, Entry]:
+    def store_without_keys(self, keys: Iterable[str]) -> Map[str, Entry]:
         store = self.store
         for key in keys:
             store = store.delete(key)
         return store
 
-    def reactivate_certificate(self, ctx: Context, key: str, stamp: Stamp) -> None:
+    def reactivate_death_certificate(self, ctx: Context, key: str, stamp: Stamp) -> None:
         """Resume spreading a dormant death certificate (tombstone).
 
         This happens when an obsolete copy of the deleted entry arrives from another site (§2.1).
         """
         held = self.store.get(key)
-        if held is None or held.death is None or stamp[:2] >= held.stamp[:2]:
+        if held is None or held.death is None or stamp[:2] >= held.ordering_key[:2]:
             return
-        if self.certificate_age(ctx, held) is Age.DORMANT:
+        if self.death_certificate_status(ctx, held) is Age.DORMANT:
             # Only the activation time moves. With a new version, the certificate would also cancel
             # a legitimate write that was made after the deletion.
             death = Death(ctx.now(), held.death.sites)

@@ -41,7 +41,7 @@ class Entry:
     death: Death | None = None
 
     @property
-    def stamp(self) -> Stamp:
+    def ordering_key(self) -> Stamp:
         """The entry's ordering key, which gives the same total order at every site."""
         activated_us = -1 if self.death is None else max(0, self.death.activated_us)
         return self.version, self.writer, activated_us
@@ -63,11 +63,11 @@ def newer_entries(store: Mapping[str, Entry], than: Mapping[str, Stamp]) -> Map[
     found = {}
     for key, entry in store.items():
         stamp = than.get(key)
-        if stamp is None or entry.stamp > stamp:
+        if stamp is None or entry.ordering_key > stamp:
             found[key] = entry
     return Map(found)
 
 
 def digest_of(store: Mapping[str, Entry]) -> Map[str, Stamp]:
     """Return a digest of the store: each key's version stamp, without its value."""
-    return Map({key: entry.stamp for key, entry in store.items()})
+    return Map({key: entry.ordering_key for key, entry in store.items()})

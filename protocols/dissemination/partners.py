@@ -16,7 +16,7 @@ def choose_partners(
     Large groups use rejection sampling, so that all nodes can share ``members`` without copying it.
     """
     if len(members) <= max(SMALL_GROUP_SIZE, 2 * count):
-        return _sample_small_group(ctx, tuple(one for one in members if one != me), count)
+        return _sample_without_replacement(ctx, tuple(one for one in members if one != me), count)
     chosen: tuple[NodeId, ...] = ()
     while len(chosen) < count:
         one = ctx.choose(members)
@@ -25,7 +25,9 @@ def choose_partners(
     return chosen
 
 
-def _sample_small_group(ctx: Context, others: tuple[NodeId, ...], count: int) -> tuple[NodeId, ...]:
+def _sample_without_replacement(
+    ctx: Context, others: tuple[NodeId, ...], count: int
+) -> tuple[NodeId, ...]:
     chosen: tuple[NodeId, ...] = ()
     while others and len(chosen) < count:
         one = ctx.choose(others)

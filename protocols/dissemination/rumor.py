@@ -4,7 +4,7 @@ Algorithm
   For each rumor, a site is *susceptible* (does not know it), *infective* (is spreading it: the
   rumor is "hot") or *removed* (has stopped spreading it).
 
-  1. A site that learns a rumor becomes infective (`learn`).
+  1. A site that learns a rumor becomes infective (`learn_rumor`).
   2. In each cycle, it pushes its hot rumors to a random partner (`gossip`).
   3. The partner learns them, and reports which ones it needed (`learn_and_send_feedback`). The
      contact was *unnecessary* if the partner knew the rumor at the start of its cycle.
@@ -75,7 +75,7 @@ from splitbrain.protocols.dissemination.rumor_messages import (
     Push,
     Refused,
     Removed,
-    updates_in,
+    count_rumors,
 )
 
 __all__ = [
@@ -93,7 +93,7 @@ __all__ = [
     "Removed",
     "RumorMongering",
     "Status",
-    "updates_in",
+    "count_rumors",
 ]
 
 
@@ -149,7 +149,7 @@ class RumorMongering:
     accepted: int = volatile(0)  # connections accepted in this cycle
     hunted: int = volatile(0)  # alternatives tried in this cycle
 
-    def status(self, rumor: str) -> Status:
+    def infection_status(self, rumor: str) -> Status:
         """Return whether this site is susceptible, infective or removed for ``rumor``."""
         if rumor not in self.known:
             return Status.SUSCEPTIBLE
@@ -161,10 +161,10 @@ class RumorMongering:
     def publish(self, ctx: Context, id: int, op: Publish) -> None:
         self.advance_cycle(ctx)
         if op.rumor not in self.known:
-            self.learn(ctx, op.rumor)
+            self.learn_rumor(ctx, op.rumor)
         ctx.reply(id, ok())
 
-    def learn(self, ctx: Context, rumor: str) -> None:
+    def learn_rumor(self, ctx: Context, rumor: str) -> None:
         """Become infective for a new rumor."""
         self.known = self.known.set(rumor, self.cycle)
         self.hot = self.hot.set(rumor, Heat())
@@ -198,7 +198,7 @@ class RumorMongering:
 
     @on(Push)
     def receive_push(self, ctx: Context, src: NodeId, m: Push) -> None:
-        if self.accept_connection(ctx, src, m.cycle):
+        if self.try_accept_connection(ctx, src, m.cycle):
             self.learn_and_send_feedback(ctx, src, m)
 
     def learn_and_send_feedback(
@@ -208,15 +208,15 @@ class RumorMongering:
 
         The feedback says which rumors this site did not know at the start of the gossip cycle.
         """
-        needed = tuple(rumor for rumor in m.rumors if self.needs_rumor(rumor))
+        needed = tuple(rumor for rumor in m.rumors if self.is_new_rumor(rumor))
         for rumor in needed:
             if rumor not in self.known:
-                self.learn(ctx, rumor)
+                self.learn_rumor(ctx, rumor)
         if m.rumors and self.removal == "feedback" and self.k is not None:
             known = tuple(r for r in m.rumors if r not in needed)
             ctx.send(src, Feedback(m.cycle, needed, known))
 
-    def needs_rumor(self, rumor: str) -> bool:
+    def is_new_rumor(self, rumor: str) -> bool:
         """Return whether the rumor was unknown to this site at the start of the current cycle."""
         # The paper's contacts within a cycle are simultaneous, so two pushes to one site may both
         # be necessary. Going by arrival order would make senders lose interest too early.
@@ -228,15 +228,15 @@ class RumorMongering:
     def receive_feedback(self, ctx: Context, src: NodeId, m: Feedback) -> None:
         self.advance_cycle(ctx)
         if m.cycle == self.cycle:  # else too late: that cycle has been counted
-            self.record_contact(m.needed, needed=True)
-            self.record_contact(m.known, needed=False)
+            self.record_contact_outcome(m.needed, needed=True)
+            self.record_contact_outcome(m.known, needed=False)
 
     def on_rumors_sent(self, rumors: tuple[str, ...]) -> None:
         """Count the contact as unnecessary under blind removal, which waits for no feedback."""
         if self.removal == "blind" and self.k is not None:
-            self.record_contact(rumors, needed=False)
+            self.record_contact_outcome(rumors, needed=False)
 
-    def record_contact(self, rumors: tuple[str, ...], *, needed: bool) -> None:
+    def record_contact_outcome(self, rumors: tuple[str, ...], *, needed: bool) -> None:
         """Record whether these rumors were new to a contacted site.
 
         The feedback is counted at the end of the gossip cycle.
@@ -253,21 +253,21 @@ class RumorMongering:
             # rumor that starts at an isolated site would die there.
             if heat.needed is None:
                 continue
-            if self.loses_interest(ctx, heat):
+            if self.should_stop_spreading(ctx, heat):
                 self.hot = self.hot.delete(rumor)
                 ctx.observe(Removed(rumor))
             else:
-                self.hot = self.hot.set(rumor, Heat(self.next_counter(heat)))
+                self.hot = self.hot.set(rumor, Heat(self.next_useless_cycle_count(heat)))
 
-    def loses_interest(self, ctx: Context, heat: Heat) -> bool:
+    def should_stop_spreading(self, ctx: Context, heat: Heat) -> bool:
         """Decide whether to stop spreading a rumor, by its counter or by a random coin flip."""
         if self.k is None:
             return False
         if self.counting == "counter":
-            return self.next_counter(heat) >= self.k
+            return self.next_useless_cycle_count(heat) >= self.k
         return not heat.needed and ctx.choose(range(self.k)) == 0
 
-    def next_counter(self, heat: Heat) -> int:
+    def next_useless_cycle_count(self, heat: Heat) -> int:
         """Return the updated count of consecutive cycles in which a rumor reached no new site.
 
         The count is reset if the rumor was new to a site contacted in this cycle, and incremented
@@ -279,12 +279,12 @@ class RumorMongering:
 
     @on(Pull)
     def receive_pull(self, ctx: Context, src: NodeId, m: Pull) -> None:
-        if self.accept_connection(ctx, src, m.cycle):
+        if self.try_accept_connection(ctx, src, m.cycle):
             self.answer_pull(ctx, src, ())
 
     @on(Exchange)
-    def receive_exchange(self, ctx: Context, src: NodeId, m: Exchange) -> None:
-        if self.accept_connection(ctx, src, m.cycle):
+    def receive_push_pull(self, ctx: Context, src: NodeId, m: Exchange) -> None:
+        if self.try_accept_connection(ctx, src, m.cycle):
             self.learn_and_send_feedback(ctx, src, m)
             self.answer_pull(ctx, src, m.rumors)
 
@@ -299,13 +299,13 @@ class RumorMongering:
             self.on_rumors_sent(rumors)
 
     @on(Answer)
-    def receive_answer(self, ctx: Context, src: NodeId, m: Answer) -> None:
+    def receive_pull_reply(self, ctx: Context, src: NodeId, m: Answer) -> None:
         self.advance_cycle(ctx)
         self.learn_and_send_feedback(ctx, src, m)
 
     # -- connection limit and hunting ------------------------------------------------------
 
-    def accept_connection(self, ctx: Context, src: NodeId, cycle: int) -> bool:
+    def try_accept_connection(self, ctx: Context, src: NodeId, cycle: int) -> bool:
         """Return whether this site accepts a gossip contact from ``src``.
 
         If the site has reached its connection limit for this gossip cycle, it sends ``src`` a
@@ -321,7 +321,7 @@ class RumorMongering:
         return True
 
     @on(Refused)
-    def receive_refused(self, ctx: Context, src: NodeId, m: Refused) -> None:
+    def receive_connection_refused(self, ctx: Context, src: NodeId, m: Refused) -> None:
         self.advance_cycle(ctx)
         if m.cycle == self.cycle and self.hunted < self.hunt_limit:
             self.hunted += 1
@@ -337,18 +337,18 @@ class RumorMongering:
             ctx.set_timer(PhaseDrawn(), after=(0, self.period_us - 1))
             return
         self.phase_us = 0
-        self.cycle = self.first_cycle(ctx.now() // self.period_us)
+        self.cycle = self.initial_cycle_number(ctx.now() // self.period_us)
         self.schedule_next_cycle(ctx)
 
     @on_timer(PhaseDrawn)
     def start_cycles(self, ctx: Context, t: PhaseDrawn) -> None:
         """Align this site's cycles with the random moment at which the timer fired."""
         self.phase_us = ctx.now() % self.period_us
-        self.cycle = self.first_cycle(self.cycle)
+        self.cycle = self.initial_cycle_number(self.cycle)
         self.advance_cycle(ctx)
         self.schedule_next_cycle(ctx)
 
-    def first_cycle(self, shown: int) -> int:
+    def initial_cycle_number(self, shown: int) -> int:
         """Return the number of the gossip cycle in which this site starts after booting.
 
         This is normally ``shown``, the cycle computed from the local clock. If the clock has jumped

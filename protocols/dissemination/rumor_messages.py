@@ -96,7 +96,7 @@ class Removed:
     rumor: str
 
 
-def updates_in(message: object) -> int:
+def count_rumors(message: object) -> int:
     """Return the number of rumors in a message, which is how Demers et al. measure traffic.
 
     To compare with the paper, callers should exclude pushes that were answered with

@@ -108,7 +108,7 @@ class Bully(Electing):
         self.hold_election(ctx)
 
     @property
-    def higher_members(self) -> tuple[NodeId, ...]:
+    def higher_priority_members(self) -> tuple[NodeId, ...]:
         """The members with a higher priority than this node."""
         return self.members[self.members.index(self.me) + 1 :]
 
@@ -119,9 +119,11 @@ class Bully(Electing):
         self.become_candidate(ctx)
         for due in (CheckDue(), LeaderDue(), VictorDue()):
             ctx.cancel_timer(due)
-        for peer in self.higher_members:
+        for peer in self.higher_priority_members:
             ctx.send(peer, Election())
-        ctx.set_timer(AnswersDue(), after=self.answer_timeout_us if self.higher_members else 0)
+        ctx.set_timer(
+            AnswersDue(), after=self.answer_timeout_us if self.higher_priority_members else 0
+        )
 
     @on(Election)
     def receive_election(self, ctx: Context, src: NodeId, m: Election) -> None:

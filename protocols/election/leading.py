@@ -40,13 +40,13 @@ class Electing:
 
     def become_candidate(self, ctx: Context) -> None:
         """Become a candidate with no leader."""
-        self._become(ctx, Role.CANDIDATE, None, self.term)
+        self._change_role(ctx, Role.CANDIDATE, None, self.term)
 
     def accept_leader(self, ctx: Context, leader: NodeId, term: int) -> None:
         """Accept ``leader``, which may be this node, as the leader."""
-        self._become(ctx, Role.LEADER if leader == self.me else Role.FOLLOWER, leader, term)
+        self._change_role(ctx, Role.LEADER if leader == self.me else Role.FOLLOWER, leader, term)
 
-    def _become(self, ctx: Context, role: Role, leader: NodeId | None, term: int) -> None:
+    def _change_role(self, ctx: Context, role: Role, leader: NodeId | None, term: int) -> None:
         led, self.role, self.leader = self.role is Role.LEADER, role, leader
         if led and role is not Role.LEADER:
             ctx.observe(SteppedDown(self.term))

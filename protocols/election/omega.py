@@ -33,25 +33,25 @@ class Omega(PushHeartbeat, Electing):
     def on_start(self, ctx: Context) -> None:
         """Start the failure detector and choose the first unsuspected member as leader."""
         super().on_start(ctx)
-        self.elect(ctx)
+        self.elect_leader(ctx)
 
     def update_suspicion(self, ctx: Context, name: str, peer: NodeId, estimator: Estimator) -> None:
         """Update the suspicion of ``peer``, then re-evaluate the leader."""
         super().update_suspicion(ctx, name, peer, estimator)
-        self.elect(ctx)
+        self.elect_leader(ctx)
 
     def suspect(self, ctx: Context, name: str, peer: NodeId) -> None:
         """Suspect ``peer``, then re-evaluate the leader."""
         super().suspect(ctx, name, peer)
-        self.elect(ctx)
+        self.elect_leader(ctx)
 
-    def elect(self, ctx: Context) -> None:
+    def elect_leader(self, ctx: Context) -> None:
         """Choose the first unsuspected member as leader. A node never suspects itself."""
-        leader = self.first_trusted()
+        leader = self.first_trusted_member()
         if leader != self.leader:
             self.accept_leader(ctx, leader, self.term + 1)
 
-    def first_trusted(self) -> NodeId:
+    def first_trusted_member(self) -> NodeId:
         """Return the first node in ``members`` that is not suspected of having crashed.
 
         If several failure detectors are configured, only ``detectors[0]`` is consulted.

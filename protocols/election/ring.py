@@ -75,7 +75,7 @@ class ChangRoberts(Electing):
         ctx.send(self.successor, Number(self.own_id))
 
     @on(Number)
-    def receive_number(self, ctx: Context, src: NodeId, m: Number) -> None:
+    def receive_candidate_id(self, ctx: Context, src: NodeId, m: Number) -> None:
         """Forward a higher id, win on this node's own, and drop or replace a lower one.
 
         An id that arrives after the election is late, or comes from a restarted node. Followers

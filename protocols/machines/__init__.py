@@ -19,7 +19,7 @@ __all__ = [
     "KeyValueStore",
     "LockService",
     "Machine",
-    "read_only",
+    "is_read_only",
 ]
 
 MACHINES: dict[str, type[Machine]] = {
@@ -35,6 +35,6 @@ READS: tuple[type, ...] = tuple(cls for machine in MACHINES.values() for cls in 
 """The command classes that never change a machine."""
 
 
-def read_only(command: Any) -> bool:
+def is_read_only(command: Any) -> bool:
     """Return whether ``command`` is a read-only command of a built-in state machine."""
     return isinstance(command, READS)

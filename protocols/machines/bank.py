@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from splitbrain.protocols.api import Map, operation
-from splitbrain.protocols.machines.machine import Machine, chunks, unknown_command
+from splitbrain.protocols.machines.machine import Machine, raise_unknown_command, split_into_chunks
 
 
 @operation
@@ -52,7 +52,7 @@ class Bank(Machine):
     reads: ClassVar[tuple[type, ...]] = (Balance, Total)
 
     @classmethod
-    def of(cls, accounts: Iterable[str], each: int) -> Self:
+    def with_equal_balances(cls, accounts: Iterable[str], each: int) -> Self:
         """Create a bank whose accounts all hold ``each``. Raise ValueError if that is negative."""
         if each < 0:
             raise ValueError(f"the initial balance must be at least 0, got {each}")
@@ -67,7 +67,7 @@ class Bank(Machine):
                 return self, self.accounts.get(account)
             case Total():
                 return self, sum(held for _, held in self.accounts.raw_items())
-        unknown_command(self, command)
+        raise_unknown_command(self, command)
 
     def _transfer(self, src: str, dst: str, amount: int) -> tuple[Self, bool]:
         held = self.accounts.get(src)
@@ -78,7 +78,7 @@ class Bank(Machine):
 
     def parts(self, size: int) -> tuple[Any, ...]:
         """Split the sorted (account, balance) pairs into chunks of ``size``."""
-        return chunks(self.accounts.items(), size) or ((),)
+        return split_into_chunks(self.accounts.items(), size) or ((),)
 
     @classmethod
     def from_parts(cls, parts: Iterable[Any]) -> Self:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar, Self
 
 from splitbrain.protocols.api import operation
-from splitbrain.protocols.machines.machine import Machine, chunks, unknown_command
+from splitbrain.protocols.machines.machine import Machine, raise_unknown_command, split_into_chunks
 
 
 @operation
@@ -38,11 +38,11 @@ class Counter(Machine):
                 return type(self)(self.count + by), self.count + by
             case Read():
                 return self, self.count
-        unknown_command(self, command)
+        raise_unknown_command(self, command)
 
     def parts(self, size: int) -> tuple[Any, ...]:
         """Return the count as a single snapshot chunk."""
-        return chunks((self.count,), size)
+        return split_into_chunks((self.count,), size)
 
     @classmethod
     def from_parts(cls, parts: Iterable[Any]) -> Self:

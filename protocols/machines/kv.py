@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from splitbrain.protocols.api import Map, operation
-from splitbrain.protocols.machines.machine import Machine, chunks, unknown_command
+from splitbrain.protocols.machines.machine import Machine, raise_unknown_command, split_into_chunks
 
 __all__ = ["Append", "Cas", "Delete", "Get", "KeyValueStore", "Put"]
 
@@ -76,7 +76,7 @@ class KeyValueStore(Machine):
             case Get(key):
                 return self, self.items.get(key)
             case Put(key, value):
-                return self._with(key, value), None
+                return self._with_value(key, value), None
             case Delete(key):
                 held = key in self.items
                 return (type(self)(self.items.delete(key)) if held else self), held
@@ -84,21 +84,21 @@ class KeyValueStore(Machine):
                 return self._append(key, value)
             case Cas(key, expected, new):
                 as_expected = self.items.get(key) == expected
-                return (self._with(key, new) if as_expected else self), as_expected
-        unknown_command(self, command)
+                return (self._with_value(key, new) if as_expected else self), as_expected
+        raise_unknown_command(self, command)
 
-    def _with(self, key: str, value: Any) -> Self:
+    def _with_value(self, key: str, value: Any) -> Self:
         return type(self)(self.items.set(key, value))
 
     def _append(self, key: str, value: str) -> tuple[Self, str | None]:
         held = self.items.get(key, "")
         if not isinstance(held, str):
             return self, None
-        return self._with(key, held + value), held + value
+        return self._with_value(key, held + value), held + value
 
     def parts(self, size: int) -> tuple[Any, ...]:
         """Split the sorted (key, value) pairs into chunks of ``size``."""
-        return chunks(self.items.items(), size) or ((),)
+        return split_into_chunks(self.items.items(), size) or ((),)
 
     @classmethod
     def from_parts(cls, parts: Iterable[Any]) -> Self:

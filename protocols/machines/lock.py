@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from splitbrain.protocols.api import Map, operation
-from splitbrain.protocols.machines.machine import Machine, chunks, unknown_command
+from splitbrain.protocols.machines.machine import Machine, raise_unknown_command, split_into_chunks
 
 
 @operation
@@ -77,11 +77,11 @@ class LockService(Machine):
             case Release(name, owner, token):
                 return self._release(name, owner, token, now_us)
             case Holder(name):
-                held = self._holder(name, self.time_us)
+                held = self._unexpired_holder(name, self.time_us)
                 return self, None if held is None else (held.owner, held.token)
-        unknown_command(self, command)
+        raise_unknown_command(self, command)
 
-    def _holder(self, name: str, now_us: int) -> Held | None:
+    def _unexpired_holder(self, name: str, now_us: int) -> Held | None:
         held = self.held.get(name)
         if held is None or held.until_us is None or now_us < held.until_us:
             return held
@@ -90,21 +90,21 @@ class LockService(Machine):
     def _acquire(
         self, name: str, owner: str, lease_us: int, now_us: int
     ) -> tuple[Self, int | None]:
-        held = self._holder(name, now_us)
+        held = self._unexpired_holder(name, now_us)
         if held is not None and held.owner != owner:
-            return self._at(now_us), None
+            return self._with_time(now_us), None
         issued = self.issued if held is not None else self.issued + 1
         token = held.token if held is not None else issued
         taken = Held(owner, token, now_us + lease_us if lease_us else None)
         return type(self)(self.held.set(name, taken), issued, now_us), token
 
     def _release(self, name: str, owner: str, token: int, now_us: int) -> tuple[Self, bool]:
-        held = self._holder(name, now_us)
+        held = self._unexpired_holder(name, now_us)
         if held is None or (held.owner, held.token) != (owner, token):
-            return self._at(now_us), False
+            return self._with_time(now_us), False
         return type(self)(self.held.delete(name), self.issued, now_us), True
 
-    def _at(self, now_us: int) -> Self:
+    def _with_time(self, now_us: int) -> Self:
         if now_us == self.time_us:
             return self
         return type(self)(self.held, self.issued, now_us)
@@ -116,7 +116,7 @@ class LockService(Machine):
         tuples, sorted by lock name.
         """
         rows = ((name, x.owner, x.token, x.until_us) for name, x in self.held.items())
-        return ((self.issued, self.time_us), *chunks(rows, size))
+        return ((self.issued, self.time_us), *split_into_chunks(rows, size))
 
     @classmethod
     def from_parts(cls, parts: Iterable[Any]) -> Self:

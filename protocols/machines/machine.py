@@ -53,7 +53,7 @@ class Machine(ABC):
         equal chunks. Raises ValueError if ``size`` is less than 1. By default the whole machine is
         one chunk.
         """
-        return chunks((self,), size)
+        return split_into_chunks((self,), size)
 
     @classmethod
     def from_parts(cls, parts: Iterable[Any]) -> Self:
@@ -62,7 +62,7 @@ class Machine(ABC):
         return cast(Self, machine)
 
 
-def chunks(items: Iterable[Any], size: int) -> tuple[tuple[Any, ...], ...]:
+def split_into_chunks(items: Iterable[Any], size: int) -> tuple[tuple[Any, ...], ...]:
     """Split ``items`` into tuples of ``size``. The last may be shorter."""
     if size < 1:
         raise ValueError(f"the chunk size must be at least 1, got {size}")
@@ -70,7 +70,7 @@ def chunks(items: Iterable[Any], size: int) -> tuple[tuple[Any, ...], ...]:
     return tuple(everything[at : at + size] for at in range(0, len(everything), size))
 
 
-def unknown_command(machine: Machine, command: object) -> NoReturn:
+def raise_unknown_command(machine: Machine, command: object) -> NoReturn:
     """Raise a TypeError saying that ``machine`` does not support ``command``."""
     name = type(machine).__name__
     known = ", ".join(cls.__name__ for cls in machine.commands)

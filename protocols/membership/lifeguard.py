@@ -39,10 +39,10 @@ from splitbrain.protocols.membership.swim import (
     State,
     SuspicionDue,
     Swim,
-    suspicion_us,
+    suspicion_timeout_us,
 )
 from splitbrain.protocols.membership.swim import check_parameters as check_swim_parameters
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 
 @message
@@ -116,10 +116,10 @@ class Lifeguard(Swim):
         self.waiting = 0
         super().on_probe_failure(ctx, member)
 
-    def refute(self, ctx: Context, news: News) -> None:
+    def refute_if_wrong(self, ctx: Context, news: News) -> None:
         """Refute a suspicion about this member, and raise the Local Health Multiplier."""
         before = self.incarnation
-        super().refute(ctx, news)
+        super().refute_if_wrong(ctx, news)
         if self.incarnation > max(before, news.incarnation):  # not merely relearned
             self.adjust_local_health(1)
 
@@ -128,8 +128,8 @@ class Lifeguard(Swim):
         super().send_ping_request(ctx, proxy, target)
 
     @on(PingRequest)
-    def receive_request(self, ctx: Context, src: NodeId, m: PingRequest) -> None:
-        super().receive_request(ctx, src, m)
+    def receive_ping_request(self, ctx: Context, src: NodeId, m: PingRequest) -> None:
+        super().receive_ping_request(ctx, src, m)
         ctx.set_timer(NackDue(m.number, src), after=self.timeout_us * 4 // 5)
 
     @on_timer(NackDue)
@@ -174,7 +174,7 @@ class Lifeguard(Swim):
     def reset_suspicion_timer(self, ctx: Context, member: NodeId) -> None:
         """Reset the suspicion timer of ``member`` according to its number of confirmations."""
         group_size = len(self.members)
-        min_us = suspicion_us(self.suspicion, group_size, self.interval_us)
+        min_us = suspicion_timeout_us(self.suspicion, group_size, self.interval_us)
         after_us = remaining_suspicion_us(
             len(self.accusers[member]) - 1,
             self.confirmations if group_size - 2 >= self.confirmations else 0,
@@ -208,7 +208,7 @@ def remaining_suspicion_us(
 def check_parameters(process: Lifeguard) -> None:
     """Raise ValueError if a parameter of SWIM or Lifeguard is below its minimum."""
     check_swim_parameters(process)
-    check_minimums(process, most_awareness=1, confirmations=0)
+    check_parameter_minimums(process, most_awareness=1, confirmations=0)
 
 
 def only_the_unwell_fail(state: Any) -> str | None:

@@ -49,7 +49,7 @@ from splitbrain.protocols.api import (
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.detectors.observations import Suspect, Trust
 from splitbrain.protocols.dissemination.partners import SMALL_GROUP_SIZE, choose_partners
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 
 class State(Enum):
@@ -218,7 +218,9 @@ class Swim:
         if self.gone is None:
             self.gone = self.me in self.outside
         elif not self.gone:
-            self.refute(ctx, self.latest_update(self.me))  # the initial view may predate its Join
+            self.refute_if_wrong(
+                ctx, self.latest_update(self.me)
+            )  # the initial view may predate its Join
         ctx.set_timer(PeriodDue(), after=(0, self.interval_us))
         if self.exchange_us is not None:
             ctx.set_timer(ExchangeDue(), after=(0, self.exchange_us))
@@ -231,14 +233,14 @@ class Swim:
     # -- the failure detector (section 3.1) ---------------------------------------------------
 
     @on_timer(PeriodDue)
-    def begin_period(self, ctx: Context, t: PeriodDue) -> None:
+    def begin_protocol_period(self, ctx: Context, t: PeriodDue) -> None:
         """Start a protocol period by probing the next member.
 
         First suspect the member probed in the previous period if it did not respond.
         """
         if self.asked is not None:
             self.on_probe_failure(ctx, self.asked)
-        self.asked = None if self.gone else self.next_target(ctx)
+        self.asked = None if self.gone else self.next_probe_target(ctx)
         if self.asked is not None:
             self.number += 1
             ctx.send(self.asked, Ping(self.number, self.me, self.updates_to_piggyback(self.asked)))
@@ -249,7 +251,7 @@ class Swim:
     def probe_indirectly(self, ctx: Context, t: AnswerDue) -> None:
         """Send indirect probes after the direct probe has timed out."""
         if self.asked is not None and t.number == self.number:
-            for proxy in self.choose_members(ctx, self.proxies, but=self.asked):
+            for proxy in self.choose_random_members(ctx, self.proxies, but=self.asked):
                 self.send_ping_request(ctx, proxy, self.asked)
 
     def send_ping_request(self, ctx: Context, proxy: NodeId, target: NodeId) -> None:
@@ -258,18 +260,18 @@ class Swim:
 
     @on(Ping)
     def receive_ping(self, ctx: Context, src: NodeId, m: Ping) -> None:
-        self.apply_piggybacked(ctx, m.news)
+        self.apply_piggybacked_updates(ctx, m.news)
         ctx.send(src, Ack(m.number, m.asker, self.updates_to_piggyback(src)))
 
     @on(PingRequest)
-    def receive_request(self, ctx: Context, src: NodeId, m: PingRequest) -> None:
-        self.apply_piggybacked(ctx, m.news)
+    def receive_ping_request(self, ctx: Context, src: NodeId, m: PingRequest) -> None:
+        self.apply_piggybacked_updates(ctx, m.news)
         ctx.send(m.target, Ping(m.number, src, self.updates_to_piggyback(m.target)))
 
     @on(Ack)
     def receive_ack(self, ctx: Context, src: NodeId, m: Ack) -> None:
         """Complete this member's probe, or relay the ack of an indirect probe."""
-        self.apply_piggybacked(ctx, m.news)
+        self.apply_piggybacked_updates(ctx, m.news)
         self.send_refutation(ctx, src, m.news)
         self.correct_stale_leave(ctx, src, m.news)
         if m.asker != self.me:
@@ -298,7 +300,7 @@ class Swim:
         """Return the timeout of a direct probe."""
         return self.timeout_us
 
-    def next_target(self, ctx: Context) -> NodeId | None:
+    def next_probe_target(self, ctx: Context) -> NodeId | None:
         """Return the next probe target in randomized round-robin order.
 
         Each round uses a random start and stride, which avoids storing a shuffled list.
@@ -318,7 +320,7 @@ class Swim:
                 return member
         return None
 
-    def choose_members(
+    def choose_random_members(
         self, ctx: Context, many: int, but: NodeId | None = None
     ) -> Iterable[NodeId]:
         """Choose up to ``many`` active members at random.
@@ -345,7 +347,7 @@ class Swim:
             member, State.LEFT if member in self.outside else State.ALIVE, 0, member
         )
 
-    def apply_piggybacked(self, ctx: Context, updates: Iterable[News]) -> None:
+    def apply_piggybacked_updates(self, ctx: Context, updates: Iterable[News]) -> None:
         """Apply the updates piggybacked on a message."""
         for news in updates:
             self.apply_update(ctx, news)
@@ -353,7 +355,7 @@ class Swim:
     def apply_update(self, ctx: Context, news: News) -> None:
         """Apply a membership update and queue it for gossip, if it supersedes the local record."""
         if news.member == self.me:
-            self.refute(ctx, news)
+            self.refute_if_wrong(ctx, news)
             return
         old = self.latest_update(news.member)
         if not news.supersedes(old):
@@ -373,7 +375,7 @@ class Swim:
     def on_stale_update(self, ctx: Context, news: News, old: News) -> None:
         """Handle a duplicate or outdated update. This is a hook for subclasses."""
 
-    def refute(self, ctx: Context, news: News) -> None:
+    def refute_if_wrong(self, ctx: Context, news: News) -> None:
         """Handle a gossiped update about this member itself, and refute it if it is wrong.
 
         The member first adopts the update's incarnation number if that is higher than its own.
@@ -411,7 +413,7 @@ class Swim:
 
     def start_suspicion_timer(self, ctx: Context, news: News) -> None:
         """Start the timeout within which a suspected member must refute the suspicion."""
-        after_us = suspicion_us(self.suspicion, len(self.members), self.interval_us)
+        after_us = suspicion_timeout_us(self.suspicion, len(self.members), self.interval_us)
         ctx.set_timer(SuspicionDue(news.member), after=after_us)
 
     @on_timer(SuspicionDue)
@@ -461,7 +463,7 @@ class Swim:
             ctx.set_timer(t, after=self.exchange_us)
 
     @on(Everything)
-    def receive_everything(self, ctx: Context, src: NodeId, m: Everything) -> None:
+    def receive_full_state(self, ctx: Context, src: NodeId, m: Everything) -> None:
         """Merge another member's membership list into the local list.
 
         Reported failures are treated as mere suspicions, because they may be out of date.
@@ -495,11 +497,11 @@ class Swim:
 
     def announce_own_state(self, ctx: Context) -> None:
         """Send this member's own state directly to a few random members."""
-        for member in self.choose_members(ctx, self.proxies):
+        for member in self.choose_random_members(ctx, self.proxies):
             ctx.send(member, Everything((self.known[self.me],), answer=False))
 
 
-def suspicion_us(mult: int, members: int, interval_us: int) -> int:
+def suspicion_timeout_us(mult: int, members: int, interval_us: int) -> int:
     """Return the suspicion timeout, as memberlist's ``suspicionTimeout`` computes it."""
     return mult * int(1000 * max(1.0, log10(max(1, members)))) * interval_us // 1000
 
@@ -514,8 +516,10 @@ def retransmit_limit(mult: int, members: int) -> int:
 
 def check_parameters(process: Swim) -> None:
     """Raise ValueError if a timeout or count is below its minimum."""
-    check_minimums(process, interval_us=1, timeout_us=1, copies=1, most_news=1, exchange_us=1)
-    check_minimums(process, proxies=0, suspicion=0)
+    check_parameter_minimums(
+        process, interval_us=1, timeout_us=1, copies=1, most_news=1, exchange_us=1
+    )
+    check_parameter_minimums(process, proxies=0, suspicion=0)
     if process.proxies and process.timeout_us >= process.interval_us:
         warnings.warn(
             "timeout is not below interval, so no indirect probes are sent; shorten the timeout",

@@ -153,25 +153,25 @@ class Bank:
     def pay_random_peer(self, ctx: Context, t: PayDue) -> None:
         """Pay a random peer and schedule the next payment."""
         if limit := min(self.most, self.balance):
-            self.pay(ctx, ctx.choose(self.peers), ctx.choose(range(1, limit + 1)))
+            self.send_payment(ctx, ctx.choose(self.peers), ctx.choose(range(1, limit + 1)))
         self.on_start(ctx)
 
     @on_operation(Balance)
-    def receive_balance(self, ctx: Context, id: int, op: Balance) -> None:
+    def handle_balance_query(self, ctx: Context, id: int, op: Balance) -> None:
         """Return the local balance, which excludes money in flight."""
         ctx.reply(id, ok(self.balance))
 
     @on_operation(Pay)
-    def receive_pay(self, ctx: Context, id: int, op: Pay) -> None:
+    def handle_pay_request(self, ctx: Context, id: int, op: Pay) -> None:
         """Make the requested payment if the balance covers it."""
         if op.to not in self.peers:  # a snapshot records only the channels between peers
             return ctx.reply(id, fail(f"{op.to} is not a peer of {self.me}"))
         if not 0 < op.amount <= self.balance:
             return ctx.reply(id, fail(f"{self.me} has {self.balance}"))
-        self.pay(ctx, op.to, op.amount)
+        self.send_payment(ctx, op.to, op.amount)
         ctx.reply(id, ok(self.balance))
 
-    def pay(self, ctx: Context, to: NodeId, amount: int) -> None:
+    def send_payment(self, ctx: Context, to: NodeId, amount: int) -> None:
         """Debit ``amount`` and send it to the node ``to``."""
         self.balance -= amount
         ctx.send(to, Payment(amount))
@@ -194,7 +194,7 @@ class Bank:
         snapshot = (self.me, self.snapshots)
         self.calls = self.calls.set(snapshot, id)
         self.record_local_state(ctx, snapshot)
-        self.report_if_complete(ctx, snapshot)
+        self.report_snapshot_if_complete(ctx, snapshot)
 
     def record_local_state(self, ctx: Context, snapshot: SnapshotId) -> None:
         """Record the local state and send a marker on every channel (the marker-sending rule)."""
@@ -211,9 +211,9 @@ class Bank:
         current = self.recordings[m.snapshot]
         closed = Recording(current.balance, current.arrived, current.open - {src})
         self.recordings = self.recordings.set(m.snapshot, closed)
-        self.report_if_complete(ctx, m.snapshot)
+        self.report_snapshot_if_complete(ctx, m.snapshot)
 
-    def report_if_complete(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def report_snapshot_if_complete(self, ctx: Context, snapshot: SnapshotId) -> None:
         """Send this node's recorded state to the snapshot's initiator once it is complete.
 
         The state is complete when a marker has arrived on every incoming channel.
@@ -224,12 +224,12 @@ class Bank:
             ctx.observe(Recorded(snapshot, current.balance, current.arrived))
             part = Part(snapshot, current.balance + current.arrived)
             if snapshot[0] == self.me:
-                self.receive_part(ctx, self.me, part)
+                self.receive_snapshot_report(ctx, self.me, part)
             else:
                 ctx.send(snapshot[0], part)
 
     @on(Part)
-    def receive_part(self, ctx: Context, src: NodeId, m: Part) -> None:
+    def receive_snapshot_report(self, ctx: Context, src: NodeId, m: Part) -> None:
         """Collect a node's report, and return the total once all nodes have reported."""
         parts = (*self.parts.get(m.snapshot, ()), m.money)
         self.parts = self.parts.set(m.snapshot, parts)

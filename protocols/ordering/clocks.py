@@ -105,7 +105,7 @@ class Clocked:
         self.on_start(ctx)
 
     @on_operation(Tell)
-    def receive_tell(self, ctx: Context, id: int, op: Tell) -> None:
+    def handle_send_request(self, ctx: Context, id: int, op: Tell) -> None:
         """Handle a client's request to send a timestamped message to the node ``op.to``.
 
         The client receives the Lamport timestamp of the send event as its result.
@@ -122,7 +122,7 @@ class Clocked:
         ctx.send(to, News(self.events, self.lamport.time, self.vector, self.hybrid))
 
     @on(News)
-    def receive_news(self, ctx: Context, src: NodeId, m: News) -> None:
+    def receive_timestamped(self, ctx: Context, src: NodeId, m: News) -> None:
         """Advance all clocks past the timestamps of the received message."""
         self.lamport = self.lamport.heard(m.lamport)
         self.vector = self.vector.heard(m.vector, self.me)

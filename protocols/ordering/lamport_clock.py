@@ -42,6 +42,6 @@ class LamportClock:
         """Return the clock advanced past a received timestamp, ``time`` (Lamport's rule IR2)."""
         return LamportClock(max(self.time, time) + 1)
 
-    def stamp(self, me: NodeId) -> Stamp:
+    def unique_timestamp(self, me: NodeId) -> Stamp:
         """Return the current time paired with the node id ``me`` as a tie-breaker."""
         return self.time, me

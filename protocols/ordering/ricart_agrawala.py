@@ -101,16 +101,16 @@ class RicartAgrawala:
         return self.asked is not None and not self.awaited
 
     @on_operation(Enter)
-    def receive_enter(self, ctx: Context, id: int, op: Enter) -> None:
+    def handle_enter_operation(self, ctx: Context, id: int, op: Enter) -> None:
         """Queue the operation, and request the critical section if idle."""
         self.calls = (*self.calls, id)
         if self.asked is None:
-            self.request_entry(ctx)
+            self.request_critical_section(ctx)
 
-    def request_entry(self, ctx: Context) -> None:
+    def request_critical_section(self, ctx: Context) -> None:
         """Send a request with a new Lamport timestamp to all peers."""
         self.clock = self.clock.tick()
-        self.asked = self.clock.stamp(self.me)
+        self.asked = self.clock.unique_timestamp(self.me)
         self.awaited = frozenset(self.peers)
         for peer in self.peers:
             ctx.send(peer, Request(self.clock.time))
@@ -139,7 +139,7 @@ class RicartAgrawala:
             ctx.set_timer(WorkDone(), after=self.work_us)
 
     @on_timer(WorkDone)
-    def leave(self, ctx: Context, t: WorkDone) -> None:
+    def leave_critical_section(self, ctx: Context, t: WorkDone) -> None:
         """Leave the critical section, send the deferred replies and start the next request."""
         ctx.observe(Left())
         ctx.reply(self.calls[0], ok())
@@ -147,4 +147,4 @@ class RicartAgrawala:
             ctx.send(peer, Reply(time))
         self.asked, self.deferred, self.calls = None, Map(), self.calls[1:]
         if self.calls:
-            self.request_entry(ctx)
+            self.request_critical_section(ctx)

@@ -12,7 +12,7 @@ Left out
   Vector compression.
 How to run it
   >>> one, other = VectorClock().tick("n1"), VectorClock().tick("n2")
-  >>> one < other, one.concurrent(other), one < other.heard(one, "n2")
+  >>> one < other, one.is_concurrent_with(other), one < other.heard(one, "n2")
   (False, True, True)
 """
 
@@ -47,6 +47,6 @@ class VectorClock:
         """Return whether this timestamp happened before ``other``."""
         return self != other and self <= other
 
-    def concurrent(self, other: VectorClock) -> bool:
+    def is_concurrent_with(self, other: VectorClock) -> bool:
         """Return whether the two timestamps are incomparable."""
         return not (self <= other or other <= self)

@@ -41,11 +41,11 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
-from splitbrain.protocols.clients.timestamps import stamp, unstamp
-from splitbrain.protocols.consensus.raft.sessions import Session, execute
-from splitbrain.protocols.machines import KeyValueStore, Machine, read_only
+from splitbrain.protocols.clients.timestamps import add_timestamp, split_timestamp
+from splitbrain.protocols.consensus.raft.sessions import Session, execute_unless_duplicate
+from splitbrain.protocols.machines import KeyValueStore, Machine, is_read_only
 from splitbrain.protocols.primary_backup.view_service import Ping, View
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = [
     "Data",
@@ -137,10 +137,10 @@ class PrimaryBackup:
         service learns that the server has lost its state.
         """
         self.lost = self.served
-        self.ping(ctx, PingDue())
+        self.ping_view_service(ctx, PingDue())
 
     @on_timer(PingDue)
-    def ping(self, ctx: Context, t: PingDue) -> None:
+    def ping_view_service(self, ctx: Context, t: PingDue) -> None:
         """Send the view service a heartbeat with this server's current view number.
 
         The number is 0 if this server does not hold the replicated state.
@@ -180,19 +180,19 @@ class PrimaryBackup:
         if not self.is_active_primary:
             primary = None if self.view.primary == self.me else self.view.primary
             ctx.send(src, Response(m.session, m.sequence, fail(NOT_LEADER), primary))
-        elif not self.synchronous and read_only(m.command):
+        elif not self.synchronous and is_read_only(m.command):
             self.execute_and_reply(ctx, m)
-        elif not self.is_queued(m):
-            m = stamp(m, ctx.now(), self.machine)
+        elif not self.is_request_queued(m):
+            m = add_timestamp(m, ctx.now(), self.machine)
             if not self.synchronous:
                 self.execute_and_reply(ctx, m)
             self.waiting = (*self.waiting, m)
             if len(self.waiting) == 1:
                 self.replicate_next(ctx)
 
-    def is_queued(self, m: Request) -> bool:
+    def is_request_queued(self, m: Request) -> bool:
         """Return whether an earlier attempt of this request is in the queue."""
-        return any(one.client == m.client and unstamp(one)[0] == m for one in self.waiting)
+        return any(one.client == m.client and split_timestamp(one)[0] == m for one in self.waiting)
 
     def replicate_next(self, ctx: Context) -> None:
         """Send the backup a state transfer or the next queued request.
@@ -213,19 +213,19 @@ class PrimaryBackup:
             ctx.set_timer(ResendDue(), after=self.resend_us)
 
     @on_timer(ResendDue)
-    def resend(self, ctx: Context, t: ResendDue) -> None:
+    def resend_to_backup(self, ctx: Context, t: ResendDue) -> None:
         """Retransmit the unacknowledged message to the backup."""
         self.replicate_next(ctx)
 
     @on(DataTaken)
-    def receive_data_taken(self, ctx: Context, src: NodeId, m: DataTaken) -> None:
+    def receive_state_transfer_ack(self, ctx: Context, src: NodeId, m: DataTaken) -> None:
         """Start forwarding requests once the backup has acknowledged the state transfer."""
         if m.view == self.view.number and not self.copied:
             self.copied = True
             self.replicate_next(ctx)
 
     @on(Done)
-    def receive_done(self, ctx: Context, src: NodeId, m: Done) -> None:
+    def receive_forward_ack(self, ctx: Context, src: NodeId, m: Done) -> None:
         """Complete the request that the backup has acknowledged, and forward the next."""
         if m.view == self.view.number and self.waiting[:1] == (m.request,):
             self.complete_oldest_request(ctx)
@@ -241,8 +241,8 @@ class PrimaryBackup:
     def execute_and_reply(self, ctx: Context, request: Request) -> None:
         """Execute a request, with deduplication, and reply to its client."""
         assert self.machine is not None
-        self.machine, self.sessions, outcome = execute(
-            self.machine, self.sessions, *unstamp(request), 0
+        self.machine, self.sessions, outcome = execute_unless_duplicate(
+            self.machine, self.sessions, *split_timestamp(request), 0
         )
         if outcome is not None:
             ctx.send(request.client, Response(request.session, request.sequence, outcome, self.me))
@@ -250,7 +250,7 @@ class PrimaryBackup:
     # -- the backup -----------------------------------------------------------------------
 
     @on(Data)
-    def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
+    def receive_state_transfer(self, ctx: Context, src: NodeId, m: Data) -> None:
         """Install the state that the primary sent for the current view.
 
         A duplicate transfer is not installed, because it would overwrite later updates.
@@ -262,15 +262,15 @@ class PrimaryBackup:
         ctx.send(src, DataTaken(m.view))
 
     @on(Forward)
-    def receive_forward(self, ctx: Context, src: NodeId, m: Forward) -> None:
+    def receive_forwarded_request(self, ctx: Context, src: NodeId, m: Forward) -> None:
         """Apply and acknowledge a forwarded request, unless it is from another view."""
         if m.view == self.view.number and self.machine is not None:
-            self.machine, self.sessions, _ = execute(
-                self.machine, self.sessions, *unstamp(m.request), 0
+            self.machine, self.sessions, _ = execute_unless_duplicate(
+                self.machine, self.sessions, *split_timestamp(m.request), 0
             )
             ctx.send(src, Done(m.view, m.request))
 
 
 def check_parameters(process: PrimaryBackup) -> None:
     """Raise ValueError unless the ping and retransmission intervals are positive."""
-    check_minimums(process, ping_interval_us=1, resend_us=1)
+    check_parameter_minimums(process, ping_interval_us=1, resend_us=1)

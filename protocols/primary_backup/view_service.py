@@ -40,7 +40,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["NewView", "Ping", "TickDue", "View", "ViewService", "check_parameters"]
 
@@ -119,7 +119,7 @@ class ViewService:
         ctx.send(src, self.view)
 
     @on_timer(TickDue)
-    def tick(self, ctx: Context, t: TickDue) -> None:
+    def change_view_if_needed(self, ctx: Context, t: TickDue) -> None:
         """Start a new view if the primary or backup has failed, or a vacancy can be filled."""
         self.missed = Map((server, missed + 1) for server, missed in self.missed.items())
         primary, backup = self.next_primary_and_backup()
@@ -132,24 +132,24 @@ class ViewService:
         """Return the primary and backup that the next view should have."""
         primary, backup = self.view.primary, self.view.backup
         if primary is None:
-            return self.idle_server(), None  # the first primary may be any server
+            return self.find_backup_candidate(), None  # the first primary may be any server
         if not self.ready:
             return primary, backup  # the primary has not acknowledged this view yet
         if not self.is_alive(primary):
             if backup not in self.ready or not self.is_alive(backup):
                 return primary, backup  # nobody else has the data
             primary, backup = backup, None
-        return primary, backup if self.is_alive(backup) else self.idle_server(primary)
+        return primary, backup if self.is_alive(backup) else self.find_backup_candidate(primary)
 
     def is_alive(self, server: NodeId | None) -> bool:
         """Return whether ``server`` has pinged recently enough to be considered alive."""
         return server is not None and self.missed.get(server, DEAD) <= self.dead_pings
 
-    def idle_server(self, primary: NodeId | None = None) -> NodeId | None:
+    def find_backup_candidate(self, primary: NodeId | None = None) -> NodeId | None:
         """Return a live server other than ``primary``, or None."""
         return next((s for s in self.missed if s != primary and self.is_alive(s)), None)
 
 
 def check_parameters(process: ViewService) -> None:
     """Raise ValueError unless the ping interval and ``dead_pings`` are positive."""
-    check_minimums(process, ping_interval_us=1, dead_pings=1)
+    check_parameter_minimums(process, ping_interval_us=1, dead_pings=1)

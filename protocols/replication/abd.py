@@ -40,7 +40,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
-from splitbrain.protocols.replication.register import Asker, RegisterServer, answer
+from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
 
 __all__ = [
     "AbdServer",
@@ -134,7 +134,7 @@ class AbdServer(RegisterServer):
     queue: tuple[Operation, ...] = volatile(())
 
     @property
-    def majority(self) -> int:
+    def majority_size(self) -> int:
         """The number of servers in a majority."""
         return (len(self.peers) + 1) // 2 + 1
 
@@ -157,8 +157,8 @@ class AbdServer(RegisterServer):
 
         With more servers, the original write may not have reached a majority yet.
         """
-        if self.majority == 1:
-            answer(ctx, asker, read=False)
+        if self.majority_size == 1:
+            reply_to_client(ctx, asker, read=False)
 
     def start_or_queue(self, ctx: Context, operation: Operation) -> None:
         """Start an operation, or queue it behind the current one."""
@@ -187,14 +187,14 @@ class AbdServer(RegisterServer):
         asker, last = operation.asker, self.reads.get(operation.asker.node)
         if not operation.is_read:
             return asker
-        if self.boots < 2 and (last is None or asker.number > last):
-            self.reads = self.reads.set(asker.node, asker.number)
+        if self.boots < 2 and (last is None or asker.request_order_key > last):
+            self.reads = self.reads.set(asker.node, asker.request_order_key)
             return asker
         self.repeated += 1
         return Asker(self.me, self.repeated, self.boots)
 
     @on(AckQuery)
-    def receive_ack_query(self, ctx: Context, src: NodeId, m: AckQuery) -> None:
+    def receive_query_reply(self, ctx: Context, src: NodeId, m: AckQuery) -> None:
         """Record a phase 1 response for the current operation."""
         current = self.current
         if current is None or self.called != m.operation or current.acks is not None:
@@ -208,48 +208,48 @@ class AbdServer(RegisterServer):
         A read writes back the latest value found; a write stores its new value.
         """
         current, name = self.current, self.called
-        if current is None or name is None or len(current.copies) < self.majority:
+        if current is None or name is None or len(current.copies) < self.majority_size:
             return
-        tag, value = self.latest_copy(current)
+        tag, value = self.highest_tagged_copy(current)
         if not current.is_read:
             tag, value = (tag[0] + 1, self.me), current.value
         self.store_if_newer(current.key, (tag, value))
         self.current = replace(current, value=value, copies=Map(), acks=frozenset((self.me,)))
         for peer in self.peers:
             ctx.send(peer, Record(name, current.key, (tag, value)))
-        self.reply_if_stored(ctx)
+        self.reply_if_majority_stored(ctx)
 
-    def latest_copy(self, operation: Operation) -> Copy:
+    def highest_tagged_copy(self, operation: Operation) -> Copy:
         """Return the phase 1 response with the highest tag."""
         return max(operation.copies.values(), key=lambda copy: copy[0])
 
     @on(AckRecord)
-    def receive_ack_record(self, ctx: Context, src: NodeId, m: AckRecord) -> None:
+    def receive_store_ack(self, ctx: Context, src: NodeId, m: AckRecord) -> None:
         """Record a phase 2 acknowledgement for the current operation."""
         current = self.current
         if current is None or self.called != m.operation or current.acks is None:
             return
         self.current = replace(current, acks=current.acks | {src})
-        self.reply_if_stored(ctx)
+        self.reply_if_majority_stored(ctx)
 
-    def reply_if_stored(self, ctx: Context) -> None:
+    def reply_if_majority_stored(self, ctx: Context) -> None:
         """Reply to the client once a majority has acknowledged phase 2."""
         current, name = self.current, self.called
-        if current is None or name is None or len(current.acks or ()) < self.majority:
+        if current is None or name is None or len(current.acks or ()) < self.majority_size:
             return
         if self.give_up_us is not None:
             ctx.cancel_timer(GiveUp(name))
         value = current.value if current.is_read else None
-        answer(ctx, current.asker, read=current.is_read, value=value)
-        self.begin_next(ctx)
+        reply_to_client(ctx, current.asker, read=current.is_read, value=value)
+        self.begin_next_operation(ctx)
 
     @on_timer(GiveUp)
-    def give_up(self, ctx: Context, t: GiveUp) -> None:
+    def abandon_operation(self, ctx: Context, t: GiveUp) -> None:
         """Abandon a timed-out operation, leaving its outcome indeterminate."""
         if self.called == t.operation:
-            self.begin_next(ctx)
+            self.begin_next_operation(ctx)
 
-    def begin_next(self, ctx: Context) -> None:
+    def begin_next_operation(self, ctx: Context) -> None:
         """End the current operation and start the oldest queued one."""
         self.current = self.called = None
         if self.queue:
@@ -270,7 +270,7 @@ class AbdServer(RegisterServer):
         ctx.send(src, AckQuery(m.operation, self.copies.get(m.key, UNWRITTEN)))
 
     @on(Record)
-    def receive_record(self, ctx: Context, src: NodeId, m: Record) -> None:
+    def receive_store_request(self, ctx: Context, src: NodeId, m: Record) -> None:
         """Store the value if it is newer, and acknowledge in either case."""
         self.store_if_newer(m.key, m.copy)
         ctx.send(src, AckRecord(m.operation))
@@ -280,9 +280,9 @@ class AbdServer(RegisterServer):
 class OneAtATime(AbdServer):
     """An ABD server that drops requests while it is busy, as Stateright's example does."""
 
-    def write_once(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
+    def write_unless_duplicate(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         if self.current is None:  # else the request has not been taken, and may come again
-            super().write_once(ctx, asker, key, value)
+            super().write_unless_duplicate(ctx, asker, key, value)
 
     def start_or_queue(self, ctx: Context, operation: Operation) -> None:
         if self.current is None:

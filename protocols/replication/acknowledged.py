@@ -39,7 +39,9 @@ class ClientCall(NamedTuple):
         return any(one.required and one.node == self.node and self.precedes(one) for one in others)
 
 
-def client_calls(history: Iterable[Any], live: Container[NodeId], *types: type) -> list[ClientCall]:
+def select_non_failed_calls(
+    history: Iterable[Any], live: Container[NodeId], *types: type
+) -> list[ClientCall]:
     """Select the operation records of the given types that did not fail."""
     calls = []
     for one in history:
@@ -51,7 +53,7 @@ def client_calls(history: Iterable[Any], live: Container[NodeId], *types: type) 
     return calls
 
 
-def sum_mismatch(total: int, amounts: Iterable[tuple[Any, bool]]) -> str | None:
+def describe_sum_mismatch(total: int, amounts: Iterable[tuple[Any, bool]]) -> str | None:
     """Check a counter's ``total`` against the increments that clients submitted.
 
     Each increment is an (amount, required) pair; those not required may or may not have been

@@ -35,7 +35,10 @@ from splitbrain.protocols.broadcast.causal import CausalBroadcast
 from splitbrain.protocols.broadcast.fifo import FifoBroadcast
 from splitbrain.protocols.broadcast.observations import Delivered
 from splitbrain.protocols.client import fail, ok
-from splitbrain.protocols.replication.acknowledged import client_calls, sum_mismatch
+from splitbrain.protocols.replication.acknowledged import (
+    describe_sum_mismatch,
+    select_non_failed_calls,
+)
 from splitbrain.protocols.replication.convergent import Add, Read
 from splitbrain.protocols.replication.text import Text
 from splitbrain.protocols.step import inner_context
@@ -78,7 +81,7 @@ class Commutative:
             self.data = INITIAL_STATES[self.kind]
 
     @on_operation(Add)
-    def add(self, ctx: Context, id: int, op: Add) -> None:
+    def increment_counter(self, ctx: Context, id: int, op: Add) -> None:
         """Broadcast an increment of the counter."""
         if self.kind != "counter" or type(op.item) is not int:
             ctx.reply(id, fail(f"{op.item!r}: Add takes a whole number, for a counter"))
@@ -88,7 +91,7 @@ class Commutative:
         ctx.reply(id, ok())
 
     @on_operation(Insert, Erase)
-    def edit(self, ctx: Context, id: int, op: Insert | Erase) -> None:
+    def edit_text(self, ctx: Context, id: int, op: Insert | Erase) -> None:
         """Translate an edit from text indexes to stable character ids, and broadcast it."""
         if self.kind != "text":
             ctx.reply(id, fail(f"a {self.kind} has no letters"))
@@ -111,7 +114,7 @@ class Commutative:
         self.causal.send_to_all(inner_context(self, "causal", ctx), operation)
 
     @on_observation(Delivered)
-    def apply_delivered(self, ctx: Context, delivered: Delivered) -> None:
+    def apply_delivered_operation(self, ctx: Context, delivered: Delivered) -> None:
         """Apply a delivered operation, local or remote, to this replica."""
         ctx.observe(delivered)
         self.data = (
@@ -135,18 +138,18 @@ def all_is_added(state: Any) -> str | None:
     """
     members = {node: one for node, one in state.items() if isinstance(one, Commutative)}
     if hasattr(state, "operations"):
-        calls = client_calls(state.operations, members, Add, Insert)
-        amounts = [(_amount(call.operation), call.required) for call in calls]
+        calls = select_non_failed_calls(state.operations, members, Add, Insert)
+        amounts = [(_amount_added(call.operation), call.required) for call in calls]
     elif all(len(members) == len(one.peers) + 1 for one in members.values()):
         amounts = [(one.added, True) for one in members.values()]
     else:
         return None
     for node, one in members.items():
         has = one.data if one.kind == "counter" else len(one.data.letters)
-        if expected := sum_mismatch(has, amounts):
+        if expected := describe_sum_mismatch(has, amounts):
             return f"{node} has {has}, where {expected}"
     return None
 
 
-def _amount(op: Add | Insert) -> Any:
+def _amount_added(op: Add | Insert) -> Any:
     return len(op.text) if isinstance(op, Insert) else op.item

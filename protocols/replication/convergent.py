@@ -41,9 +41,12 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.client import fail, ok
-from splitbrain.protocols.replication.acknowledged import client_calls, sum_mismatch
+from splitbrain.protocols.replication.acknowledged import (
+    describe_sum_mismatch,
+    select_non_failed_calls,
+)
 from splitbrain.protocols.replication.crdts import AddWinsSet, Counter, LastWrite, Siblings
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 MAX_DELTAS = 1000
 """The number of deltas to retain. A peer that is further behind gets the full state."""
@@ -132,7 +135,7 @@ class Convergent:
         ctx.set_timer(SendDue(), after=(0, self.period_us))
 
     @on_operation(Add)
-    def add(self, ctx: Context, id: int, op: Add) -> None:
+    def increment_or_add_item(self, ctx: Context, id: int, op: Add) -> None:
         """Apply an update locally, without coordination."""
         item: Any = op.item
         wanted: type = {"counter": int, "last-write": object}.get(self.kind, str)
@@ -151,7 +154,7 @@ class Convergent:
         ctx.reply(id, ok())
 
     @on_operation(Remove)
-    def remove(self, ctx: Context, id: int, op: Remove) -> None:
+    def remove_item(self, ctx: Context, id: int, op: Remove) -> None:
         """Remove an item from the set. Reply False if this CRDT is not a set."""
         if self.kind == "set":
             self.apply_change(self.data.removed(op.item))
@@ -164,14 +167,14 @@ class Convergent:
         ctx.reply(id, ok(tuple(sorted(value)) if isinstance(value, frozenset) else value))
 
     @on_timer(SendDue)
-    def send_state(self, ctx: Context, t: SendDue) -> None:
+    def gossip_state_or_deltas(self, ctx: Context, t: SendDue) -> None:
         """Send the full state or the pending deltas to a random peer."""
         if self.peers:
             peer = ctx.choose(self.peers)
             if self.send == "all":
                 ctx.send(peer, State(self.data))
             elif self.merged_by.get(peer, 0) < self.changes:
-                ctx.send(peer, News(self.deltas_for(peer), self.changes))
+                ctx.send(peer, News(self.unacknowledged_deltas(peer), self.changes))
         ctx.set_timer(t, after=self.period_us)
 
     @on(State)
@@ -196,7 +199,7 @@ class Convergent:
 
     # -- delta replication ------------------------------------------------------------------------
 
-    def deltas_for(self, peer: NodeId) -> Any:
+    def unacknowledged_deltas(self, peer: NodeId) -> Any:
         """Return the merged deltas that ``peer`` has not acknowledged.
 
         If some of those deltas were already discarded, return the full state instead.
@@ -207,13 +210,13 @@ class Convergent:
         return reduce(lambda one, other: one.merge(other), self.news[first:])
 
     @on(News)
-    def receive_news(self, ctx: Context, src: NodeId, m: News) -> None:
+    def receive_deltas(self, ctx: Context, src: NodeId, m: News) -> None:
         """Merge a peer's deltas and acknowledge them."""
         self.apply_change(m.data)
         ctx.send(src, Merged(m.upto))
 
     @on(Merged)
-    def receive_merged(self, ctx: Context, src: NodeId, m: Merged) -> None:
+    def receive_delta_ack(self, ctx: Context, src: NodeId, m: Merged) -> None:
         """Record a peer's acknowledgement, and discard the deltas that all peers have acknowledged.
 
         At most the newest `MAX_DELTAS` deltas are kept, even if older deltas are unacknowledged.
@@ -227,7 +230,7 @@ class Convergent:
 
 def check_parameters(process: Convergent) -> None:
     """Raise ValueError unless the gossip period is positive."""
-    check_minimums(process, period_us=1)
+    check_parameter_minimums(process, period_us=1)
 
 
 def shared_parameters() -> tuple[str, ...]:
@@ -246,10 +249,10 @@ def all_is_counted(state: Any) -> str | None:
     for other, there in members.items():
         amounts = [(there.added, True)]
         if hasattr(state, "operations"):
-            calls = client_calls(state.operations, members, Add)
+            calls = select_non_failed_calls(state.operations, members, Add)
             amounts = [(call.operation.item, call.required) for call in calls if call.node == other]
         for node, one in members.items():
             counted = one.data.up.counts.get(other, 0) - one.data.down.counts.get(other, 0)
-            if expected := sum_mismatch(counted, amounts):
+            if expected := describe_sum_mismatch(counted, amounts):
                 return f"{node} counts {counted} for {other}, where {expected}"
     return None

@@ -58,9 +58,9 @@ from splitbrain.protocols.replication.dynamo_messages import (
     SilenceDue,
     Stored,
 )
-from splitbrain.protocols.replication.register import Asker, RegisterServer, answer
+from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
 from splitbrain.protocols.replication.versions import Versions
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Dynamo", "Operation"]
 
@@ -132,7 +132,7 @@ class Dynamo(RegisterServer, DynamoCopies):
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         """Handle a client request, treating a delete as a put of a tombstone."""
         if isinstance(m.command, kv.Delete):
-            self.write_once(ctx, Asker(src, m.sequence, m.session), m.command.key, None)
+            self.write_unless_duplicate(ctx, Asker(src, m.sequence, m.session), m.command.key, None)
         else:
             super().receive_request(ctx, src, m)
 
@@ -148,7 +148,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         self, ctx: Context, asker: Asker, key: str, *, is_read: bool, value: Any = None
     ) -> None:
         """Ask the first N nodes of the preference list for all versions that they have."""
-        owners = self.owners(key)
+        owners = self.replicas_of_key(key)
         self.begun += 1
         name = (self.boots, self.begun)
         places = Map((node, node) for node in owners)
@@ -161,7 +161,7 @@ class Dynamo(RegisterServer, DynamoCopies):
             ctx.send(node, GetVersions(name, key))
 
     @on(Found)
-    def receive_found(self, ctx: Context, src: NodeId, m: Found) -> None:
+    def receive_versions_reply(self, ctx: Context, src: NodeId, m: Found) -> None:
         """Record the versions of a key that a node returned, and proceed once R nodes have replied.
 
         Nodes that reply after the read quorum is reached get read repair if they are stale.
@@ -174,7 +174,7 @@ class Dynamo(RegisterServer, DynamoCopies):
             if len(operation.found) >= self.r:
                 operation = self.reconcile_versions(ctx, m.operation, operation)
         elif operation.is_read:
-            operation = self.repair(ctx, m.operation, operation, src, m.versions)
+            operation = self.send_read_repair(ctx, m.operation, operation, src, m.versions)
         self.reply_if_quorum(ctx, m.operation, operation)
 
     def reconcile_versions(
@@ -193,7 +193,7 @@ class Dynamo(RegisterServer, DynamoCopies):
                 ctx.observe(SiblingsRead(operation.key, len(versions.siblings)))
             operation = replace(operation, chosen=versions)
             for node, found in operation.found.items():
-                operation = self.repair(ctx, name, operation, node, found)
+                operation = self.send_read_repair(ctx, name, operation, node, found)
             return operation
         chosen = versions.write(self.me, self.next_timestamp(ctx, versions), operation.value)
         for node, owner in operation.asked.items():  # a replaced node may only have been slow
@@ -202,7 +202,7 @@ class Dynamo(RegisterServer, DynamoCopies):
 
     def next_timestamp(self, ctx: Context, known: Versions) -> int:
         """Return a new version's timestamp: the local time, raised above all known timestamps."""
-        known_us = max(known.clock.values(), default=0)
+        known_us = max(known.merged_version_vector.values(), default=0)
         self.latest_us = max(ctx.now(), known_us + 1, self.latest_us + 1)
         return self.latest_us
 
@@ -219,7 +219,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         hint = None if node == owner else owner
         ctx.send(node, PutVersions(name, key, versions, hint))
 
-    def repair(
+    def send_read_repair(
         self,
         ctx: Context,
         name: OperationId,
@@ -236,7 +236,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         return operation
 
     @on(Stored)
-    def receive_stored(self, ctx: Context, src: NodeId, m: Stored) -> None:
+    def receive_write_ack(self, ctx: Context, src: NodeId, m: Stored) -> None:
         """Record a node's acknowledgement of a write."""
         operation = self.operations.get(m.operation)
         if operation is not None:
@@ -250,7 +250,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         """
         if not operation.answered and self.has_quorum(operation):
             value = operation.chosen.value if operation.chosen and operation.is_read else None
-            answer(ctx, operation.asker, read=operation.is_read, value=value)
+            reply_to_client(ctx, operation.asker, read=operation.is_read, value=value)
             operation = replace(operation, answered=True)
         if operation.answered and not operation.unresponsive_replicas():
             self.end_operation(ctx, name)
@@ -295,7 +295,7 @@ class Dynamo(RegisterServer, DynamoCopies):
         ctx.set_timer(t, after=self.silence_us)
 
     @on_timer(GiveUp)
-    def give_up(self, ctx: Context, t: GiveUp) -> None:
+    def on_operation_timeout(self, ctx: Context, t: GiveUp) -> None:
         """End an operation that has timed out.
 
         The outcome is indeterminate for a put that a replica may have stored, and a failure
@@ -314,9 +314,9 @@ class Dynamo(RegisterServer, DynamoCopies):
 
 def check_parameters(node: Dynamo) -> None:
     """Raise ValueError for quorum sizes, timer periods or a Merkle tree depth out of range."""
-    check_minimums(node, hand_off_us=1, compare_us=1)
+    check_parameter_minimums(node, hand_off_us=1, compare_us=1)
     if node.quorum == "sloppy":
-        check_minimums(node, silence_us=1)
+        check_parameter_minimums(node, silence_us=1)
     if not 0 <= node.depth <= MAX_DEPTH:
         raise ValueError(
             f"depth={node.depth} is invalid, expected: from 0 to {MAX_DEPTH}; it is the depth of "
@@ -353,9 +353,9 @@ def replicas_agree(state: Any) -> str | None:
     up = {node: one for node, one in state.items() if isinstance(one, Dynamo)}
     for node, one in up.items():
         for key, held in one.copies.items():
-            if node not in one.owners(key):
+            if node not in one.replicas_of_key(key):
                 return f"{node} holds {key} but is not one of its replicas"
-            for other in one.owners(key):
+            for other in one.replicas_of_key(key):
                 there = up[other].copies.get(key, NO_VERSIONS) if other in up else held
                 if there != held and not (held.death is not None and there == NO_VERSIONS):
                     return f"{key}: {node} holds {held.value!r}, {other} {there.value!r}"

@@ -33,7 +33,12 @@ from splitbrain.protocols.replication.dynamo_messages import (
     Stored,
     TakenOver,
 )
-from splitbrain.protocols.replication.merkle import ROOT, MerkleTree, children_of, leaf_of
+from splitbrain.protocols.replication.merkle import (
+    ROOT,
+    MerkleTree,
+    child_indexes,
+    leaf_index_of_key,
+)
 from splitbrain.protocols.replication.placement import Ring
 from splitbrain.protocols.replication.versions import Versions
 
@@ -47,7 +52,7 @@ def preference_list(members: tuple[NodeId, ...], key: str) -> tuple[NodeId, ...]
 
     See the Dynamo paper, §4.3.
     """
-    return _ring(members).owners(key, len(members))
+    return _ring(members).preference_list(key, len(members))
 
 
 @process(clock=True)
@@ -82,7 +87,7 @@ class DynamoCopies:
         for key, versions in self.copies.items():
             self.schedule_tombstone_collection(ctx, key, versions)
 
-    def owners(self, key: str) -> tuple[NodeId, ...]:
+    def replicas_of_key(self, key: str) -> tuple[NodeId, ...]:
         """Return the N replicas of ``key``."""
         return preference_list(self.members, key)[: self.n]
 
@@ -144,7 +149,7 @@ class DynamoCopies:
     # -- hinted handoff, §4.6 -------------------------------------------------------------
 
     @on_timer(HandOffDue)
-    def hand_off(self, ctx: Context, t: HandOffDue) -> None:
+    def send_hinted_writes(self, ctx: Context, t: HandOffDue) -> None:
         """Send the writes held for unreachable replicas to those replicas (hinted handoff)."""
         for node, copies in self.hints.items():
             ctx.send(node, HandOff(copies))
@@ -152,14 +157,14 @@ class DynamoCopies:
             ctx.set_timer(t, after=self.hand_off_us)
 
     @on(HandOff)
-    def receive_hand_off(self, ctx: Context, src: NodeId, m: HandOff) -> None:
+    def receive_hinted_writes(self, ctx: Context, src: NodeId, m: HandOff) -> None:
         """Merge handed-off versions and acknowledge them."""
         for key, versions in m.copies.items():
             self.merge_versions(ctx, key, versions)
         ctx.send(src, TakenOver(m.copies))
 
     @on(TakenOver)
-    def receive_taken_over(self, ctx: Context, src: NodeId, m: TakenOver) -> None:
+    def receive_handoff_ack(self, ctx: Context, src: NodeId, m: TakenOver) -> None:
         """Delete the hinted writes that their intended replica has acknowledged.
 
         Keep any hint that was updated after it was handed off.
@@ -177,7 +182,9 @@ class DynamoCopies:
 
     def copies_shared_with(self, other: NodeId) -> Copies:
         """Return the locally stored versions of the keys that node ``other`` also replicates."""
-        return Map((key, held) for key, held in self.copies.items() if other in self.owners(key))
+        return Map(
+            (key, held) for key, held in self.copies.items() if other in self.replicas_of_key(key)
+        )
 
     def merkle_tree_for(self, other: NodeId) -> MerkleTree:
         """Build the Merkle tree of the keys shared with ``other``."""
@@ -194,7 +201,7 @@ class DynamoCopies:
             ctx.set_timer(t, after=self.compare_us)
 
     @on(Compare)
-    def receive_compare(self, ctx: Context, src: NodeId, m: Compare) -> None:
+    def receive_merkle_hashes(self, ctx: Context, src: NodeId, m: Compare) -> None:
         """Compare a peer's Merkle tree hashes with the local hashes.
 
         For a differing inner node, reply with its children's hashes; for a differing leaf, send the
@@ -205,21 +212,23 @@ class DynamoCopies:
             return  # the sender's tree is deeper: a restart is changing ``depth``
         indexes = tree.differing_indexes(m.hashes)
         if indexes and tree.is_leaf(indexes[0]):
-            ctx.send(src, Exchange(indexes, self.copies_in_leaves(src, indexes)))
+            ctx.send(src, Exchange(indexes, self.copies_in_merkle_leaves(src, indexes)))
         elif indexes:
-            ctx.send(src, Compare(tree.hashes_at(children_of(indexes))))
+            ctx.send(src, Compare(tree.hashes_at(child_indexes(indexes))))
 
     @on(Exchange)
-    def receive_exchange(self, ctx: Context, src: NodeId, m: Exchange) -> None:
+    def receive_version_exchange(self, ctx: Context, src: NodeId, m: Exchange) -> None:
         """Merge the sender's versions and send back those that it lacks."""
         for key, versions in m.copies.items():
             self.merge_versions(ctx, key, versions)
-        mine = self.copies_in_leaves(src, m.leaves)
+        mine = self.copies_in_merkle_leaves(src, m.leaves)
         newer = Map((key, held) for key, held in mine.items() if m.copies.get(key) != held)
         if newer:
             ctx.send(src, HandOff(newer))
 
-    def copies_in_leaves(self, other: NodeId, leaves: tuple[int, ...]) -> Copies:
+    def copies_in_merkle_leaves(self, other: NodeId, leaves: tuple[int, ...]) -> Copies:
         """Return the data shared with ``other`` that falls into the given Merkle leaves."""
         shared = self.copies_shared_with(other).items()
-        return Map((key, held) for key, held in shared if leaf_of(key, self.depth) in leaves)
+        return Map(
+            (key, held) for key, held in shared if leaf_index_of_key(key, self.depth) in leaves
+        )

@@ -41,7 +41,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines import kv
-from splitbrain.protocols.replication.register import Asker, RegisterServer, answer
+from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
 
 __all__ = ["LocalReads", "Ordered", "Update"]
 
@@ -98,7 +98,7 @@ class LocalReads(RegisterServer):
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
         """Answer a client's read from this replica."""
-        answer(ctx, asker, read=True, value=self.values.get(key))
+        reply_to_client(ctx, asker, read=True, value=self.values.get(key))
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Broadcast a write, or send it to the sequencer if the order is total."""
@@ -109,7 +109,7 @@ class LocalReads(RegisterServer):
             self.broadcast_write(ctx, self.me, asker, key, value)
 
     @on(Ordered)
-    def receive_ordered(self, ctx: Context, src: NodeId, m: Ordered) -> None:
+    def receive_write_to_sequence(self, ctx: Context, src: NodeId, m: Ordered) -> None:
         """As the sequencer, broadcast a write as the next in the total order."""
         self.broadcast_write(ctx, src, m.asker, m.key, m.value)
 
@@ -119,7 +119,7 @@ class LocalReads(RegisterServer):
         update = Update(number, self.applied, at, asker, key, value)
         for peer in self.peers:
             ctx.send(peer, update)
-        self.apply(ctx, self.me, update)
+        self.apply_update(ctx, self.me, update)
 
     @on(Update)
     def receive_update(self, ctx: Context, src: NodeId, m: Update) -> None:
@@ -127,7 +127,7 @@ class LocalReads(RegisterServer):
         self.early = (*self.early, (src, m))
         while ready := [one for one in self.early if self.is_deliverable(*one)]:
             self.early = tuple(one for one in self.early if one != ready[0])
-            self.apply(ctx, *ready[0])
+            self.apply_update(ctx, *ready[0])
 
     def is_deliverable(self, sender: NodeId, m: Update) -> bool:
         """Return whether all updates that must precede ``m`` have been applied."""
@@ -139,14 +139,14 @@ class LocalReads(RegisterServer):
             return False
         return m.number == self.applied.get(sender, 0) + 1
 
-    def apply(self, ctx: Context, sender: NodeId, m: Update) -> None:
+    def apply_update(self, ctx: Context, sender: NodeId, m: Update) -> None:
         """Apply an update, and acknowledge it if its client is waiting at this server."""
         self.values = self.values.set(m.key, m.value)
         self.applied = self.applied.set(sender, self.applied.get(sender, 0) + 1)
         if m.asker.node == self.me:
             ctx.reply(m.asker.request, ok())
         elif m.at == self.me:
-            answer(ctx, m.asker, read=False)
+            reply_to_client(ctx, m.asker, read=False)
 
 
 def shared_parameters() -> tuple[str, ...]:

@@ -37,7 +37,7 @@ class MerkleTree:
         leaves = 1 << depth
         found: dict[int, list[tuple[str, object]]] = {}
         for key in sorted(items):
-            found.setdefault(leaf_of(key, depth), []).append((key, items[key]))
+            found.setdefault(leaf_index_of_key(key, depth), []).append((key, items[key]))
         hashes = [""] * (2 * leaves)
         for index, held in found.items():
             hashes[index] = digest(tuple(held))
@@ -72,14 +72,14 @@ class MerkleTree:
             places = self.differing_indexes(other.hashes_at(places))
             if not places or self.is_leaf(places[0]):
                 return places, compared
-            places = children_of(places)
+            places = child_indexes(places)
 
 
-def children_of(places: Iterable[int]) -> tuple[int, ...]:
+def child_indexes(places: Iterable[int]) -> tuple[int, ...]:
     """Return the indexes of the children of the given tree nodes."""
     return tuple(child for place in places for child in (2 * place, 2 * place + 1))
 
 
-def leaf_of(key: str, depth: int) -> int:
+def leaf_index_of_key(key: str, depth: int) -> int:
     """Return the index of the key's leaf. The leaves divide the hash space evenly."""
     return (1 << depth) + (ring_position(key) >> (64 - depth))

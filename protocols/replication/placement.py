@@ -4,9 +4,9 @@ When a node joins or leaves, only about 1/n of the keys move, whereas ``key % n`
 
 Papers
   The ring: Karger et al., "Consistent Hashing and Random Trees", STOC 1997; several points for
-  each node: DeCandia et al., "Dynamo", SOSP 2007, §6.2. `jump`: Lamping, Veach, "A Fast,
-  Minimal Memory, Consistent Hash Algorithm", arXiv 1406.2294. `rendezvous`: Thaler, Ravishankar,
-  IEEE/ACM Transactions on Networking 6(1), 1998.
+  each node: DeCandia et al., "Dynamo", SOSP 2007, §6.2. `jump_hash`: Lamping, Veach, "A Fast,
+  Minimal Memory, Consistent Hash Algorithm", arXiv 1406.2294. `rendezvous_owner`: Thaler,
+  Ravishankar, IEEE/ACM Transactions on Networking 6(1), 1998.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from hashlib import blake2b
 
 from splitbrain.protocols.values import NodeId
 
-_MULTIPLIER = 2862933555777941757  # of the generator in `jump`
+_MULTIPLIER = 2862933555777941757  # of the generator in `jump_hash`
 _64_BITS = (1 << 64) - 1
 
 
@@ -43,9 +43,9 @@ class Ring:
 
     def owner(self, key: str) -> NodeId:
         """Return the node that owns ``key``: its successor on the ring."""
-        return self.owners(key, 1)[0]
+        return self.preference_list(key, 1)[0]
 
-    def owners(self, key: str, many: int) -> tuple[NodeId, ...]:
+    def preference_list(self, key: str, many: int) -> tuple[NodeId, ...]:
         """Return the key's preference list: the next ``many`` distinct nodes (Dynamo, §4.3)."""
         found: dict[NodeId, None] = {}
         first = bisect_left(self.places, ring_position(key))
@@ -56,7 +56,7 @@ class Ring:
         return tuple(found)
 
 
-def jump(key: int, buckets: int) -> int:
+def jump_hash(key: int, buckets: int) -> int:
     """Map a 64-bit key to a bucket by jump hashing. Only the last bucket can be removed."""
     if buckets < 1:
         raise ValueError(f"buckets must be at least 1, got {buckets}")
@@ -68,6 +68,6 @@ def jump(key: int, buckets: int) -> int:
     return bucket
 
 
-def rendezvous(key: str, nodes: Iterable[NodeId]) -> NodeId:
+def rendezvous_owner(key: str, nodes: Iterable[NodeId]) -> NodeId:
     """Return the node with the highest hash of (node, key), in time linear in the nodes."""
     return max(nodes, key=lambda node: (ring_position(f"{node}/{key}"), node))

@@ -68,12 +68,12 @@ class Asker:
     session: int = 0
 
     @property
-    def number(self) -> tuple[int, int]:
+    def request_order_key(self) -> tuple[int, int]:
         """The (session, request) pair, which increases with each request of a client."""
         return self.session, self.request
 
 
-def answer(ctx: Context, asker: Asker, *, read: bool, value: Any = None) -> None:
+def reply_to_client(ctx: Context, asker: Asker, *, read: bool, value: Any = None) -> None:
     """Send a client its read result or write acknowledgement."""
     if asker.session:
         ctx.send(asker.node, Response(asker.session, asker.request, ok(value)))
@@ -97,7 +97,7 @@ class RegisterServer:
     @on(Put)
     def receive_put(self, ctx: Context, src: NodeId, m: Put) -> None:
         """Handle a Put message as a deduplicated write."""
-        self.write_once(ctx, Asker(src, m.request), m.key, m.value)
+        self.write_unless_duplicate(ctx, Asker(src, m.request), m.key, m.value)
 
     @on(Get)
     def receive_get(self, ctx: Context, src: NodeId, m: Get) -> None:
@@ -110,20 +110,20 @@ class RegisterServer:
         asker = Asker(src, m.sequence, m.session)
         match m.command:
             case kv.Put(key, value):
-                self.write_once(ctx, asker, key, value)
+                self.write_unless_duplicate(ctx, asker, key, value)
             case kv.Get(key):
                 self.read(ctx, asker, key)
             case _:
                 refusal = fail("a register can only be put and got")
                 ctx.send(src, Response(m.session, m.sequence, refusal))
 
-    def write_once(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
+    def write_unless_duplicate(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Perform a write unless the request is a duplicate or is stale."""
         last = self.written.get(asker.node)
-        if last is None or asker.number > last:
-            self.written = self.written.set(asker.node, asker.number)
+        if last is None or asker.request_order_key > last:
+            self.written = self.written.set(asker.node, asker.request_order_key)
             self.write(ctx, asker, key, value)
-        elif asker.number == last:
+        elif asker.request_order_key == last:
             self.on_write_retry(ctx, asker)
 
     def on_write_retry(self, ctx: Context, asker: Asker) -> None:
@@ -133,11 +133,11 @@ class RegisterServer:
         """
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
-        """Write ``value`` to the register ``key``, then call `answer` to notify the client."""
+        """Write ``value`` to the register ``key``, then call `reply_to_client`."""
         raise NotImplementedError
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
-        """Read the register ``key``, then send the client the value by calling `answer`."""
+        """Read the register ``key``, then call `reply_to_client` with its value."""
         raise NotImplementedError
 
 
@@ -161,9 +161,9 @@ class RegisterClient:
     def on_start(self, ctx: Context) -> None:
         """Send this client's single write."""
         self.awaiting, self.done = self.number, 1
-        ctx.send(self.server(), Put(self.number, self.value))
+        ctx.send(self.server_at_offset(), Put(self.number, self.value))
 
-    def server(self, further: int = 0) -> NodeId:
+    def server_at_offset(self, further: int = 0) -> NodeId:
         """Return the server at index ``self.number + further``, wrapping around the server list."""
         return self.servers[(self.number + further) % len(self.servers)]
 
@@ -172,7 +172,7 @@ class RegisterClient:
         """Once this client's write is acknowledged, read the register from the next server."""
         if m.request == self.awaiting:
             self.awaiting = (self.done + 1) * self.number
-            ctx.send(self.server(self.done), Get(self.awaiting))
+            ctx.send(self.server_at_offset(self.done), Get(self.awaiting))
             self.done += 1
 
     @on(GetOk)

@@ -20,7 +20,7 @@ from __future__ import annotations
 from typing import Any
 
 from splitbrain.protocols.api import Context, Map, durable, process
-from splitbrain.protocols.replication.register import Asker, RegisterServer, answer
+from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
 
 __all__ = ["SingleCopy"]
 
@@ -34,12 +34,12 @@ class SingleCopy(RegisterServer):
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Store the value and acknowledge the write."""
         self.values = self.values.set(key, value)
-        answer(ctx, asker, read=False)
+        reply_to_client(ctx, asker, read=False)
 
     def on_write_retry(self, ctx: Context, asker: Asker) -> None:
         """Acknowledge a retried write, which was stored on its first arrival."""
-        answer(ctx, asker, read=False)
+        reply_to_client(ctx, asker, read=False)
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
         """Reply with the stored value."""
-        answer(ctx, asker, read=True, value=self.values.get(key))
+        reply_to_client(ctx, asker, read=True, value=self.values.get(key))

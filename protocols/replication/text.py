@@ -69,17 +69,17 @@ class Text:
             yield name
             name = self.right.get(name)
 
-    def _visible(self) -> list[CharacterId]:
+    def _visible_character_ids(self) -> list[CharacterId]:
         return [name for name in self._character_ids() if self.letters[name]]
 
     def prepare_insert(self, me: NodeId, at: int, letters: str) -> Typed:
         """Return the operation that inserts ``letters`` at index ``at``, clamped to the end."""
-        left = [START, *self._visible()][: at + 1][-1]
+        left = [START, *self._visible_character_ids()][: at + 1][-1]
         return Typed(left, (self.time + 1, me), letters)
 
     def prepare_delete(self, at: int, count: int) -> Erased:
         """Return the operation that deletes up to ``count`` characters from index ``at``."""
-        return Erased(tuple(self._visible()[at : at + count]))
+        return Erased(tuple(self._visible_character_ids()[at : at + count]))
 
     def apply(self, operation: Typed | Erased) -> Text:
         """Return the text with a local or remote operation applied."""

@@ -27,7 +27,7 @@ class Version:
     value: Any = None
 
     @property
-    def name(self) -> tuple[int, NodeId]:
+    def unique_id(self) -> tuple[int, NodeId]:
         """The version's unique id: the (time, writer) of its vector's latest entry."""
         return max((time_us, node) for node, time_us in self.clock.raw_items())
 
@@ -49,7 +49,7 @@ class Versions:
         return self.siblings[-1].value if self.siblings else None
 
     @property
-    def clock(self) -> Map[NodeId, int]:
+    def merged_version_vector(self) -> Map[NodeId, int]:
         """The pointwise maximum of the siblings' version vectors."""
         known: dict[NodeId, int] = {}
         for version in self.siblings:
@@ -62,14 +62,14 @@ class Versions:
         """The deletion time if all siblings are tombstones, otherwise None."""
         if not self.siblings or any(version.value is not None for version in self.siblings):
             return None
-        return self.siblings[-1].name[0]
+        return self.siblings[-1].unique_id[0]
 
     def write(self, me: NodeId, time_us: int, value: Any) -> Versions:
         """Return the key's versions after a write, which supersedes all current siblings.
 
         ``time_us`` must be later than every sibling's timestamp.
         """
-        return Versions((Version(self.clock.set(me, time_us), value),))
+        return Versions((Version(self.merged_version_vector.set(me, time_us), value),))
 
     def merge(self, other: Versions) -> Versions:
         """Return the union of both sets of siblings, without superseded versions."""
@@ -81,4 +81,4 @@ class Versions:
             for one in known.values()
             if not any(two is not one and two.supersedes(one) for two in known.values())
         ]
-        return Versions(tuple(sorted(kept, key=lambda version: version.name)))
+        return Versions(tuple(sorted(kept, key=lambda version: version.unique_id)))

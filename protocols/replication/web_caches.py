@@ -93,7 +93,7 @@ class Answer:
 
 
 @lru_cache(maxsize=64)
-def ring_of(caches: tuple[NodeId, ...]) -> Ring:
+def cached_hash_ring(caches: tuple[NodeId, ...]) -> Ring:
     """Return the hash ring of ``caches``. It is memoized because building one is slow."""
     return Ring(caches)
 
@@ -116,7 +116,7 @@ class WebServer:
         """Return the cache that ``page`` hashes to."""
         caches = self.cache[: self.used or self.caches]
         if (self.by or self.way) == "ring":
-            return ring_of(caches).owner(page)
+            return cached_hash_ring(caches).owner(page)
         return caches[ring_position(page) % len(caches)]
 
     @on_operation(Use)
@@ -133,7 +133,7 @@ class WebServer:
         ctx.send(self.owner(op.page), Ask(op.page, id))
 
     @on(Answer)
-    def receive_answer(self, ctx: Context, src: NodeId, m: Answer) -> None:
+    def receive_cache_reply(self, ctx: Context, src: NodeId, m: Answer) -> None:
         ctx.reply(m.read, ok())
 
 
@@ -147,7 +147,7 @@ class WebCache:
     pages: Map[str, bool] = volatile(Map())
 
     @on(Ask)
-    def receive_ask(self, ctx: Context, src: NodeId, m: Ask) -> None:
+    def receive_page_request(self, ctx: Context, src: NodeId, m: Ask) -> None:
         if m.page in self.pages:
             ctx.send(self.web, Answer(m.read))
         else:

@@ -82,7 +82,7 @@ class DoesNotWait(CausalBroadcast):
     A reply can be delivered before the message that it responds to.
     """
 
-    def dependencies_delivered(self, m: Stamped) -> bool:
+    def are_dependencies_delivered(self, m: Stamped) -> bool:
         return True
 
 

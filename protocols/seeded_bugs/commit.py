@@ -41,7 +41,7 @@ class VoteNotForced(TwoPhaseCommit):
     participant's writes while the others commit.
     """
 
-    def record_vote(self, ctx: Context, record: Prepared) -> None:
+    def force_prepare_record(self, ctx: Context, record: Prepared) -> None:
         self.write(ctx, record)
 
 
@@ -111,7 +111,7 @@ class DecisionNotForced(TwoPhaseCommit):
     reach the same decision. Atomic commit property AC2 requires that no decision is reversed.
     """
 
-    def record_decision(self, ctx: Context, record: Decision) -> None:
+    def log_decision(self, ctx: Context, record: Decision) -> None:
         self.write(ctx, record)
 
 
@@ -149,7 +149,7 @@ class ReleasesLocksEarly(TwoPhaseCommit):
     new value on another.
     """
 
-    def hold_locks(self, record: Prepared) -> None:
+    def acquire_locks(self, record: Prepared) -> None:
         pass
 
 
@@ -161,7 +161,7 @@ class ReadsWithoutLocks(TwoPhaseCommit):
     Isolation Levels", SIGMOD 1995, A5B), and read skew across shards.
     """
 
-    def hold_locks(self, record: Prepared) -> None:
+    def acquire_locks(self, record: Prepared) -> None:
         self.locks = self.locks.acquire(record.tx, (), dict(record.writes))
 
 
@@ -173,7 +173,7 @@ class ReadsUncommitted(TwoPhaseCommit):
     transaction's writes. Writes still exclude each other.
     """
 
-    def hold_locks(self, record: Prepared) -> None:
+    def acquire_locks(self, record: Prepared) -> None:
         self.locks = self.locks.acquire(record.tx, dict(record.writes), ())
 
     def vote_yes(self, ctx: Context, record: Prepared, found: Pairs) -> None:
@@ -189,7 +189,7 @@ class StoresWithItsVote(TwoPhaseCommit):
     opposite orders on different shards. YugabyteDB issue 11516 shows examples.
     """
 
-    def hold_locks(self, record: Prepared) -> None:
+    def acquire_locks(self, record: Prepared) -> None:
         self.data = self.data.update(record.writes)
 
 
@@ -214,8 +214,8 @@ class NoLocksAfterRecovery(TwoPhaseCommit):
     be overwritten when the in-doubt one commits.
     """
 
-    def resume_in_doubt(self, ctx: Context) -> None:
-        super().resume_in_doubt(ctx)
+    def resume_in_doubt_transactions(self, ctx: Context) -> None:
+        super().resume_in_doubt_transactions(ctx)
         for tx in self.prepared:
             self.locks = self.locks.release(tx)
 
@@ -229,10 +229,10 @@ class RetractsItsVote(TwoPhaseCommit):
     decision.
     """
 
-    def answer_as_participant(self, ctx: Context, src: NodeId, tx: Tx) -> None:
+    def answer_inquiry_as_participant(self, ctx: Context, src: NodeId, tx: Tx) -> None:
         if tx in self.prepared:
             self.decide_locally(ctx, tx, False)
-        super().answer_as_participant(ctx, src, tx)
+        super().answer_inquiry_as_participant(ctx, src, tx)
 
 
 @process

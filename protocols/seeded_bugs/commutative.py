@@ -39,8 +39,8 @@ class NamesLettersAgain(Commutative):
         super().broadcast(ctx, operation)
 
     @on_observation(Delivered)
-    def apply_delivered(self, ctx: Context, delivered: Delivered) -> None:
-        super().apply_delivered(ctx, delivered)
+    def apply_delivered_operation(self, ctx: Context, delivered: Delivered) -> None:
+        super().apply_delivered_operation(ctx, delivered)
         if isinstance(delivered.content, Typed):
             self.time = max(
                 self.time, delivered.content.name[0] + len(delivered.content.letters) - 1

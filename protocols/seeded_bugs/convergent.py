@@ -24,7 +24,7 @@ class CountsTogether(Convergent):
     """
 
     @on_operation(Add)
-    def add(self, ctx: Context, id: int, op: Add) -> None:
+    def increment_or_add_item(self, ctx: Context, id: int, op: Add) -> None:
         self.data = self.data.add(NodeId("all"), op.item)
         self.added += op.item
         ctx.reply(id, ok())
@@ -49,7 +49,7 @@ class TrustsTheLinks(Convergent):
     until it is acknowledged (Almeida et al. 2018, algorithm 2).
     """
 
-    def deltas_for(self, peer: NodeId) -> Any:
-        news = super().deltas_for(peer)
+    def unacknowledged_deltas(self, peer: NodeId) -> Any:
+        news = super().unacknowledged_deltas(peer)
         self.merged_by = self.merged_by.set(peer, self.changes)
         return news

@@ -47,7 +47,7 @@ class UnclampedVariance(PhiOptions):
 
     __slots__ = ()
 
-    def deviation_us(self, window: Window) -> float:
+    def standard_deviation_us(self, window: Window) -> float:
         seconds = [sample / SECOND for sample in window.samples()]
         total = squares = 0.0
         for value in seconds:  # sum() rounds differently since Python 3.12
@@ -149,7 +149,7 @@ class LearnsFromSetClocks(PushHeartbeat):
     """
 
     @property
-    def reset_gap_us(self) -> int:
+    def estimator_reset_gap_us(self) -> int:
         return 1 << 62
 
 
@@ -177,7 +177,7 @@ class SenderClockTrusted(PushHeartbeat):
         ctx.set_timer(t, after=self.interval_us)
 
     @on(StampedHeartbeat)
-    def receive_stamped(self, ctx: Context, src: NodeId, m: StampedHeartbeat) -> None:
+    def receive_stamped_heartbeat(self, ctx: Context, src: NodeId, m: StampedHeartbeat) -> None:
         watch, number = self.watched[src], (m.generation, m.sequence)
         if number > watch.heard:
             self.record_heartbeat(ctx, src, watch, number, m.sent_us)
@@ -210,10 +210,10 @@ class PauseForgives(PushHeartbeat):
                 self.watched = self.watched.set(peer, Watch(watch.heard, forgiven))
 
     @on_timer(Expire)
-    def on_deadline(self, ctx: Context, t: Expire) -> None:
+    def on_suspicion_deadline(self, ctx: Context, t: Expire) -> None:
         estimator = self.watched[t.peer].estimators[t.detector]
         if estimator.suspects(ctx.now()) or estimator.last_us is None:
-            PushHeartbeat.on_deadline(self, ctx, t)
+            PushHeartbeat.on_suspicion_deadline(self, ctx, t)
         else:
             self.update_suspicion(ctx, t.detector, t.peer, estimator)
 

@@ -16,7 +16,7 @@ class NeverSetsBack(RumorMongering):
     traffic and, for k ≥ 2, about 1.3 to 1.5 times the published residue.
     """
 
-    def next_counter(self, heat: Heat) -> int:
+    def next_useless_cycle_count(self, heat: Heat) -> int:
         return heat.counter + (not heat.needed)
 
 
@@ -27,7 +27,7 @@ class CountsNeeded(RumorMongering):
     Sites stop spreading a rumor while it is still new, and spread it forever once all know it.
     """
 
-    def next_counter(self, heat: Heat) -> int:
+    def next_useless_cycle_count(self, heat: Heat) -> int:
         return heat.counter + 1 if heat.needed else 0
 
 
@@ -39,7 +39,7 @@ class CyclesByClockAlone(RumorMongering):
     catches up.
     """
 
-    def first_cycle(self, shown: int) -> int:
+    def initial_cycle_number(self, shown: int) -> int:
         return shown
 
 
@@ -51,7 +51,7 @@ class JudgesOnArrival(RumorMongering):
     residue away from the published tables.
     """
 
-    def needs_rumor(self, rumor: str) -> bool:
+    def is_new_rumor(self, rumor: str) -> bool:
         return rumor not in self.known
 
 
@@ -64,7 +64,7 @@ class SilenceIsNoNeed(RumorMongering):
     """
 
     def on_rumors_sent(self, rumors: tuple[str, ...]) -> None:
-        self.record_contact(rumors, needed=False)
+        self.record_contact_outcome(rumors, needed=False)
 
 
 @process(clock=True)

@@ -35,7 +35,7 @@ class RepeatsHints(Dynamo):
     Once the key is deleted and its tombstone collected, the hint resurrects it.
     """
 
-    def receive_taken_over(self, ctx: Context, src: NodeId, m: TakenOver) -> None:
+    def receive_handoff_ack(self, ctx: Context, src: NodeId, m: TakenOver) -> None:
         pass
 
 

@@ -55,10 +55,10 @@ class StopsNothing(ChangRoberts):
     """
 
     @on(Number)
-    def receive_number(self, ctx: Context, src: NodeId, m: Number) -> None:
+    def receive_candidate_id(self, ctx: Context, src: NodeId, m: Number) -> None:
         if m.number < self.own_id:
             ctx.send(self.successor, m)
-        super().receive_number(ctx, src, m)
+        super().receive_candidate_id(ctx, src, m)
 
 
 @process
@@ -69,9 +69,9 @@ class SleepersStopNumbers(ChangRoberts):
     """
 
     @on(Number)
-    def receive_number(self, ctx: Context, src: NodeId, m: Number) -> None:
+    def receive_candidate_id(self, ctx: Context, src: NodeId, m: Number) -> None:
         if m.number >= self.own_id or self.role is Role.CANDIDATE:
-            super().receive_number(ctx, src, m)
+            super().receive_candidate_id(ctx, src, m)
 
 
 @process(clock=True)
@@ -82,9 +82,9 @@ class StaysWithItsChoice(Omega):
     (section 3).
     """
 
-    def elect(self, ctx: Context) -> None:
+    def elect_leader(self, ctx: Context) -> None:
         if self.leader is None or (self.detectors[0][0], self.leader) in self.suspected:
-            super().elect(ctx)
+            super().elect_leader(ctx)
 
 
 @process(clock=True)
@@ -94,7 +94,7 @@ class FollowsLastHeard(Omega):
     The leader changes with every heartbeat and never stabilizes.
     """
 
-    def first_trusted(self) -> NodeId:
+    def first_trusted_member(self) -> NodeId:
         heard = {
             peer: watch.estimators[self.detectors[0][0]].last_us
             for peer, watch in self.watched.items()

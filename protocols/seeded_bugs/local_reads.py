@@ -9,7 +9,7 @@ from typing import Any
 
 from splitbrain.protocols.api import Context, NodeId, process
 from splitbrain.protocols.replication.local_reads import LocalReads, Update
-from splitbrain.protocols.replication.register import Asker, answer
+from splitbrain.protocols.replication.register import Asker, reply_to_client
 
 __all__ = [
     "AnswersBeforeItApplies",
@@ -31,7 +31,7 @@ class AnswersBeforeItApplies(LocalReads):
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         super().write(ctx, asker, key, value)
         if asker.node != self.me:
-            answer(ctx, asker, read=False)  # clients ignore the second one
+            reply_to_client(ctx, asker, read=False)  # clients ignore the second one
 
 
 @process

@@ -33,7 +33,7 @@ class RefutesInTheSameIncarnation(Swim):
     The refutation is ignored as stale, and a healthy member is removed.
     """
 
-    def refute(self, ctx: Context, news: News) -> None:
+    def refute_if_wrong(self, ctx: Context, news: News) -> None:
         if not self.gone and news.state is not State.ALIVE:
             self.gossip_own_state(State.ALIVE)
 

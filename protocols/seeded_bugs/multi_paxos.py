@@ -29,7 +29,7 @@ class LearnsOldVotes(MultiPaxos):
     A different value may have been chosen in a later ballot that this server missed.
     """
 
-    def accepted_in_ballot(self, vote: Vote | None, ballot: Ballot) -> bool:
+    def was_accepted_in_ballot(self, vote: Vote | None, ballot: Ballot) -> bool:
         return vote is not None
 
 
@@ -41,5 +41,5 @@ class KeepsOnlyItsOwnVotes(MultiPaxos):
     Made Simple" that a proposer adopts the highest-ballot value reported to it.
     """
 
-    def highest_votes(self) -> dict[int, Vote]:
+    def highest_ballot_votes(self) -> dict[int, Vote]:
         return dict(self.accepted.items())

@@ -37,8 +37,8 @@ class CountsOwnEventsOnly(Clocked):
     """
 
     @on(News)
-    def receive_news(self, ctx: Context, src: NodeId, m: News) -> None:
-        super().receive_news(ctx, src, replace(m, lamport=0))
+    def receive_timestamped(self, ctx: Context, src: NodeId, m: News) -> None:
+        super().receive_timestamped(ctx, src, replace(m, lamport=0))
 
 
 @process(clock=True)
@@ -61,9 +61,9 @@ class KnowsSendersOnly(Clocked):
     """
 
     @on(News)
-    def receive_news(self, ctx: Context, src: NodeId, m: News) -> None:
+    def receive_timestamped(self, ctx: Context, src: NodeId, m: News) -> None:
         own = VectorClock().counts.set(src, m.vector.counts[src])
-        super().receive_news(ctx, src, replace(m, vector=VectorClock(own)))
+        super().receive_timestamped(ctx, src, replace(m, vector=VectorClock(own)))
 
 
 @process(clock=True)
@@ -141,10 +141,10 @@ class PollsBalances(Bank):
 class IgnoresWhatIsOnItsWay(Bank):
     """Records node states but not channel states, so a snapshot misses money in flight."""
 
-    def report_if_complete(self, ctx: Context, snapshot: SnapshotId) -> None:
+    def report_snapshot_if_complete(self, ctx: Context, snapshot: SnapshotId) -> None:
         one = self.recordings[snapshot]
         self.recordings = self.recordings.set(snapshot, replace(one, arrived=0))
-        super().report_if_complete(ctx, snapshot)
+        super().report_snapshot_if_complete(ctx, snapshot)
 
 
 @timer

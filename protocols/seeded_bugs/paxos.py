@@ -70,9 +70,9 @@ class WaitsForOthers(PaxosServer):
     A lone server's own promise is already a majority, but no response arrives to trigger the count.
     """
 
-    def ask_to_accept(self, ctx: Context) -> None:
+    def send_accept_if_quorum(self, ctx: Context) -> None:
         if self.peers:
-            super().ask_to_accept(ctx)
+            super().send_accept_if_quorum(ctx)
 
 
 @process

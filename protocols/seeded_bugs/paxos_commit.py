@@ -36,7 +36,7 @@ class BelievesOneAcceptor(PaxosCommit):
     A later leader's quorum may not include that acceptor, and may decide differently.
     """
 
-    def is_chosen(self, acceptors: int) -> bool:
+    def is_acceptor_majority(self, acceptors: int) -> bool:
         return True
 
 

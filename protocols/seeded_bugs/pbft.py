@@ -53,7 +53,7 @@ class CredulousClient(PbftClient):
     """A PBFT client that accepts the first reply instead of waiting for f + 1."""
 
     @property
-    def reply_quorum(self) -> int:
+    def reply_quorum_size(self) -> int:
         return 1
 
 

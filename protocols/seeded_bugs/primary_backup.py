@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from splitbrain.protocols.api import Context, NodeId, on, process
 from splitbrain.protocols.clients.messages import Request
-from splitbrain.protocols.machines import read_only
+from splitbrain.protocols.machines import is_read_only
 from splitbrain.protocols.primary_backup.server import PrimaryBackup
 from splitbrain.protocols.primary_backup.view_service import ViewService
 
@@ -21,7 +21,7 @@ class ReadsAlone(PrimaryBackup):
 
     @on(Request)
     def receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
-        if self.is_active_primary and read_only(m.command):
+        if self.is_active_primary and is_read_only(m.command):
             self.execute_and_reply(ctx, m)
         else:
             super().receive_request(ctx, src, m)

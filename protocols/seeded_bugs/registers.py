@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.protocols.api import Context, Map, process, volatile
 from splitbrain.protocols.replication.abd import AbdServer, Copy, Operation
-from splitbrain.protocols.replication.register import Asker, answer
+from splitbrain.protocols.replication.register import Asker, reply_to_client
 from splitbrain.protocols.replication.single_copy import SingleCopy
 
 __all__ = [
@@ -31,11 +31,11 @@ class ReadsWithoutWritingBack(AbdServer):
 
     def try_start_store_phase(self, ctx: Context) -> None:
         current = self.current
-        if current is None or not current.is_read or len(current.copies) < self.majority:
+        if current is None or not current.is_read or len(current.copies) < self.majority_size:
             super().try_start_store_phase(ctx)
             return
-        answer(ctx, current.asker, read=True, value=self.latest_copy(current)[1])
-        self.begin_next(ctx)
+        reply_to_client(ctx, current.asker, read=True, value=self.highest_tagged_copy(current)[1])
+        self.begin_next_operation(ctx)
 
 
 @process
@@ -57,7 +57,7 @@ class WritesToOne(AbdServer):
     """
 
     @property
-    def majority(self) -> int:
+    def majority_size(self) -> int:
         return (len(self.peers) + 1) // 2
 
 
@@ -69,7 +69,7 @@ class WritesCopiesToo(AbdServer):
     and its response (Herlihy and Wing 1990, §2).
     """
 
-    def write_once(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
+    def write_unless_duplicate(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         self.write(ctx, asker, key, value)
 
 

@@ -71,5 +71,5 @@ class HidesItsDecision(ThreePhaseCommit):
     commit property AC5 requires that all nodes eventually decide once failures are repaired.
     """
 
-    def state_of(self, ctx: Context, tx: Tx) -> State:
-        return State.BACK if tx in self.back else super().state_of(ctx, tx)
+    def transaction_state(self, ctx: Context, tx: Tx) -> State:
+        return State.BACK if tx in self.back else super().transaction_state(ctx, tx)

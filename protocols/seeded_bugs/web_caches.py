@@ -39,8 +39,8 @@ class KeepsWhatIsMissing(WebCache):
     """
 
     @on(Ask)
-    def receive_ask(self, ctx: Context, src: NodeId, m: Ask) -> None:
-        super().receive_ask(ctx, src, m)
+    def receive_page_request(self, ctx: Context, src: NodeId, m: Ask) -> None:
+        super().receive_page_request(ctx, src, m)
         self.pages = self.pages.set(m.page, True)
 
 

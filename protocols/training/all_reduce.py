@@ -32,7 +32,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
-from splitbrain.protocols.training.parameters import require_at_least
+from splitbrain.protocols.training.parameters import require_parameter_minimums
 
 __all__ = ["Chunk", "Computed", "Contributed", "Reduced", "RingAllReduce"]
 
@@ -99,22 +99,22 @@ class RingAllReduce:
         ctx.set_timer(Computed(), after=self.compute_us)
 
     @on_timer(Computed)
-    def contribute(self, ctx: Context, t: Computed) -> None:
+    def enter_collective(self, ctx: Context, t: Computed) -> None:
         """Enter the collective with values that vary by rank, step and chunk, to expose mix-ups."""
         rank, step = self.ring.index(self.me), self.collective[1]
         self.values = tuple((rank + 1) * (step + chunk + 1) for chunk in range(len(self.ring)))
         ctx.observe(Contributed(self.collective, self.ring, self.values))
-        self.send_or_finish(ctx)
-        self.consume(ctx)
+        self.send_chunk_or_finish(ctx)
+        self.apply_buffered_chunks(ctx)
 
     @on(Chunk)
     def receive_chunk(self, ctx: Context, src: NodeId, m: Chunk) -> None:
         """Buffer the chunk, unless its hop is over."""
         if (m.collective, m.hop) >= (self.collective, self.hop):
             self.buffered = self.buffered.set((m.collective, m.hop), m.value)
-            self.consume(ctx)
+            self.apply_buffered_chunks(ctx)
 
-    def consume(self, ctx: Context) -> None:
+    def apply_buffered_chunks(self, ctx: Context) -> None:
         """Add (reduce-scatter) or copy (all-gather) the buffered chunks in hop order."""
         while self.values and (key := (self.collective, self.hop)) in self.buffered:
             size = len(self.ring)
@@ -123,9 +123,9 @@ class RingAllReduce:
             self.values = (*self.values[:chunk], value, *self.values[chunk + 1 :])
             self.buffered = self.buffered.delete(key)
             self.hop += 1
-            self.send_or_finish(ctx)
+            self.send_chunk_or_finish(ctx)
 
-    def send_or_finish(self, ctx: Context) -> None:
+    def send_chunk_or_finish(self, ctx: Context) -> None:
         """Send this hop's chunk to the next rank, or leave the collective after the last hop."""
         rank, size = self.ring.index(self.me), len(self.ring)
         if self.hop < 2 * (size - 1):
@@ -141,4 +141,4 @@ class RingAllReduce:
     @staticmethod
     def check_parameters(rank: RingAllReduce) -> None:
         """Raise ValueError if a parameter is below its minimum."""
-        require_at_least(rank, gradient_mb=0, compute_us=1)
+        require_parameter_minimums(rank, gradient_mb=0, compute_us=1)

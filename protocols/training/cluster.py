@@ -33,7 +33,7 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.client import fail, ok
-from splitbrain.protocols.training.parameters import require_at_least
+from splitbrain.protocols.training.parameters import require_parameter_minimums
 from splitbrain.protocols.training.phases import Detection, JobPhase, Phase
 
 __all__ = ["FailMachines", "TrainingCluster"]
@@ -75,7 +75,7 @@ class CheckpointLoaded:
     """The restart is over."""
 
 
-def _uniform(ctx: Context) -> float:
+def _draw_uniform(ctx: Context) -> float:
     """Draw from (0, 1), in three parts because runtimes may copy the options of a choice."""
     value = 0.5
     for _ in range(3):
@@ -108,47 +108,49 @@ class TrainingCluster:
     """The number of the job's machines that have failed and have not been replaced."""
 
     @property
-    def machines(self) -> int:
+    def machine_count(self) -> int:
         """The number of machines, including spares."""
         return ceil(self.gpus / self.gpus_per_machine) + self.spares
 
     def on_start(self, ctx: Context) -> None:
         """Start the job and the failure processes."""
-        self.standbys = tuple(range(self.machines - self.spares, self.machines))
-        self.restart(ctx, FailureDetected())
+        self.standbys = tuple(range(self.machine_count - self.spares, self.machine_count))
+        self.restart_job(ctx, FailureDetected())
         self.schedule_failure(ctx, FailureDue(rack=False))
         self.schedule_failure(ctx, FailureDue(rack=True))
 
-    def failure_domains(self, t: FailureDue) -> range:
+    def failure_domain_starts(self, t: FailureDue) -> range:
         """Return the first machine of each failure domain."""
-        return range(0, self.machines, self.machines_per_rack if t.rack else 1)
+        return range(0, self.machine_count, self.machines_per_rack if t.rack else 1)
 
     def schedule_failure(self, ctx: Context, t: FailureDue) -> None:
         """Draw the next failure among all domains; one that hits a down machine has no effect."""
         rate = (self.rack_failure_rate if t.rack else self.failure_rate) * len(
-            self.failure_domains(t)
+            self.failure_domain_starts(t)
         )
         if rate:
-            ctx.set_timer(t, after=ceil(-log(_uniform(ctx)) * _THOUSAND_DAYS / rate))
+            ctx.set_timer(t, after=ceil(-log(_draw_uniform(ctx)) * _THOUSAND_DAYS / rate))
 
     @on_timer(FailureDue)
-    def fail_at_random(self, ctx: Context, t: FailureDue) -> None:
+    def fail_random_domain(self, ctx: Context, t: FailureDue) -> None:
         """Fail all machines of a random failure domain."""
-        domains = self.failure_domains(t)
-        first = domains[int(_uniform(ctx) * len(domains))]
-        self.take_down(ctx, tuple(range(first, min(first + domains.step, domains.stop))))
+        domains = self.failure_domain_starts(t)
+        first = domains[int(_draw_uniform(ctx) * len(domains))]
+        self.take_machines_down(ctx, tuple(range(first, min(first + domains.step, domains.stop))))
         self.schedule_failure(ctx, t)
 
     @on_operation(FailMachines)
     def receive_fail_machines(self, ctx: Context, id: int, op: FailMachines) -> None:
         """Inject a scripted failure."""
-        if all(0 <= machine < self.machines for machine in op.machines):
-            self.take_down(ctx, tuple(dict.fromkeys(op.machines)))
+        if all(0 <= machine < self.machine_count for machine in op.machines):
+            self.take_machines_down(ctx, tuple(dict.fromkeys(op.machines)))
             ctx.reply(id, ok())
         else:
-            ctx.reply(id, fail(f"expected machines 0 to {self.machines - 1}, got {op.machines}"))
+            ctx.reply(
+                id, fail(f"expected machines 0 to {self.machine_count - 1}, got {op.machines}")
+            )
 
-    def take_down(self, ctx: Context, machines: tuple[int, ...]) -> None:
+    def take_machines_down(self, ctx: Context, machines: tuple[int, ...]) -> None:
         """Send machines to repair, and hang the job if it was using one."""
         failed = tuple(machine for machine in machines if machine not in self.down)
         if not failed:
@@ -159,9 +161,9 @@ class TrainingCluster:
         self.down = self.down.union(failed)
         ctx.set_timer(RepairDone(failed), after=self.repair_us)
         if was_intact and self.missing:
-            self.hang(ctx)
+            self.hang_until_detected(ctx)
 
-    def hang(self, ctx: Context) -> None:
+    def hang_until_detected(self, ctx: Context) -> None:
         """Wait for detection. During a restart, the collective timeout is not running yet."""
         delays = [self.heartbeat_timeout_us] if self.detection == "heartbeat" else []
         if self.phase == "training":
@@ -177,22 +179,22 @@ class TrainingCluster:
         self.down = self.down.difference(t.machines)
         self.standbys += t.machines
         if self.phase == "waiting":
-            self.restart(ctx, FailureDetected())
+            self.restart_job(ctx, FailureDetected())
 
     @on_timer(FailureDetected)
-    def restart(self, ctx: Context, t: FailureDetected) -> None:
+    def restart_job(self, ctx: Context, t: FailureDetected) -> None:
         """Replace the failed machines by standbys, or wait for repairs."""
         if len(self.standbys) < self.missing:
             self.enter_phase(ctx, "waiting")
             return
         # Like the message-level scheduler, use the lowest-numbered healthy machines.
-        healthy = (m for m in reversed(range(self.machines)) if m not in self.down)
+        healthy = (m for m in reversed(range(self.machine_count)) if m not in self.down)
         self.standbys, self.missing = tuple(islice(healthy, len(self.standbys) - self.missing)), 0
         self.enter_phase(ctx, "restart")
         ctx.set_timer(CheckpointLoaded(), after=self.restart_us)
 
     @on_timer(CheckpointLoaded)
-    def resume(self, ctx: Context, t: CheckpointLoaded) -> None:
+    def resume_training(self, ctx: Context, t: CheckpointLoaded) -> None:
         """Train, or hang in the first collective if a machine failed during the restart."""
         if self.missing:
             ctx.set_timer(FailureDetected(), after=self.collective_timeout_us)
@@ -207,7 +209,7 @@ class TrainingCluster:
 
 def check_parameters(process: TrainingCluster) -> None:
     """Raise ValueError if a parameter is out of range."""
-    require_at_least(process, gpus=1, gpus_per_machine=1, machines_per_rack=1, spares=0)
-    require_at_least(process, failure_rate=0, rack_failure_rate=0, checkpoint_every_us=1)
+    require_parameter_minimums(process, gpus=1, gpus_per_machine=1, machines_per_rack=1, spares=0)
+    require_parameter_minimums(process, failure_rate=0, rack_failure_rate=0, checkpoint_every_us=1)
     if process.spares > _MAX_SPARES:
         raise ValueError(f"spares={process.spares}: at most {_MAX_SPARES}")

@@ -31,7 +31,7 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.training.all_reduce import Computed, RingAllReduce
-from splitbrain.protocols.training.parameters import require_at_least
+from splitbrain.protocols.training.parameters import require_parameter_minimums
 from splitbrain.protocols.training.phases import Checkpointed, Detection, JobPhase
 
 __all__ = ["Launch", "ShardSaved", "StepDone", "TrainingScheduler", "TrainingWorker", "WorkerAlive"]
@@ -112,7 +112,7 @@ class TrainingWorker(RingAllReduce):
         self.incarnation += 1
         self.send_heartbeat(ctx, HeartbeatDue())
 
-    def report(self, ctx: Context, m: object) -> None:
+    def send_to_scheduler(self, ctx: Context, m: object) -> None:
         """Send a message to the scheduler, if there is one."""
         if self.scheduler is not None:
             ctx.send(self.scheduler, m)
@@ -120,7 +120,7 @@ class TrainingWorker(RingAllReduce):
     @on_timer(HeartbeatDue)
     def send_heartbeat(self, ctx: Context, t: HeartbeatDue) -> None:
         """Send a heartbeat, even while hanging in a collective."""
-        self.report(ctx, WorkerAlive(self.incarnation))
+        self.send_to_scheduler(ctx, WorkerAlive(self.incarnation))
         ctx.set_timer(t, after=self.heartbeat_us)
 
     @on(Launch)
@@ -139,23 +139,23 @@ class TrainingWorker(RingAllReduce):
         """Report progress, and save a checkpoint before computing if one is due."""
         attempt, step = self.collective
         if self.me == self.ring[0]:
-            self.report(ctx, StepDone(attempt))
+            self.send_to_scheduler(ctx, StepDone(attempt))
         if step % self.checkpoint_steps:
             RingAllReduce.begin_step(self, ctx)
         else:
             ctx.set_timer(SaveDone(), after=self.save_us)
 
     @on_timer(SaveDone)
-    def finish_save(self, ctx: Context, t: SaveDone) -> None:
+    def finish_checkpoint_save(self, ctx: Context, t: SaveDone) -> None:
         """Report the shard and continue training."""
-        self.report(ctx, ShardSaved(*self.collective, self.save_us))
+        self.send_to_scheduler(ctx, ShardSaved(*self.collective, self.save_us))
         RingAllReduce.begin_step(self, ctx)
 
     @staticmethod
     def check_parameters(rank: RingAllReduce) -> None:
         """Raise ValueError if a parameter is below its minimum."""
         RingAllReduce.check_parameters(rank)
-        require_at_least(rank, heartbeat_us=1, checkpoint_steps=1)
+        require_parameter_minimums(rank, heartbeat_us=1, checkpoint_steps=1)
 
 
 @process
@@ -182,27 +182,27 @@ class TrainingScheduler:
 
     def on_start(self, ctx: Context) -> None:
         """Stop any earlier attempt and wait for workers."""
-        self.abort(ctx, CollectiveTimeout())
+        self.abort_attempt(ctx, CollectiveTimeout())
 
     @on(WorkerAlive)
     def receive_worker_alive(self, ctx: Context, src: NodeId, m: WorkerAlive) -> None:
         """Record the heartbeat, treating a reboot as a failure."""
         known = self.healthy.get(src, m.incarnation)
         if m.incarnation > known:
-            self.evict(ctx, HeartbeatTimeout(src))
+            self.evict_worker(ctx, HeartbeatTimeout(src))
         self.healthy = self.healthy.set(src, max(known, m.incarnation))
         ctx.set_timer(HeartbeatTimeout(src), after=self.heartbeat_timeout_us)
         self.restart_if_possible(ctx)
 
     @on_timer(HeartbeatTimeout)
-    def evict(self, ctx: Context, t: HeartbeatTimeout) -> None:
+    def evict_worker(self, ctx: Context, t: HeartbeatTimeout) -> None:
         """Exclude a failed worker from the next attempt."""
         self.healthy = self.healthy.delete(t.worker)
         if self.detection == "heartbeat" and t.worker in self.ring:
-            self.abort(ctx, CollectiveTimeout())
+            self.abort_attempt(ctx, CollectiveTimeout())
 
     @on_timer(CollectiveTimeout)
-    def abort(self, ctx: Context, t: CollectiveTimeout) -> None:
+    def abort_attempt(self, ctx: Context, t: CollectiveTimeout) -> None:
         """Stop all ranks, losing the work since the last checkpoint."""
         self.begin_attempt(ctx, ())
         self.ring, self.shards = (), Map()
@@ -219,7 +219,7 @@ class TrainingScheduler:
             ctx.set_timer(RestartDone(), after=self.restart_us)
 
     @on_timer(RestartDone)
-    def launch(self, ctx: Context, t: RestartDone) -> None:
+    def launch_from_checkpoint(self, ctx: Context, t: RestartDone) -> None:
         """Resume training from the last checkpoint."""
         self.begin_attempt(ctx, self.ring)
         ctx.observe(JobPhase("training", self.ring))
@@ -250,4 +250,6 @@ class TrainingScheduler:
     @staticmethod
     def check_parameters(scheduler: TrainingScheduler) -> None:
         """Raise ValueError if a parameter is below its minimum."""
-        require_at_least(scheduler, ranks=1, heartbeat_timeout_us=1, collective_timeout_us=1)
+        require_parameter_minimums(
+            scheduler, ranks=1, heartbeat_timeout_us=1, collective_timeout_us=1
+        )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 
-def require_at_least(process: object, **minimums: int) -> None:
+def require_parameter_minimums(process: object, **minimums: int) -> None:
     """Raise ValueError if a parameter, or the low end of its range, is below its minimum."""
     for name, minimum in minimums.items():
         given = getattr(process, name)

@@ -6,7 +6,13 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.checker_inputs import correct_nodes, down_times, stable_from
-from splitbrain.sim.check.broadcast import Message, Step, all_deliver, extract_steps, integrity
+from splitbrain.sim.check.broadcast import (
+    Message,
+    Step,
+    check_all_correct_deliver,
+    check_integrity,
+    extract_sends_and_deliveries,
+)
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.check.stats import percentile
 
@@ -23,10 +29,10 @@ def check_reliable_broadcast(
     not meaningful if integrity is violated.
     """
     events = _broadcast_events(run)
-    result = integrity(events)
+    result = check_integrity(events)
     if result.verdict == "violated" or not events:
         return result
-    return all_deliver(
+    return check_all_correct_deliver(
         events,
         correct_nodes(run),
         down_times(run),
@@ -44,7 +50,7 @@ def order_checker(
 
 
 def _broadcast_events(run: RunResult) -> list[Step]:
-    return extract_steps(run.honest(run.settled))
+    return extract_sends_and_deliveries(run.honest(run.settled))
 
 
 def broadcasts(run: RunResult) -> dict[str, Any]:

@@ -91,7 +91,7 @@ def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord
     return {
         name: [
             _record(run, monitor, target, changes.get((name, monitor, target), []), downs, start_us)
-            for monitor, node in run.cluster.correct.items()
+            for monitor, node in run.cluster.non_byzantine_nodes.items()
             if (kind_of.get(monitor), name) in hosting
             for target in dict.fromkeys(
                 (*_monitored(run, node.process, name), *named.get((name, monitor), ()))

@@ -11,11 +11,15 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
-from splitbrain.sim.check.commit import atomic_commit, in_doubt_periods, transactions
-from splitbrain.sim.check.commit_evidence import missing_evidence
-from splitbrain.sim.check.linearizable import Budget, Call, Model, analyse
+from splitbrain.sim.check.commit import (
+    check_commit_properties,
+    collect_transactions,
+    in_doubt_periods,
+)
+from splitbrain.sim.check.commit_evidence import find_missing_evidence
+from splitbrain.sim.check.linearizable import Budget, Call, Model, analyse_history
 from splitbrain.sim.check.result import Result, Skipped, Unknown
-from splitbrain.sim.history.from_simulation import from_records
+from splitbrain.sim.history.from_simulation import history_from_records
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -31,9 +35,9 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     bound_us = parameters["bound_us"] or None
     may_block = parameters.get("may_block", "any-crash")
     crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
-    found = transactions(run.settled, run.cluster.byzantine)
-    failure_free = not run.plan.faults and not run.cluster.network.drops()
-    result = atomic_commit(
+    found = collect_transactions(run.settled, run.cluster.byzantine)
+    failure_free = not run.plan.faults and not run.cluster.network.drop_counts_by_reason()
+    result = check_commit_properties(
         found,
         end_us=run.end_us,
         failure_free=failure_free,
@@ -57,7 +61,7 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     skipped = [] if failure_free else [Skipped("AC4", "a run without faults or lost messages")]
     skipped += [] if bound_us else [Skipped("AC5", "a deadline, such as bound: 3s")]
     if not is_bundled(run.scenario):
-        for why, gap in missing_evidence(run.honest(run.settled), found, failure_free):
+        for why, gap in find_missing_evidence(run.honest(run.settled), found, failure_free):
             text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
             return Unknown(text, skipped=(gap, *skipped))
     return replace(result, skipped=tuple(skipped))
@@ -66,7 +70,7 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
 def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:
     read, write, add = call.value
     work = Work(tuple(sorted(dict.fromkeys(read))), tuple(write.items()), tuple(add.items()))
-    after = work.new_values(state)
+    after = work.values_to_write(state)
     if after is None:  # it could not have committed
         return state, None
     return state.update(after), work.read_values(state)
@@ -88,8 +92,8 @@ def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> 
     ended = [r for r in records if r.outcome is not None and r.outcome.kind == "ok"]
     if not ended:
         return Unknown("nothing to check: no client transaction succeeded")
-    history = from_records(records, model=TRANSACTIONS.name)
-    analysis = analyse(history, TRANSACTIONS, Budget(steps=int(parameters["steps"])))
+    history = history_from_records(records, model=TRANSACTIONS.name)
+    analysis = analyse_history(history, TRANSACTIONS, Budget(steps=int(parameters["steps"])))
     run.attached["atomic-transactions"] = analysis
     return analysis.result
 
@@ -100,7 +104,7 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
     ``still`` counts the participants in doubt at the end of the run; ``forced`` and ``lazy`` count
     log records by kind. Returns {} if no transaction began.
     """
-    started = transactions(run.settled, run.cluster.byzantine)
+    started = collect_transactions(run.settled, run.cluster.byzantine)
     if not started:
         return {}
     spans = in_doubt_periods(started, run.end_us)

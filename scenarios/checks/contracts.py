@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.scenarios.checks.checker_inputs import DETECTOR_NEEDS, detector_names, is_bundled
 from splitbrain.sim.check.commit import parse_vote
 from splitbrain.sim.check.result import Result, Skipped, Unknown
-from splitbrain.sim.check.snapshots import is_amount
+from splitbrain.sim.check.snapshots import is_numeric_amount
 from splitbrain.sim.check.training import PHASES
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def _has_other_fields(observation: Any) -> bool:
 
 _ANY = _Field("any value", lambda v, _: True)
 _TEXT = _Field("a string", lambda v, _: isinstance(v, str))
-_AMOUNT = _Field("a number", lambda v, _: is_amount(v))
+_AMOUNT = _Field("a number", lambda v, _: is_numeric_amount(v))
 _NODE = _Field("a node id", lambda v, nodes: isinstance(v, str) and v in nodes)
 _NODES = _Field(
     "a tuple or frozenset of node ids",

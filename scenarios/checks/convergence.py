@@ -9,7 +9,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import stable_from
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -34,7 +34,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         return Unknown(
             f"nothing to compare: {classes} has no field {field!r}; available fields: {available}"
         )
-    correct = run.cluster.correct  # includes clients
+    correct = run.cluster.non_byzantine_nodes  # includes clients
     up = [n for kind in with_field for n in kind.nodes if n in correct and correct[n].up]
     if len(up) < 2:
         live_nodes = f"only {up[0]} is up" if up else "no node is up"
@@ -46,7 +46,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     found = difference(values, field)
     problems = None if found else _value_problems(run, up, field)
     if problems is not None and (problem := next(problems, None)):
-        return violation(f"all live nodes agree, but {problem}", tuple(up), run.end_us)
+        return build_violation(f"all live nodes agree, but {problem}", tuple(up), run.end_us)
     if not any(value or isinstance(value, int) for value in values.values()):  # 0 is a value
         return Unknown(
             f"nothing to compare: the field {field} is empty on all live nodes ({', '.join(up)})"
@@ -62,7 +62,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
                 "the run ended before the last fault did, so convergence cannot be "
                 "checked; increase the scenario's duration"
             )
-        return violation(found[1], found[0], run.end_us)
+        return build_violation(found[1], found[0], run.end_us)
     if run.end_us < stable_from(run):
         return Unknown("the run ended while a fault was in force, so convergence cannot be checked")
     verified = "" if problems is None else ", which matches the acknowledged updates"
@@ -72,7 +72,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
 def _value_problems(run: RunResult, up: list[NodeId], field: str) -> Iterator[str] | None:
     from splitbrain.scenarios.checks.final_values import value_problems  # imports the protocols
 
-    if len(run.cluster.correct) < len(run.cluster.nodes):
+    if len(run.cluster.non_byzantine_nodes) < len(run.cluster.nodes):
         return None  # a Byzantine replica can forge updates
     return value_problems(run.cluster.nodes[up[0]].process, field, run.history, up)
 

@@ -12,7 +12,11 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy, Delete, Get, Put
 from splitbrain.protocols.replication import crdts
-from splitbrain.protocols.replication.acknowledged import ClientCall, client_calls, sum_mismatch
+from splitbrain.protocols.replication.acknowledged import (
+    ClientCall,
+    describe_sum_mismatch,
+    select_non_failed_calls,
+)
 from splitbrain.protocols.replication.commutative import Commutative, Erase, Insert
 from splitbrain.protocols.replication.convergent import Add, Convergent, Read, Remove
 from splitbrain.protocols.replication.text import Text
@@ -33,7 +37,7 @@ def value_problems(
     """
 
     def calls(*types: type) -> list[ClientCall]:
-        return client_calls(history, live, *types)
+        return select_non_failed_calls(history, live, *types)
 
     if not all(isinstance(one.call, _KNOWN_OPERATIONS) for one in history):
         return None
@@ -67,7 +71,7 @@ def _grouped(calls: list[ClientCall], field: str) -> dict[Any, list[ClientCall]]
 
 
 def _counter(value: int, adds: list[ClientCall]) -> Iterator[str]:
-    if expected := sum_mismatch(value, ((_item(add), add.required) for add in adds)):
+    if expected := describe_sum_mismatch(value, ((_item(add), add.required) for add in adds)):
         yield f"the counter is {value}, where {expected}"
 
 
@@ -115,7 +119,9 @@ def _store(store: Any, writes: list[ClientCall]) -> Iterator[str]:
 
 def _text(text: Text, inserts: list[ClientCall], erases: list[ClientCall]) -> Iterator[str]:
     total, visible = len(text.letters), text.value
-    if expected := sum_mismatch(total, ((len(c.operation.text), c.required) for c in inserts)):
+    if expected := describe_sum_mismatch(
+        total, ((len(c.operation.text), c.required) for c in inserts)
+    ):
         yield f"the text has {total} characters including tombstones, where {expected}"
     if extra := Counter(visible) - Counter("".join(call.operation.text for call in inserts)):
         yield f"the text contains {min(extra)!r} more often than clients inserted it"

@@ -32,7 +32,7 @@ def goodput(run: RunResult) -> dict[str, Any]:
         "offered_per_s": round(len(operations) * SECOND / end_us, 6),
         "ok_per_s": rate(0, _INTERVALS),
         "final_ok_per_s": rate(_INTERVALS * 3 // 4, _INTERVALS // 4),
-        "shed_messages": run.cluster.network.drops().get(INBOX_FULL, 0),
+        "shed_messages": run.cluster.network.drop_counts_by_reason().get(INBOX_FULL, 0),
         "interval_us": end_us // _INTERVALS,
         "over_time": [rate(index, 1) for index in range(_INTERVALS)],
     }

@@ -19,12 +19,12 @@ from splitbrain.sim.check.linearizable import (
     Call,
     Model,
     ModelError,
-    analyse,
+    analyse_history,
     guess_model,
     model_named,
 )
 from splitbrain.sim.check.result import Result, Unknown
-from splitbrain.sim.history.from_simulation import describe, from_records
+from splitbrain.sim.history.from_simulation import history_from_records, split_call
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.validation import FieldError
 
@@ -95,9 +95,9 @@ def _history(run: RunResult, model: str) -> tuple[History, Model]:
     """Return the run's client history and its sequential model, cached across checks."""
     if ("history", model) not in run.known:
         records = operations_of(run)
-        names = tuple(dict.fromkeys(describe(record.call)[0] for record in records))
+        names = tuple(dict.fromkeys(split_call(record.call)[0] for record in records))
         chosen = model_of(run.scenario.traffic, model, names)
-        run.known["history", model] = from_records(records, model=chosen.name), chosen
+        run.known["history", model] = history_from_records(records, model=chosen.name), chosen
     found: tuple[History, Model] = run.known["history", model]
     return found
 
@@ -109,7 +109,7 @@ def _analysis(run: RunResult, history: History, model: Model, budget: Budget) ->
     """
     key = "linearizable", model.name, budget.steps
     if key not in run.known:
-        run.known[key] = analyse(history, model, budget)
+        run.known[key] = analyse_history(history, model, budget)
     found: Analysis = run.known[key]
     return found
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.sim.check.linearizable import Budget
 from splitbrain.sim.check.result import Result, Unknown
-from splitbrain.sim.history.from_simulation import CallDescription, from_records
+from splitbrain.sim.history.from_simulation import CallDescription, history_from_records
 from splitbrain.sim.history.operations import TRANSACTION, Operation
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ def isolation_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], Res
                 "return the value that it writes; use `read` and `write` in the "
                 "workload instead"
             )
-        recorded = from_records(records, model=TRANSACTION, describe=_micro_operations)
+        recorded = history_from_records(records, model=TRANSACTION, describe=_micro_operations)
         history = replace(recorded, operations=tuple(map(_with_read_values, recorded)))
         budget = Budget(steps=int(parameters["steps"]))
         from splitbrain.sim.check.consistency import check_consistency

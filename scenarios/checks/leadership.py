@@ -14,7 +14,7 @@ from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.sim.check.elections import BECAME, STEPPED, LeaderEvent, leader_events, term_of
 from splitbrain.sim.check.invariants import ClusterState, EventuallyAlways
 from splitbrain.sim.check.result import Result, Skipped, Unknown
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster.roles import role_of
 
 if TYPE_CHECKING:
@@ -72,9 +72,9 @@ class RoleMonitor:
     def __init__(self, cluster: Cluster) -> None:
         self.events: list[LeaderEvent] = []
         self._leading: dict[str, tuple[object, int]] = {}  # node → incarnation, term
-        for node in cluster.correct.values():
+        for node in cluster.non_byzantine_nodes.values():
             if hasattr(node.process, "role"):
-                watch(node, self._after_step)
+                add_after_step_callback(node, self._after_step)
 
     def _after_step(self, node: Node) -> None:
         process, before = node.process, self._leading.pop(node.id, None)

@@ -14,19 +14,19 @@ from splitbrain.scenarios.traffic.maelstrom.spec import (
     SETS,
     MaelstromTraffic,
 )
-from splitbrain.sim.check.consistency_models import models_of
+from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.linearizable import Budget, ModelError, check
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.sim.check.workloads.final_reads import check_final_counter, check_final_set
 from splitbrain.sim.check.workloads.offset_logs import check_offset_logs
-from splitbrain.sim.check.workloads.reporting import violated
+from splitbrain.sim.check.workloads.reporting import build_violation
 from splitbrain.sim.check.workloads.sets_and_queues import check_unique_ids
-from splitbrain.sim.history.from_simulation import from_records
+from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.history.operations import TRANSACTION, History, Operation
 from splitbrain.sim.programs.maelstrom.client import MALFORMED
 from splitbrain.sim.programs.maelstrom.messages import to_json
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
-from splitbrain.sim.validation import unknown_name
+from splitbrain.sim.validation import unknown_name_error
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -42,11 +42,11 @@ _ALIASES = {"strong-serializable": "strict-serializable"}
 
 def parse_consistency_models(value: object) -> str:
     """Validate and normalize a comma-separated list of isolation levels, or raise FieldError."""
-    known = models_of("transactions")
+    known = models_for_history_kind("transactions")
     names = [_ALIASES.get(name.strip(), name.strip()) for name in str(value).split(",")]
     for name in names:
         if name not in known:
-            raise unknown_name(name, known, "a consistency model")
+            raise unknown_name_error(name, known, "a consistency model")
     return ",".join(names)
 
 
@@ -60,7 +60,8 @@ def history_of(run: RunResult) -> Sequence[Operation]:
     """Return the operations of a Maelstrom run, named by their request types."""
     names = {cls.__name__.lower(): rpc.name for cls, rpc in WORKLOADS[workload_of(run)].items()}
     return [
-        o if o.op == names[o.op] else replace(o, op=names[o.op]) for o in from_records(run.history)
+        o if o.op == names[o.op] else replace(o, op=names[o.op])
+        for o in history_from_records(run.history)
     ]
 
 
@@ -119,9 +120,11 @@ def _check_workload(
 def _check_echoes(run: RunResult, history: Sequence[Operation]) -> Result:
     for o in history:
         if o.kind != "ok" and o.end is not None:
-            return violated(f"no echo: {failure_reason(run, o)}", o)
+            return build_violation(f"no echo: {failure_reason(run, o)}", o)
         if o.kind == "ok" and to_json(o.result) != to_json(o.value):
-            return violated(f"wrong echo: expected {to_json(o.value)}, got {to_json(o.result)}", o)
+            return build_violation(
+                f"wrong echo: expected {to_json(o.value)}, got {to_json(o.result)}", o
+            )
     if not history or any(o.end is None for o in history):
         return Unknown("the run ended before an echo was due")
     return Ok(f"all {len(history):,} payloads came back")
@@ -147,10 +150,10 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
     others = [(o, reason) for o, reason in failed if o.op not in succeeded]
     for o, reason in others:
         if reason.startswith((MALFORMED, "not-supported")):
-            return violated(f"no valid reply to {o.op}: {reason}", o)
+            return build_violation(f"no valid reply to {o.op}: {reason}", o)
     for o, reason in failed:
         if reason.startswith(MALFORMED):  # the workload's checker never saw this result
-            return violated(reason, o)
+            return build_violation(reason, o)
     for (name, reason), _ in Counter((o.op, reason) for o, reason in others).most_common(1):
         faults = "either the faults prevented it, or " * bool(run.plan)
         hint = f"; {faults}the reply lacks in_reply_to, a newline or a flush" * (
@@ -171,7 +174,7 @@ def _check_availability(run: RunResult, history: Sequence[Operation], required: 
     text = f"{succeeded:,} of {total:,} operations succeeded"
     if failed and (total - len(failed)) / total < required:
         why = f"{text}; expected {required * 100:g}%. The first that did not: "
-        return violated(f"unavailable: {why}{failure_reason(run, failed[0])}", failed[0])
+        return build_violation(f"unavailable: {why}{failure_reason(run, failed[0])}", failed[0])
     if not total or succeeded / total < required:
         return Unknown(f"{text} before the run ended")
     return Ok(text)

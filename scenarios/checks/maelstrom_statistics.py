@@ -19,9 +19,9 @@ from splitbrain.scenarios.traffic.maelstrom.spec import SETS
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.check.workloads.final_reads import stable_latencies
-from splitbrain.sim.check.workloads.reporting import end_of
+from splitbrain.sim.check.workloads.reporting import end_time_or_start
 from splitbrain.sim.history.operations import KINDS, History, Operation
-from splitbrain.sim.programs.external.guest import runtime_of
+from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.maelstrom.client import MALFORMED
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
 from splitbrain.sim.programs.maelstrom.services import StaleRead
@@ -38,13 +38,13 @@ def maelstrom_statistics(run: RunResult) -> dict[str, Any]:
     """Measure a Maelstrom workload: outcomes, messages per operation and stable latencies."""
     if not (workload := workload_of(run)):
         return {}
-    history, runtime = history_of(run), runtime_of(run.cluster)
+    history, runtime = history_of(run), runtime_used_by_run(run.cluster)
     errors = Counter(f"{o.op}: {failure_reason(run, o)}" for o in history if o.kind != "ok")
     net = count_messages(run, history)
     found: dict[str, Any] = {
         "workload": workload,
         "runtime": str(runtime),
-        "replayable": runtime is not None and runtime.replayable,
+        "replayable": runtime is not None and runtime.is_replayable,
         "stats": count_outcomes(history),
         "errors": [f"{count:,} × {text}" for text, count in errors.most_common(_LISTED)],
         "msgs_per_op": {group: net[group].get("msgs_per_op") for group in ("servers", "all")},
@@ -72,7 +72,7 @@ def count_outcomes(history: Sequence[Operation]) -> dict[str, int]:
 def count_messages(run: RunResult, history: Sequence[Operation]) -> dict[str, Any]:
     """Return Maelstrom's ``net`` statistics, in which a poll and its commit are one operation."""
     operations = sum(o.op != "commit_offsets" for o in history)
-    counts = run.cluster.shared_state(MessageCounts)
+    counts = run.cluster.get_or_create_shared(MessageCounts)
     groups = {"all": (counts.sent.total(), counts.received.total())}
     groups |= {name: (counts.sent[name], counts.received[name]) for name in ("clients", "servers")}
     return {
@@ -112,7 +112,7 @@ def _stale_reads(run: RunResult, violation: Violated) -> Iterator[str]:
             if (
                 isinstance(read, StaleRead)
                 and read.node == server
-                and o.start <= at_us <= end_of(o)
+                and o.start <= at_us <= end_time_or_start(o)
             ):
                 yield (
                     f"at {format_duration(at_us)} seq-kv gave {server} a stale state of key "

@@ -25,11 +25,11 @@ from splitbrain.scenarios.checks.training import collectives, training
 from splitbrain.scenarios.checks.user_functions import load_metric
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.agreement import LEARNED
-from splitbrain.sim.check.availability import client_operations, summary, unavailable
-from splitbrain.sim.check.elections import elections
-from splitbrain.sim.check.gossip import spread
-from splitbrain.sim.check.qos import pool
-from splitbrain.sim.check.stale_reads import freshness
+from splitbrain.sim.check.availability import client_operations, find_outages, summarize_operations
+from splitbrain.sim.check.elections import summarize_elections
+from splitbrain.sim.check.gossip import measure_spread
+from splitbrain.sim.check.qos import summarise_pooled_qos
+from splitbrain.sim.check.stale_reads import failed_and_stale_fractions
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
 if TYPE_CHECKING:
@@ -82,7 +82,7 @@ def _qos(run: RunResult) -> dict[str, Any]:
     """
     rng = random.Random(f"bootstrap/{run.seed}")
     return {
-        name: pool(records, rng=rng, by="target").to_json()
+        name: summarise_pooled_qos(records, rng=rng, by="target").to_json()
         for name, records in pair_records(run).items()
         if records
     }
@@ -94,13 +94,17 @@ def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[st
     for one in chain((run,), others):
         for name, records in pair_records(one).items() if is_measurable(one, OVER_SEEDS) else ():
             pooled.setdefault(name, []).extend(replace(r, run=str(one.seed)) for r in records)
-    return {name: pool(records, by="run").to_json() for name, records in pooled.items() if records}
+    return {
+        name: summarise_pooled_qos(records, by="run").to_json()
+        for name, records in pooled.items()
+        if records
+    }
 
 
 def _qos_pairs(run: RunResult) -> dict[str, Any]:
     """Measure failure-detector quality of service for each (monitor, target) pair."""
     return {
-        name: {f"{r.monitor}→{r.target}": pool((r,)).to_json() for r in records}
+        name: {f"{r.monitor}→{r.target}": summarise_pooled_qos((r,)).to_json() for r in records}
         for name, records in pair_records(run).items()
     }
 
@@ -135,7 +139,7 @@ def _gossip(run: RunResult) -> dict[str, Any]:
     rumors = rumor_arrivals(run)
     single = sent if len(rumors) == 1 else None
     return {
-        rumor: spread(informed, nodes, messages=single).to_json()
+        rumor: measure_spread(informed, nodes, messages=single).to_json()
         for rumor, informed in rumors.items()
     }
 
@@ -147,8 +151,8 @@ def _operations(run: RunResult) -> dict[str, Any]:
     """
     lifecycle = run.cluster.lifecycle
     served = client_operations(operations_of(run), lifecycle)
-    gaps = unavailable(served, run.end_us, run.scenario.unavailable_after_us).to_json()
-    return {**summary(client_operations(run.history, lifecycle)), "unavailable": gaps}
+    gaps = find_outages(served, run.end_us, run.scenario.unavailable_after_us).to_json()
+    return {**summarize_operations(client_operations(run.history, lifecycle)), "unavailable": gaps}
 
 
 def _freshness(run: RunResult) -> dict[str, Any]:
@@ -158,7 +162,7 @@ def _freshness(run: RunResult) -> dict[str, Any]:
     """
     observations = run.honest(run.observations)
     siblings = sum(type(seen).__name__ == "SiblingsRead" for _, _, seen, _ in observations)
-    return freshness(operations_of(run), siblings)
+    return failed_and_stale_fractions(operations_of(run), siblings)
 
 
 def _elections(run: RunResult) -> dict[str, Any]:
@@ -166,7 +170,7 @@ def _elections(run: RunResult) -> dict[str, Any]:
 
     Return {} if no node ever became leader.
     """
-    held = elections(leadership_changes(run), run.cluster.lifecycle, run.end_us)
+    held = summarize_elections(leadership_changes(run), run.cluster.lifecycle, run.end_us)
     return {} if held is None else held.to_json()
 
 

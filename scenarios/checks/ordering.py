@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.clocks import clock_metrics
 from splitbrain.sim.check.result import Result, Skipped, Unknown
-from splitbrain.sim.check.snapshots import snapshots
+from splitbrain.sim.check.snapshots import check_snapshot_totals
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -21,7 +21,7 @@ def check_snapshots(run: RunResult) -> Result:
         return Unknown(
             f"nothing to check: expected {needs}", skipped=(Skipped("snapshots", needs),)
         )
-    return snapshots(run.honest(run.settled), run.scenario.nodes, total)
+    return check_snapshot_totals(run.honest(run.settled), run.scenario.nodes, total)
 
 
 def clocks(run: RunResult) -> dict[str, Any]:

@@ -21,7 +21,7 @@ from splitbrain.sim.validation import (
     Fields,
     parse_each,
     require_list,
-    unknown_name,
+    unknown_name_error,
 )
 
 
@@ -39,7 +39,7 @@ def _parse_check(value: object) -> CheckSpec:
     try:
         return _parse_check_parameters(CHECKS.find(name), {} if given is None else given)
     except FieldError as error:
-        raise error.under(*([str(name)] if isinstance(value, Mapping) else [])) from None
+        raise error.with_path_prefix(*([str(name)] if isinstance(value, Mapping) else [])) from None
 
 
 def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
@@ -93,7 +93,7 @@ def _model(value: object) -> str:
 def _may_block(value: object) -> str:
     if value in MAY_BLOCK:
         return str(value)
-    raise unknown_name(value, MAY_BLOCK, "a blocking condition")
+    raise unknown_name_error(value, MAY_BLOCK, "a blocking condition")
 
 
 def _same_type_as(default: object, value: object) -> object:
@@ -117,7 +117,7 @@ def check_names(
     detectors = [name for cls, given in nodes for name in _detectors(cls, given)]
     fields = [name for cls, _ in nodes for name in _fields(cls)]
     errors = [
-        unknown_name(name, known, f"{what} of this protocol", (index, spec.id, what))
+        unknown_name_error(name, known, f"{what} of this protocol", (index, spec.id, what))
         for index, spec in enumerate(checks)
         if spec.id in CHECKS  # bundled
         for what, known in (("detector", detectors), ("field", fields))

@@ -42,12 +42,12 @@ from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check import broadcast, detectors, gossip
 from splitbrain.sim.check.agreement import AcceptorMonitor, agreement
-from splitbrain.sim.check.clocks import clock_condition
-from splitbrain.sim.check.consistency_models import MODELS, weaker
+from splitbrain.sim.check.clocks import check_clock_condition
+from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
-from splitbrain.sim.check.liveness import progress
-from splitbrain.sim.check.mutual_exclusion import mutual_exclusion
-from splitbrain.sim.check.replicated_log import watch_log
+from splitbrain.sim.check.liveness import check_bounded_progress
+from splitbrain.sim.check.mutual_exclusion import check_mutual_exclusion
+from splitbrain.sim.check.replicated_log import attach_log_checker
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.check.snapshots import total_balance
 from splitbrain.sim.check.suspicion_timeline import PairRecord
@@ -121,7 +121,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     results: list[tuple[str, Result]] = []
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
-        with run.cluster.attributing_errors():
+        with run.cluster.converting_to_run_errors():
             outcome = check_under_contract(
                 run, spec.id, partial(check.evaluate, run, _parameters(spec))
             )
@@ -136,7 +136,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
 
 
 def _read_no_app(run: RunResult) -> bool:
-    usage = run.cluster.shared_state(AppUsage)
+    usage = run.cluster.get_or_create_shared(AppUsage)
     return usage.read and not usage.assigned
 
 
@@ -165,7 +165,7 @@ def _per_detector(
 def _check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
     downs, stable_us = down_times(run), stable_from(run)
     results: dict[str, Result] = {
-        rumor: gossip.eventual_delivery(
+        rumor: gossip.check_eventual_delivery(
             informed,
             correct_nodes(run),
             start_us=min(max(min(at for at, _ in informed), stable_us), run.end_us),
@@ -185,7 +185,9 @@ def _progress(run: RunResult, p: Parameters) -> Result:
     if not stable_us and (stable_us := stable_from(run)):
         # At the very instant of the last recovery the node may not be back yet.
         records = [record for record in records if record.invoked_us > stable_us]
-    return progress(records, stable_us=stable_us, bound_us=p["bound_us"], end_us=run.end_us)
+    return check_bounded_progress(
+        records, stable_us=stable_us, bound_us=p["bound_us"], end_us=run.end_us
+    )
 
 
 CUSTOM_INVARIANT = "a custom invariant (that=module:function)"
@@ -200,14 +202,14 @@ _BUNDLED: dict[str, Check] = {
             "strong-completeness",
             "every correct node permanently suspects every crashed node within the time bound",
             _BOUND,
-            _per_detector(lambda r, run, p: detectors.strong_completeness(r, p["bound_us"])),
+            _per_detector(lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"])),
         ),
         Check(
             "eventual-strong-accuracy",
             "correct nodes stop suspecting each other within the time bound after the last fault",
             _BOUND,
             _per_detector(
-                lambda r, run, p: detectors.eventual_strong_accuracy(
+                lambda r, run, p: detectors.check_eventual_strong_accuracy(
                     r, stable_from(run), p["bound_us"]
                 )
             ),
@@ -218,14 +220,16 @@ _BUNDLED: dict[str, Check] = {
             "suspected (◇P)",
             _BOUND,
             _per_detector(
-                lambda r, run, p: detectors.eventually_perfect(r, stable_from(run), p["bound_us"])
+                lambda r, run, p: detectors.check_eventually_perfect(
+                    r, stable_from(run), p["bound_us"]
+                )
             ),
         ),
         Check(
             "strong-accuracy",
             "no node is ever suspected while it is up",
             {"bound_us": 0, "detector": ""},
-            _per_detector(lambda r, run, p: detectors.strong_accuracy(r, p["bound_us"])),
+            _per_detector(lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"])),
         ),
         Check(
             "delivered-to-all",
@@ -244,26 +248,26 @@ _BUNDLED: dict[str, Check] = {
             "fifo-order",
             "messages of one sender are delivered in the order in which it sent them",
             {},
-            order_checker(broadcast.fifo_order),
+            order_checker(broadcast.check_fifo_order),
         ),
         Check(
             "causal-order",
             "no message is delivered before one that its sender had sent or delivered earlier",
             {},
-            order_checker(broadcast.causal_order),
+            order_checker(broadcast.check_causal_order),
         ),
         Check(
             "total-order",
             "any two nodes deliver any two messages in the same order",
             {},
-            order_checker(broadcast.total_order),
+            order_checker(broadcast.check_total_order),
         ),
         Check(
             "replicated-log",
             f"all servers apply the same commands in the same order{RAFT_CLAUSE}",
             {},
             _from_monitor("replicated-log"),
-            lambda cluster, p: watch_log(cluster),
+            lambda cluster, p: attach_log_checker(cluster),
         ),
         Check(
             "always",
@@ -309,7 +313,7 @@ _BUNDLED: dict[str, Check] = {
         ),
         *(
             Check(name, MODELS[name].promise, HISTORY_PARAMETERS, consistency_checker(name))
-            for name in ("pram", *weaker("pram"), "writes-follow-reads")
+            for name in ("pram", *weaker_models("pram"), "writes-follow-reads")
         ),
         Check(
             "eventual",
@@ -375,7 +379,7 @@ _BUNDLED: dict[str, Check] = {
             "mutual-exclusion",
             "at most one node is in the critical section at a time",
             {},
-            lambda run, p: mutual_exclusion(run.honest(run.settled), run.cluster.lifecycle),
+            lambda run, p: check_mutual_exclusion(run.honest(run.settled), run.cluster.lifecycle),
         ),
         Check(
             "snapshots",
@@ -388,7 +392,7 @@ _BUNDLED: dict[str, Check] = {
             "clock-condition",
             "logical clocks order causes before effects; vector clocks order no concurrent events",
             {},
-            lambda run, p: clock_condition(run.honest(run.settled)),
+            lambda run, p: check_clock_condition(run.honest(run.settled)),
         ),
         Check(
             "all-reduce",

@@ -20,7 +20,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.sim.check.sometimes_assertions import CoverageMonitor
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.validation import FieldError, Fields, unknown_name
+from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -53,7 +53,7 @@ def _parse(condition: object) -> CoverageCondition:
                 "operation", _text, "the class of an operation, such as Put"
             ),
             "during": fields.require("during", _fault, "a kind of fault, such as partition"),
-            "outcome": fields.read("outcome", _outcome, ""),
+            "outcome": fields.read_optional("outcome", _outcome, ""),
         }
         fields.raise_errors()
         return call
@@ -73,7 +73,7 @@ def _text(value: object) -> str:
 
 def _fault(value: object) -> str:
     if value not in f.NAMES.values():
-        raise unknown_name(str(value), f.NAMES.values(), "a kind of fault")
+        raise unknown_name_error(str(value), f.NAMES.values(), "a kind of fault")
     return str(value)
 
 
@@ -108,7 +108,7 @@ def activate_coverage_conditions(
     }
     for name, condition in scenario.sometimes.items():
         if isinstance(condition, Mapping) and condition["operation"] not in operations:
-            raise unknown_name(
+            raise unknown_name_error(
                 condition["operation"],
                 operations,
                 "an operation of these nodes",
@@ -154,7 +154,7 @@ def _called_during(run: RunResult, condition: Mapping[str, Any]) -> int | None:
     If the condition sets an ``outcome``, the operation must also complete during the fault.
     """
     spans = [
-        (usage.at_us, run.end_us if (end := usage.timed.until_us) is None else end)
+        (usage.start_time_us, run.end_us if (end := usage.timed_fault.until_us) is None else end)
         for usage in run.usage
         if usage.touched and f.NAMES[type(usage.fault)] == condition["during"]
     ]

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.check.all_reduce import all_reduce, collective_times
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
-from splitbrain.sim.check.training import training_time
+from splitbrain.sim.check.all_reduce import check_all_reduce_results, mean_time_in_collectives
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.sim.check.training import training_time_breakdown
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -15,7 +15,9 @@ if TYPE_CHECKING:
 
 def check_all_reduce(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check the result and duration of every collective."""
-    return all_reduce(list(run.settled), run.cluster.lifecycle, p["bound_us"], run.end_us)
+    return check_all_reduce_results(
+        list(run.settled), run.cluster.lifecycle, p["bound_us"], run.end_us
+    )
 
 
 def check_training_goodput(run: RunResult, p: Mapping[str, Any]) -> Result:
@@ -32,14 +34,16 @@ def check_training_goodput(run: RunResult, p: Mapping[str, Any]) -> Result:
                 return Unknown(f"{why}, but FailMachines had no effect: {op.outcome.value}")
         return Ok(why)
     largest = max(found["lost"], key=found["lost"].get)
-    return violation(f"{why}, below {goal:.1%}; the largest loss is {largest}", (), run.end_us, ())
+    return build_violation(
+        f"{why}, below {goal:.1%}; the largest loss is {largest}", (), run.end_us, ()
+    )
 
 
 def collectives(run: RunResult) -> dict[str, Any]:
     """Measure how long each rank waits in an all-reduce (µs). A straggler waits least."""
-    return collective_times(run.settled)
+    return mean_time_in_collectives(run.settled)
 
 
 def training(run: RunResult) -> dict[str, Any]:
     """Measure a training job's goodput, its lost time by cause, and its mean time to failure."""
-    return training_time(list(run.settled), run.cluster.lifecycle, run.end_us)
+    return training_time_breakdown(list(run.settled), run.cluster.lifecycle, run.end_us)

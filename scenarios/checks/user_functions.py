@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import RunError, definition, error_location
 from splitbrain.scenarios.process.class_loading import import_object
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ class RunFunction:
         if result is True:
             return Ok(self.text)
         if result is False or (isinstance(result, str) and result):
-            return violation(result or f"{self.name} returned False", (), run.end_us)
+            return build_violation(result or f"{self.name} returned False", (), run.end_us)
         expected = "True, False, a message, Ok, Violated or Unknown"
         return Unknown(f"{self.name} returned {result!r:.80}; expected {expected}")
 

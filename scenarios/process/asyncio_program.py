@@ -8,7 +8,7 @@ from splitbrain.protocols.api import Context, NodeId, on, process
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
 from splitbrain.protocols.clients.session_client import SessionClient
-from splitbrain.sim.programs.aio.handle import NodeHandle, outcome_of
+from splitbrain.sim.programs.aio.handle import NodeHandle, await_outcome
 from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.aio.process import AsyncioProcess
 
@@ -16,13 +16,13 @@ from splitbrain.sim.programs.aio.process import AsyncioProcess
 class ProgramClient(SessionClient):
     """A client of servers without sessions: it repeats a write only after a definite refusal."""
 
-    def attempts_used_up(self) -> bool:
+    def is_out_of_attempts(self) -> bool:
         """Return whether another attempt is forbidden, or could apply the command twice."""
-        return not self.surely_had_no_effect() or super().attempts_used_up()
+        return not self.call_surely_had_no_effect() or super().is_out_of_attempts()
 
-    def surely_had_no_effect(self) -> bool:
+    def call_surely_had_no_effect(self) -> bool:
         """Return whether the call is a read, or every attempt was refused."""
-        return not self.unrefused or self.has_no_effect(self.command)
+        return not self.unrefused or self.is_read_only(self.current_command)
 
     def send_request(self, ctx: Context, server: NodeId) -> None:
         """Number each attempt, so that servers can tell it from a duplicate."""
@@ -68,16 +68,18 @@ class Program(AsyncioProcess):
     def _receive_request(self, ctx: Context, src: NodeId, m: Request) -> None:
         # The link from the client is ours, so its duplicates must not reach the program.
         host = self._host
-        latest = host.machine.component(_latest_requests)
+        latest = host.machine.get_or_create_component(_latest_requests)
         if (m.session, m.sequence) <= latest.get(m.client, (0, 0)):
             return
         latest[m.client] = m.session, m.sequence
 
         async def respond() -> None:
-            outcome = await outcome_of(self.call(host.component(NodeHandle), m.command))
+            outcome = await await_outcome(
+                self.call(host.get_or_create_component(NodeHandle), m.command)
+            )
             host.send(src, Response(m.session, m.sequence, outcome))
 
         if host.app is None:
             ctx.send(src, Response(m.session, m.sequence, fail(NOT_LEADER)))
         else:
-            host.step(ctx, lambda: host.spawn(respond()))
+            host.step(ctx, lambda: host.spawn_supervised_task(respond()))

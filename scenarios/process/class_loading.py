@@ -59,10 +59,12 @@ def _import(path: str) -> type:
     module, name = module_of(path, "Class")
     cls = getattr(module, name, None)
     if iscoroutinefunction(cls):
-        from splitbrain.sim.programs.aio.process import process_class  # asyncio is slow to import
+        from splitbrain.sim.programs.aio.process import (
+            make_process_class,  # asyncio is slow to import
+        )
 
         try:
-            cls = process_class(cls)
+            cls = make_process_class(cls)
         except TypeError as error:
             raise FieldError(path, "an asyncio program", hint=str(error)) from None
     if isfunction(cls):

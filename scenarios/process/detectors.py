@@ -16,12 +16,12 @@ from copy import copy
 from typing import Any
 
 from splitbrain.protocols.api import Context
-from splitbrain.protocols.detectors.catalogue import _REQUIRED, KINDS, estimator
+from splitbrain.protocols.detectors.catalogue import _REQUIRED, KINDS, build_estimator
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.scenarios.process.parameter_types import read_named, written_name
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, parse_each_value, unknown_name
+from splitbrain.sim.validation import FieldError, parse_each_value, unknown_name_error
 
 _EXAMPLE = "a mapping such as {fixed: {timeout: 3s}, phi: {use: akka, threshold: 8}}"
 _OPTIONS = "a mapping such as {use: akka, threshold: 8}"
@@ -41,7 +41,7 @@ def _parse_one(name: str, options: object) -> Estimator:
     kind = options.get("use", name)
     if not isinstance(kind, str) or kind not in KINDS:
         path = ("use",) if "use" in options else ()
-        raise unknown_name(kind, KINDS, "a kind of detector (set with the key 'use')", path)
+        raise unknown_name_error(kind, KINDS, "a kind of detector (set with the key 'use')", path)
     defaults = KINDS[kind][1]
     given = read_named(
         options,
@@ -59,7 +59,7 @@ def _parse_one(name: str, options: object) -> Estimator:
 
 def _build_estimator(kind: str, given: dict[str, Any], options: Mapping[str, object]) -> Estimator:
     try:
-        return estimator(kind, **given)
+        return build_estimator(kind, **given)
     except FieldError:
         raise
     except (TypeError, ValueError) as error:

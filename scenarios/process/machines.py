@@ -6,7 +6,7 @@ import sys
 from dataclasses import is_dataclass
 from warnings import warn
 
-from splitbrain.protocols.canonical import why_mutable
+from splitbrain.protocols.canonical import describe_mutability
 from splitbrain.protocols.machines import MACHINES, Machine
 from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.scenarios.process.plugins import Registry
@@ -24,7 +24,7 @@ def load_machine(name: str, path: str) -> Machine:
             raise FieldError(name, allowed, hint=f"{type(error).__name__}: {error}") from error
     if not isinstance(machine, Machine):
         raise FieldError(name, "a subclass or an instance of splitbrain.Machine")
-    if problem := why_mutable(machine):
+    if problem := describe_mutability(machine):
         raise FieldError(name, "an immutable Machine: @dataclass(frozen=True)", hint=problem)
     commands: object = machine.commands
     if not (commands and isinstance(commands, tuple) and all(map(is_dataclass, commands))):

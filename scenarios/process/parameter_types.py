@@ -21,7 +21,7 @@ from splitbrain.sim.validation import (
     parse_flag,
     quoted_number_hint,
     require_list,
-    unknown_name,
+    unknown_name_error,
 )
 
 __all__ = [
@@ -67,7 +67,7 @@ def read_named(
     for key, value in raw.items():
         spelled = field_name(str(key), accepted)
         if spelled is None:
-            error = unknown_name(key, map(written_name, standard.values()), what, (str(key),))
+            error = unknown_name_error(key, map(written_name, standard.values()), what, (str(key),))
             as_time = f"write {written_name(str(key))}: with a duration" if key in accepted else ""
             why = as_time or hint(str(key)) or error.hint
             errors.append(FieldError(key, error.allowed, path=error.path, hint=why))
@@ -79,7 +79,7 @@ def read_named(
         try:
             values[name] = read(name, value)
         except FieldError as error:
-            errors.append(error.under(str(key)))
+            errors.append(error.with_path_prefix(str(key)))
     errors += [
         FieldError(None, missing, path=(written_name(standard[name]),), hint=f"add this {kind}")
         for name in needed
@@ -117,7 +117,9 @@ def check_nodes(cls: type, values: Mapping[str, Any], nodes: Iterable[NodeId]) -
     known = dict.fromkeys(nodes)
     found = [(path, name) for path, name in _nodes_named(cls, values) if name not in known]
     if found:
-        raise FieldErrors([unknown_name(name, known, "the nodes", path) for path, name in found])
+        raise FieldErrors(
+            [unknown_name_error(name, known, "the nodes", path) for path, name in found]
+        )
 
 
 def _nodes_named(cls: type, values: Mapping[str, Any]) -> Iterator[tuple[Path, str]]:
@@ -142,7 +144,7 @@ class _ScenarioParser(ValueParser):
         return FieldError(value, expected, hint=hint)
 
     def choice_error(self, value: object, choices: Iterable[str], label: str) -> FieldError:
-        return unknown_name(value, choices, label)
+        return unknown_name_error(value, choices, label)
 
     def union_error(self, value: object, errors: Sequence[ValueError]) -> FieldError:
         allowed = (error.allowed for error in errors if isinstance(error, FieldError))

@@ -35,7 +35,7 @@ from splitbrain.scenarios.process.parameter_types import (
     written_name,
 )
 from splitbrain.sim.units import parse_positive_duration
-from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name
+from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name_error
 
 T = TypeVar("T")
 AUTOMATIC = ("me", "peers", "members", "nodes", "neighbours")
@@ -47,7 +47,9 @@ _POSITIVE = ("interval_us", "period_us")
 def parameter_names(protocol: Protocol) -> list[str]:
     """Return the standard key of each parameter that a scenario may set for ``protocol``."""
     spec = spec_of(protocol.cls)
-    return [written_name(spec.standard_name(name)) for name in _annotations(protocol.cls)]
+    return [
+        written_name(spec.documented_parameter_name(name)) for name in _annotations(protocol.cls)
+    ]
 
 
 def accepted_keys(protocol: Protocol) -> list[str]:
@@ -114,7 +116,7 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
     common = {key: value for key, value in raw.items() if key not in having}
     known = dict.fromkeys((*having, *chain(*having.values())))
     what = "a node kind or a parameter name"
-    errors = [unknown_name(key, known, what, (key,)) for key in common if key not in known]
+    errors = [unknown_name_error(key, known, what, (key,)) for key in common if key not in known]
     made: list[T] = []
     for kind in kinds:
         own = {} if raw.get(kind.name) is None else raw[kind.name]
@@ -127,7 +129,7 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
         except FieldError as error:
             of_all = shared.keys() - own.keys()
             errors += [
-                e if e.path[:1] and e.path[0] in of_all else e.under(kind.name)
+                e if e.path[:1] and e.path[0] in of_all else e.with_path_prefix(kind.name)
                 for e in error.errors
             ]
     if errors:

@@ -13,7 +13,7 @@ from functools import cache
 from typing import Any, TypeVar
 from warnings import warn
 
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 T = TypeVar("T")
 PATH_SCHEMA = {"type": "string", "pattern": r"^[^:\s]+:[^:\s]+$"}
@@ -124,7 +124,7 @@ class Registry(dict[str, T]):
 
     def unknown(self, name: object, known: Iterable[str], what: str) -> FieldError:
         """Build the error for an unknown name, pointing out a plugin in the wrong group."""
-        error = unknown_name(name, known, what)
+        error = unknown_name_error(name, known, what)
         for plugin in installed_plugins():
             if plugin.name == name and plugin.group != self.group:
                 groups = f"splitbrain.{plugin.group}, not splitbrain.{self.group}"

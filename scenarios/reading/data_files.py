@@ -7,7 +7,7 @@ from typing import Any
 
 from splitbrain.scenarios.reading.rtt_table import inline_rtt_table
 from splitbrain.scenarios.reading.yaml import MAX_BYTES
-from splitbrain.sim.links.playback import pack
+from splitbrain.sim.links.playback import compress_round_trips
 from splitbrain.sim.recordings.ping import WINDOWS_LOSS_US
 from splitbrain.sim.recordings.read import read_recording
 from splitbrain.sim.recordings.recording import RecordingError
@@ -47,8 +47,8 @@ class _RecordingInliner:
 
     def _read(self, value: dict[str, Any]) -> dict[str, Any]:
         fields = Fields(value, ("file", "interval", "start", "loss_time"), "a recording")
-        interval_us = fields.read("interval", parse_positive_duration, None)
-        loss_us = fields.read("loss_time", parse_positive_duration, WINDOWS_LOSS_US)
+        interval_us = fields.read_optional("interval", parse_positive_duration, None)
+        loss_us = fields.read_optional("loss_time", parse_positive_duration, WINDOWS_LOSS_US)
         fields.raise_errors()
         name = str(value["file"])
         try:
@@ -57,9 +57,9 @@ class _RecordingInliner:
             recording = read_recording(self._folder / name, interval_us, loss_us)
         except (OSError, RecordingError) as error:
             raise FieldError(name, "ping output or a CSV file", hint=str(error)) from None
-        if not any(rtt > 0 for rtt in recording.round_trips()):
+        if not any(rtt > 0 for rtt in recording.round_trip_times()):
             raise FieldError(name, "a recording with round-trip times", hint="add a column rtt_ms")
-        data = pack(recording.round_trips())
+        data = compress_round_trips(recording.round_trip_times())
         self._packed += len(data)
         if self._packed > _MAX_PACKED:
             allowed = f"recordings that compress to {_MAX_PACKED:,} bytes in all"

@@ -49,7 +49,7 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
         return base
     space = _ConfigurationSpace(base, dimensions)
     if errors := list(space.path_errors()) or list(space.value_errors()):
-        raise FieldErrors(errors).under("draw")
+        raise FieldErrors(errors).with_path_prefix("draw")
     return replace(base, draw=space.draw)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from splitbrain.sim.validation import FieldError, format_field_path, format_given
+from splitbrain.sim.validation import FieldError, format_field_path, format_value_for_error
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,8 @@ class Problem:
         place = f"{self.file}:{self.line}:{self.column}" if self.line else self.file
         field = f" {self.field}:" if self.field else ""
         hint = f"; {self.hint}" if self.hint else ""
-        return f"{place}:{field} given {format_given(self.given)}, allowed: {self.allowed}{hint}"
+        given = format_value_for_error(self.given)
+        return f"{place}:{field} given {given}, allowed: {self.allowed}{hint}"
 
 
 class ScenarioError(ValueError):

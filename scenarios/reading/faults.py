@@ -21,7 +21,7 @@ from splitbrain.sim.faults.nemesis_spec import NemesisSpec, parse_nemesis
 from splitbrain.sim.faults.plan import Plan, parse_plan
 from splitbrain.sim.faults.targets import PlanScope
 from splitbrain.sim.topology.topology import Topology
-from splitbrain.sim.validation import FieldError, thaw_data, unknown_name
+from splitbrain.sim.validation import FieldError, thaw_data, unknown_name_error
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -90,7 +90,7 @@ class FaultContext:
             known = sorted({one.__name__ for cls in classes for one in spec_of(cls).handlers})
         if trigger.type not in known:
             whose = f"{what} of {' or '.join(cls.__name__ for cls in classes)}"
-            raise unknown_name(trigger.type, known, whose, (*path, trigger.event))
+            raise unknown_name_error(trigger.type, known, whose, (*path, trigger.event))
 
     def _check(self, fault: Fault) -> None:
         """Raise FieldError if a fault names an unknown parameter, message, timer or event."""
@@ -102,14 +102,14 @@ class FaultContext:
                 for node in named or self.nodes[:1]:
                     self.make.restarted(node, thaw_data(fault.parameters))
             except FieldError as error:
-                raise error.under("parameters") from None
+                raise error.with_path_prefix("parameters") from None
         if isinstance(fault, OneMessage) and self._any_message_type:
             return
         if isinstance(fault, OneMessage | Fire) and fault.type and self.kinds is not None:
             known, what = self._known(self.kinds, isinstance(fault, OneMessage))
             if fault.type not in known:
                 whose = f"{what} of {' or '.join(cls.__name__ for cls in self.kinds.classes)}"
-                raise unknown_name(fault.type, known, whose, ("type",))
+                raise unknown_name_error(fault.type, known, whose, ("type",))
 
     def _known(self, kinds: Kinds, messages: bool) -> tuple[list[str], str]:
         """Return the class names of the protocol's messages, or timers if ``messages`` is false.

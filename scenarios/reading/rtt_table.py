@@ -40,7 +40,7 @@ def _read(path: Path) -> dict[str, Any]:
         problem = FieldError(str(path), "a readable file", hint=error.strerror or "")
     except FieldError as error:
         problem = error
-    raise problem.under("topology", "regions", "matrix")
+    raise problem.with_path_prefix("topology", "regions", "matrix")
 
 
 def parse_rtt_table(data: bytes) -> dict[str, Any]:

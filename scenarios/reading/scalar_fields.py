@@ -16,10 +16,10 @@ from splitbrain.sim.validation import (
     Fields,
     parse_each,
     parse_each_value,
-    parse_whole,
+    parse_integer,
     quoted_number_hint,
     require_list,
-    unknown_name,
+    unknown_name_error,
 )
 
 MAX_NODES = 100_000
@@ -65,7 +65,7 @@ def parse_seeds(value: object) -> tuple[int, ...]:
         value = [value]
     if not isinstance(value, (list, tuple)) or not value:
         raise FieldError(value, 'seeds such as [1, 2, 3] or "1..20"')
-    return _parse_unique(value, parse_whole, "seed")
+    return _parse_unique(value, parse_integer, "seed")
 
 
 def _parse_unique(
@@ -109,7 +109,7 @@ def parse_nodes(value: object, before: Sequence[NodeId] = ()) -> tuple[NodeId, .
     if not isinstance(value, int):
         allowed = "a number of nodes such as 5, or a list of ids such as [n1, n2]"
         raise FieldError(value, allowed, hint=quoted_number_hint(value) or _nodes_hint(value))
-    count = parse_whole(value, minimum=1, maximum=MAX_NODES)
+    count = parse_integer(value, minimum=1, maximum=MAX_NODES)
     nodes = tuple(f"n{len(before) + at}" for at in range(1, count + 1))
     if taken := [node for node in nodes if node in before]:
         raise FieldError(
@@ -130,7 +130,7 @@ def parse_nodes_of(value: object, kinds: Sequence[str]) -> dict[str, tuple[NodeI
     if not isinstance(value, Mapping):
         example = ", ".join(f"{name}: {at}" for at, name in enumerate(kinds, 1))
         raise FieldError(value, f"the nodes of each kind, such as {{{example}}}")
-    errors = [unknown_name(key, kinds, "a kind", (key,)) for key in value if key not in kinds]
+    errors = [unknown_name_error(key, kinds, "a kind", (key,)) for key in value if key not in kinds]
     allowed = "a node count or a list of node ids"
     errors += [FieldError(None, allowed, path=(name,)) for name in kinds if name not in value]
     if errors:
@@ -178,7 +178,7 @@ def parse_inbox(value: object) -> InboxLimit | None:
             raise FieldError(value, "unbounded, a number of messages, or {limit: 10, shed: oldest}")
         return InboxLimit(value)
     fields = Fields(value, ("limit", "shed"), "inbox")
-    limit = fields.require("limit", parse_whole, "a number of messages")
+    limit = fields.require("limit", parse_integer, "a number of messages")
     fields.raise_errors()
     shed = value.get("shed", "newest")
     if shed not in ("newest", "oldest"):

@@ -10,7 +10,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from splitbrain.protocols.clients.custom_commands import client_for
+from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
@@ -53,8 +53,8 @@ from splitbrain.sim.validation import (
     Fields,
     parse_each_value,
     parse_flag,
-    parse_whole,
-    unknown_name,
+    parse_integer,
+    unknown_name_error,
 )
 
 KEYS = (
@@ -95,23 +95,25 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     values: dict[str, Any] = {
         "name": fields.require("name", parse_name, "a name such as my-scenario"),
         "title": fields.require("title", parse_title, "a one-line title"),
-        "text": fields.read("text", parse_text, ""),
-        "random_ties": fields.read("random_ties", parse_flag, False),
-        "seeds": fields.read("seeds", parse_seeds, (1,)),
-        "metrics": fields.read("metrics", parse_metrics, ()),
-        "unavailable_after_us": fields.read("unavailable_after", parse_positive_duration, None),
-        "checks": fields.read("checks", parse_checks, ()),
-        "sometimes": fields.read("sometimes", parse_coverage_conditions, {}),
-        "service": fields.read("service", parse_latency, None),
-        "inbox": fields.read("inbox", parse_inbox, None),
-        "disk_sync": fields.read("disk", parse_disk, None),
+        "text": fields.read_optional("text", parse_text, ""),
+        "random_ties": fields.read_optional("random_ties", parse_flag, False),
+        "seeds": fields.read_optional("seeds", parse_seeds, (1,)),
+        "metrics": fields.read_optional("metrics", parse_metrics, ()),
+        "unavailable_after_us": fields.read_optional(
+            "unavailable_after", parse_positive_duration, None
+        ),
+        "checks": fields.read_optional("checks", parse_checks, ()),
+        "sometimes": fields.read_optional("sometimes", parse_coverage_conditions, {}),
+        "service": fields.read_optional("service", parse_latency, None),
+        "inbox": fields.read_optional("inbox", parse_inbox, None),
+        "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)
     values["traffic"] = context.traffic
     nodes, duration_us, kinds = context.nodes, context.duration_us, context.kinds
     values["parameters"] = _read_parameters(fields, context)
     values["node_parameters"] = _read_node_parameters(fields, context)
-    values["clocks"] = fields.read("clocks", partial(_parse_clocks, nodes=nodes), {})
+    values["clocks"] = fields.read_optional("clocks", partial(_parse_clocks, nodes=nodes), {})
     parse_calls = partial(
         parse_workload,
         kinds=kinds,
@@ -119,12 +121,12 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         duration_us=duration_us,
         roles=context.roles or (),
     )
-    values["workload"] = fields.read("workload", parse_calls, ())
+    values["workload"] = fields.read_optional("workload", parse_calls, ())
     values["faults"] = _read_faults(fields, context)
     values["nemesis"] = _read_nemesis(fields, context)
     _check_names(fields, kinds, values["checks"])
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
-        fields.read(key, parse_draw, None)
+        fields.read_optional(key, parse_draw, None)
     fields.raise_errors()
     assert context.right is not None and context.topology is not None
     assert nodes is not None and duration_us is not None
@@ -144,7 +146,7 @@ def _read_context(fields: Fields) -> _ParseContext:
     kinds: Kinds | None = fields.require("protocol", parse_kinds, f"one of {', '.join(PROTOCOLS)}")
     kinds, nodes = _read_nodes(fields, kinds)
     parameters: Any = fields.value.get("parameters") or {}
-    traffic = fields.read(
+    traffic = fields.read_optional(
         "traffic", lambda raw: parse_traffic(raw, servers_machine(kinds, parameters)), None
     )
     duration_us = fields.require("duration", parse_positive_duration, 'a duration such as "60s"')
@@ -156,7 +158,9 @@ def _read_context(fields: Fields) -> _ParseContext:
     if kinds is not None and fields.value.get("mistake") is not None:
         buggy: Kinds | None = fields.try_read("mistake", partial(with_seeded_bug, kinds))
         context.kinds = buggy or kinds
-    link = fields.read("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
+    link = (
+        fields.read_optional("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
+    )
     if nodes is not None:
         clients = traffic.names if traffic else ()
         parse_links = partial(parse_topology, nodes=nodes, link=link, clients=clients)
@@ -237,7 +241,7 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic) -> list[FieldError]:
         )
         hint = "remove traffic, and use workload to invoke this protocol's operations"
         return [FieldError(str(kinds), allowed, path=("traffic",), hint=hint)]
-    supported = spec_of(client_for(kinds.client, traffic.commands)).operations
+    supported = spec_of(client_class_for_commands(kinds.client, traffic.commands)).operations
     cannot = [c.__name__ for c in traffic.commands if c not in supported]
     if cannot:
         allowed = (
@@ -272,7 +276,9 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
             machine = None if context.traffic is None else context.traffic.initial_machine()
             context.make = ProcessFactories(kinds, parameters, topology, machine)
     except FieldError as error:
-        fields.errors += [_with_node_hint(one, nodes).under("parameters") for one in error.errors]
+        fields.errors += [
+            _with_node_hint(one, nodes).with_path_prefix("parameters") for one in error.errors
+        ]
         return {}
     return dict(parameters)
 
@@ -310,13 +316,13 @@ def _read_node_parameters(
     for node, changed in given.items():
         try:
             if context.nodes is not None and node not in context.nodes:
-                raise unknown_name(node, context.nodes, "the nodes")
+                raise unknown_name_error(node, context.nodes, "the nodes")
             if not isinstance(changed, Mapping):
                 raise FieldError(changed, "a mapping of parameters such as {interval: 20ms}")
             if context.make is not None:
                 context.make.give(node, changed)
         except FieldError as error:
-            fields.errors.append(error.under("node_parameters", node))
+            fields.errors.append(error.with_path_prefix("node_parameters", node))
     return dict(given)
 
 
@@ -339,7 +345,7 @@ def _parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeI
         raise FieldError(value, "a mapping such as {n1: {offset: 10ms, ppm: 50}}")
     known = dict.fromkeys(value if nodes is None else nodes)
     unknown_nodes = [
-        unknown_name(n, known, "the nodes", (str(n),)) for n in value if n not in known
+        unknown_name_error(n, known, "the nodes", (str(n),)) for n in value if n not in known
     ]
     try:
         clocks = parse_each_value(value.items(), _parse_clock)
@@ -352,8 +358,10 @@ def _parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeI
 
 def _parse_clock(value: object) -> tuple[int, int]:
     fields = Fields(value, ("offset", "ppm"), "a clock")
-    offset_us = fields.read("offset", partial(parse_duration, allow_negative=True), 0)
-    ppm = fields.read("ppm", partial(parse_whole, minimum=-999_999, maximum=999_999_999), 0)
+    offset_us = fields.read_optional("offset", partial(parse_duration, allow_negative=True), 0)
+    ppm = fields.read_optional(
+        "ppm", partial(parse_integer, minimum=-999_999, maximum=999_999_999), 0
+    )
     fields.raise_errors()
     return offset_us, ppm
 
@@ -374,7 +382,7 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
     if context.nodes is None:
         return Plan()
     before = len(fields.errors)
-    plan = fields.read("faults", _fault_context(context).parse_faults, Plan())
+    plan = fields.read_optional("faults", _fault_context(context).parse_faults, Plan())
     if context.topology is None:  # invalid topology: racks, zones and regions cannot be checked
         rest = [e for error in fields.errors[before:] for e in error.errors]
         fields.errors[before:] = [e for e in rest if not any(k in e.path for k in DOMAINS)]
@@ -384,7 +392,7 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
 def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | None:
     if fields.value.get("nemesis") is None:
         return None
-    spec = fields.read("nemesis", _fault_context(context).parse_nemesis, None)
+    spec = fields.read_optional("nemesis", _fault_context(context).parse_nemesis, None)
     if spec is not None and context.nodes is not None and context.topology is not None:
         fields.try_read("nemesis", lambda _: _check_nemesis(spec, context))
     return spec
@@ -395,10 +403,12 @@ def _check_nemesis(spec: NemesisSpec, context: _ParseContext) -> None:
     assert context.nodes is not None and context.topology is not None
     for at, role in enumerate(spec.sole_roles):
         if context.roles is not None and role not in context.roles:
-            raise unknown_name(role, context.roles, "a role of the protocol", ("sole_roles", at))
+            raise unknown_name_error(
+                role, context.roles, "a role of the protocol", ("sole_roles", at)
+            )
     where = failure_domains(context.topology)
     draw_plan(spec, context.nodes, Random(0), roles=context.roles or (), **where)
-    if context.duration_us is not None and spec.end_us > context.duration_us:
+    if context.duration_us is not None and spec.latest_fault_end_us > context.duration_us:
         key = "stop" if spec.heal_at_us is None else "heal_at"
         allowed = f"at most the duration of the run, {format_duration(context.duration_us)}"
-        raise FieldError(format_duration(spec.end_us), allowed, path=(key,))
+        raise FieldError(format_duration(spec.latest_fault_end_us), allowed, path=(key,))

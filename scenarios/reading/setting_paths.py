@@ -18,7 +18,7 @@ from splitbrain.scenarios.process.parameters import has_custom_parser, parameter
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.reading.schema import NEMESIS_KEYS
 from splitbrain.sim.links.links import LINK_KEYS
-from splitbrain.sim.validation import FieldError, Path, format_field_path, unknown_name
+from splitbrain.sim.validation import FieldError, Path, format_field_path, unknown_name_error
 
 Raw = dict[str, Any]
 
@@ -128,7 +128,7 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
         return step
     names = dict.fromkeys((*container, *known))
     where = format_field_path(path) or "a scenario"
-    raise unknown_name(step, names, f"the keys of {where}", (*path, step))
+    raise unknown_name_error(step, names, f"the keys of {where}", (*path, step))
 
 
 def _index(container: list[Any], path: Path, step: str) -> int:

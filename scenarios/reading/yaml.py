@@ -129,7 +129,7 @@ class _Builder:
             value = _scalar(event)
         except FieldError as error:
             path = self.put(None, position)
-            self.flaws.append(Flaw(error.under(*path), position))
+            self.flaws.append(Flaw(error.with_path_prefix(*path), position))
         else:
             self.put(value, position)
 
@@ -161,7 +161,7 @@ class _Builder:
         path = self.put(values, position)
         self.open.append(_OpenCollection(path, values))
         if event.tag is not None:
-            self.flaws.append(Flaw(_tag_error(event.tag).under(*path), position))
+            self.flaws.append(Flaw(_tag_error(event.tag).with_path_prefix(*path), position))
 
     def alias(self, position: SourcePosition) -> None:
         """Reject a YAML alias, because nested aliases can expand to billions of values."""

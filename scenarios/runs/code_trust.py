@@ -15,7 +15,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from splitbrain.sim.programs.program_files import trusting_programs
+from splitbrain.sim.programs.program_files import program_trust_scope
 
 
 @contextmanager
@@ -45,7 +45,7 @@ def importing_for(
     finder = _Finder(folder, trusted)
     sys.meta_path.insert(_finder_index(), finder)
     try:
-        with trusting_programs(trusted is not None):
+        with program_trust_scope(trusted is not None):
             yield
     finally:
         sys.meta_path.remove(finder)

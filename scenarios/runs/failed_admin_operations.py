@@ -83,7 +83,7 @@ def _took_effect(record: OperationRecord, observations: Iterable[Observation]) -
     return bool(changes) and any(
         at >= record.invoked_us
         and isinstance(seen, ConfigurationChanged)
-        and all(map(seen.configuration.reflects, changes))
+        and all(map(seen.configuration.already_includes_change, changes))
         for at, _, seen, _ in observations
     )
 

@@ -16,7 +16,7 @@ from pathlib import Path, PurePosixPath
 
 from splitbrain.scenarios.runs.checksums import CHECKSUM_SUFFIXES, has_valid_checksum, with_checksum
 from splitbrain.scenarios.runs.run_directory import check_writable
-from splitbrain.sim.cluster.recorder import write_bytes, write_parts
+from splitbrain.sim.cluster.recorder import write_bytes_atomically, write_chunks_atomically
 from splitbrain.sim.validation import FieldError
 
 MANIFEST_NAME = ".splitbrain"
@@ -105,7 +105,7 @@ def write_long_file(path: Path, parts: Iterable[bytes], begins: bytes | None) ->
         return
     check_file(path, begins)
     target = path.resolve() if path.is_symlink() else path
-    write_parts(target, parts)
+    write_chunks_atomically(target, parts)
     _add_to_manifest(target)
 
 
@@ -133,7 +133,7 @@ def _overwrite_error(path: Path) -> FieldError:
 def write_manifest(folder: Path, known: FileManifest) -> None:
     """Write the manifest of generated files to ``folder``, in ``sha256sum`` format."""
     lines = [f"{digest}  {name}\n" for name in sorted(known) for digest in known[name]]
-    write_bytes(folder / MANIFEST_NAME, "".join(lines).encode())
+    write_bytes_atomically(folder / MANIFEST_NAME, "".join(lines).encode())
 
 
 def write_files(folder: Path, contents: Mapping[str, bytes], known: FileManifest) -> None:
@@ -150,7 +150,7 @@ def write_files(folder: Path, contents: Mapping[str, bytes], known: FileManifest
     digests = {name: (digest_of(data),) for name, data in contents.items()}
     write_manifest(folder, _merge(known, digests))
     for name, data in contents.items():
-        write_bytes(folder / name, data)
+        write_bytes_atomically(folder / name, data)
     write_manifest(folder, {**known, **digests})
 
 

@@ -16,11 +16,11 @@ from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.runs.code_digest import code_digest, program_references
 from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.scenarios.runs.failed_admin_operations import RejectionCount, rejected_operations
-from splitbrain.sim.check.result import Result, Unknown, combine
+from splitbrain.sim.check.result import Result, Unknown, combine_results
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.inject import Usage
-from splitbrain.sim.faults.plan import Plan, describe, to_values
+from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
 
 SCHEMA = "splitbrain.run/1"
 
@@ -127,10 +127,12 @@ class RunResult:
         nemesis may miss (such as crashing the leader when there is none); they are reported as
         unused and do not change the verdict.
         """
-        result = combine(found for _, found in self.checks)
+        result = combine_results(found for _, found in self.checks)
         written = [u for u in self.unused if u.fault in self.scenario.faults.faults]
         if written and result.verdict == "ok":
-            texts = "; ".join(describe(usage.fault) + usage.trigger_note for usage in written)
+            texts = "; ".join(
+                describe(usage.fault) + usage.trigger_status_suffix for usage in written
+            )
             return Unknown(f"the checks hold, but a fault had no effect: {texts}")
         never = [one for one in self.refused if one.always]
         if never and result.verdict == "ok":
@@ -173,7 +175,7 @@ class RunResult:
             **({"nondeterminism": findings} if findings else {}),
             "faults": [
                 {"fault": describe(u.fault), "touched": u.touched, "targets": list(u.targets)}
-                | ({"triggered_us": u.fired and u.at_us} if u.fault.after else {})
+                | ({"triggered_us": u.fired and u.start_time_us} if u.fault.after else {})
                 for u in self.usage
             ],
             "unused_faults": [describe(usage.fault) for usage in self.unused],
@@ -181,9 +183,9 @@ class RunResult:
             "simulated_us": self.end_us,
             "messages": {
                 "sent": network.sent,
-                "delivered": self.cluster.delivered,
+                "delivered": self.cluster.delivered_count,
                 "duplicated": network.duplicated,
-                "dropped": network.drops(),
+                "dropped": network.drop_counts_by_reason(),
             },
         }
 
@@ -215,7 +217,7 @@ def header(scenario: Scenario, seed: int, plan: Plan) -> dict[str, Any]:
         "seed": seed,
         "nodes": list(scenario.nodes),
         "parameters": dict(scenario.parameters),
-        "plan": to_values(plan),
+        "plan": serialize_plan(plan),
         "code": code_digest(*scenario.kinds.protocols, *extension_paths(scenario.raw), *programs),
         **({"program": programs[0]} if programs else {}),
     }

@@ -290,7 +290,7 @@ class BankGenerator(CommandGenerator):
         accounts = (f"{cls.prefix}{number}" for number in range(1, wanted.keys + 1))
         bank = super().initial(wanted)
         if isinstance(bank, Bank) and Bank.parts(bank, 1) == Bank().parts(1):
-            return bank.of(accounts, wanted.balance)
+            return bank.with_equal_balances(accounts, wanted.balance)
         return bank
 
 

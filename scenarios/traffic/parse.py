@@ -40,8 +40,8 @@ from splitbrain.sim.validation import (
     Fields,
     parse_each,
     parse_flag,
-    parse_whole,
-    unknown_name,
+    parse_integer,
+    unknown_name_error,
 )
 
 # -- single values --------------------------------------------------------------------------------
@@ -69,7 +69,7 @@ def parse_rate(value: object) -> Fraction:
 def _one_of(known: Iterable[str], what: str) -> Callable[[object], Any]:
     def parse(value: object) -> Any:
         if not isinstance(value, str) or value not in known:
-            raise unknown_name(value, known, what)
+            raise unknown_name_error(value, known, what)
         return value
 
     return parse
@@ -86,7 +86,7 @@ def parse_distribution(value: object) -> KeyDistribution:
     if isinstance(value, str):
         if value in by_name:
             return by_name[value]
-        raise unknown_name(value, ("uniform", "zipf"), "a distribution")
+        raise unknown_name_error(value, ("uniform", "zipf"), "a distribution")
     raise FieldError(value, "uniform, zipf or {zipf: exponent} such as {zipf: 1.2}")
 
 
@@ -134,7 +134,7 @@ def _parse_call(commands: _CommandParsers, line: object) -> ScriptedCall:
         raise FieldError(words, f"one command in a call: {', '.join(commands)}")
     (word,) = words
     if word not in commands:
-        raise unknown_name(word, commands, "a command", (word,))
+        raise unknown_name_error(word, commands, "a command", (word,))
     fields = Fields(line, ("at", "client", word), "a call")
     at_us = fields.require("at", parse_duration, 'a time such as "1s"')
     client = fields.require("client", _client, "a client such as c1")
@@ -216,7 +216,7 @@ def _client_options(retry_budget: RetryBudget | None = None, **options: Any) -> 
     return BudgetedOptions(retry_budget=retry_budget, **options)
 
 
-_COUNT = partial(parse_whole, minimum=1)
+_COUNT = partial(parse_integer, minimum=1)
 _BACKOFF: Keys = {
     "base": ("base_us", parse_duration),
     "factor": ("factor", _COUNT),
@@ -230,7 +230,7 @@ _CLIENT: Keys = {
     "attempts": ("attempts_max", _COUNT),
     "retry-budget": ("retry_budget", _retry_budget),
     "hedge": ("hedge_us", parse_duration),
-    "queue": ("queue_limit", parse_whole),
+    "queue": ("queue_limit", parse_integer),
     "queue-time": ("queue_us", parse_duration),
     "network-duplicates": ("network_duplicates", parse_flag),
 }
@@ -247,7 +247,7 @@ _KEYS: Keys = {
     "distribution": ("distribution", parse_distribution),
     "mix": ("mix", _mix),
     "unique": ("unique", parse_flag),
-    "balance": ("balance", parse_whole),
+    "balance": ("balance", parse_integer),
     "amount": ("amount", _COUNT),
     "from": ("from_us", parse_duration),
     "until": ("until_us", parse_duration),

@@ -28,7 +28,7 @@ from typing import Any, Protocol, TypeVar
 
 from splitbrain.protocols.api import MS
 from splitbrain.protocols.client import info
-from splitbrain.protocols.clients.custom_commands import client_for
+from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.clients.session_client import ClientStarted, SessionClient
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.traffic.budgeted_clients import with_retry_budget
@@ -53,7 +53,9 @@ class Clock(Protocol):
     def call_at(self, time_us: int, fn: Callable[[A], object], arg: A) -> None:
         """Call ``fn(arg)`` at time ``time_us``."""
 
-    def call_first(self, time_us: int, rank: int, fn: Callable[[A], object], arg: A) -> None:
+    def call_at_with_priority(
+        self, time_us: int, rank: int, fn: Callable[[A], object], arg: A
+    ) -> None:
         """Call ``fn(arg)`` at ``time_us``, ahead of simultaneous events if the runtime allows."""
 
     def call_later(self, delay_us: int, fn: Callable[[A], object], arg: A) -> None:
@@ -123,7 +125,7 @@ def schedule(
         _make_calls(cluster, (*traffic.calls, *traffic.also))
         return traffic.names
     names = traffic.names
-    client = client_for(with_retry_budget(client, traffic.options), traffic.commands)
+    client = client_class_for_commands(with_retry_budget(client, traffic.options), traffic.commands)
     for name in names:
         cluster.add(name, client(me=name, servers=known, options=traffic.options))
     _make_calls(cluster, (*traffic.calls, *traffic.also))
@@ -138,13 +140,13 @@ def _make_calls(cluster: ClientHost, calls: Sequence[ScriptedCall]) -> None:
             cluster.invoke(call.client, call.command)
 
     for rank, call in enumerate(calls, SCRIPTED):
-        cluster.engine.call_first(call.at_us, rank, make, call)
+        cluster.engine.call_at_with_priority(call.at_us, rank, make, call)
 
 
 def _loop(cluster: ClientHost, traffic: Traffic, rng: Random, names: Sequence[NodeId]) -> None:
     loops: dict[NodeId, _Loop] = {}
     for name in names:
-        own = cluster.streams.private(rng)
+        own = cluster.streams.new_child_stream(rng)
         kind = _ClosedLoop if traffic.loop == "closed" else _OpenLoop
         loops[name] = kind(cluster, traffic, traffic.caller(name, traffic, own), own)
     _listen(cluster, loops)

@@ -20,7 +20,7 @@ from splitbrain.scenarios.traffic.generators import (
 )
 from splitbrain.sim.links.latency import Constant, Latency
 from splitbrain.sim.units import format_duration
-from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name
+from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name_error
 
 Loop = Literal["closed", "open"]
 Arrivals = Literal["poisson", "even"]
@@ -110,7 +110,7 @@ class Traffic(Commands):
             if self.initial is None:
                 INITIAL_MACHINES.find(self.machine)
         except FieldError as error:
-            raise FieldErrors([error.under("machine")]) from None
+            raise FieldErrors([error.with_path_prefix("machine")]) from None
         errors = [*self._size_errors(), *self._loop_errors(), *self._mix_errors()]
         errors += [*self._call_errors("calls", self.calls), *self._call_errors("also", self.also)]
         if errors:
@@ -138,9 +138,9 @@ class Traffic(Commands):
 
     def _loop_errors(self) -> Iterable[FieldError]:
         if self.loop not in ("closed", "open"):
-            yield unknown_name(self.loop, ("closed", "open"), "a loop", ("loop",))
+            yield unknown_name_error(self.loop, ("closed", "open"), "a loop", ("loop",))
         if self.arrivals not in ("poisson", "even"):
-            yield unknown_name(self.arrivals, ("poisson", "even"), "arrivals", ("arrivals",))
+            yield unknown_name_error(self.arrivals, ("poisson", "even"), "arrivals", ("arrivals",))
         if self.loop == "open" and self.rate is None:
             yield FieldError(None, "a rate such as 50/s", path=("rate",), hint="add this key")
         if self.rate is not None and not 0 < self.rate <= 1_000_000:
@@ -152,7 +152,7 @@ class Traffic(Commands):
         for word, share in self.mix:
             if word not in known:
                 what = f"a command of {self.workload or self.machine}"
-                yield unknown_name(word, known, what, ("mix", word))
+                yield unknown_name_error(word, known, what, ("mix", word))
             elif not 0 <= share <= 1:
                 yield FieldError(share, 'a share such as "50%"', path=("mix", word))
         together = sum(share for _, share in self.mix)

@@ -15,7 +15,13 @@ from splitbrain.scenarios.traffic.spec import COMMANDS, WorkItem
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import role_of
 from splitbrain.sim.units import format_duration, parse_duration, parse_positive_duration
-from splitbrain.sim.validation import FieldError, Fields, parse_each, parse_whole, unknown_name
+from splitbrain.sim.validation import (
+    FieldError,
+    Fields,
+    parse_each,
+    parse_integer,
+    unknown_name_error,
+)
 
 WorkloadTarget = tuple[NodeId | None, str | None]
 MAX_CALLS = 1_000_000
@@ -34,7 +40,7 @@ def operation_class(kinds: Kinds, name: object, node: NodeId | None = None) -> t
     known = {key: one for cls in reversed(classes) for key, one in operations_of(cls).items()}
     if not isinstance(name, str) or name not in known:
         whose = " or ".join(dict.fromkeys(cls.__name__ for cls in classes))
-        error = unknown_name(name, known, f"an operation of {whose}")
+        error = unknown_name_error(name, known, f"an operation of {whose}")
         called = str(name).lower() in COMMANDS and not error.hint
         hint = "this is a client command; put it under traffic" if called else error.hint
         raise FieldError(name, error.allowed, hint=hint)
@@ -83,8 +89,8 @@ def _parse_item(
         raise FieldError(value, _ITEM)
     fields = Fields(value, _KEYS, "a workload entry")
     at_us = fields.require("at", parse_duration, 'a time such as "1s"')
-    every_us = fields.read("every", parse_positive_duration, 0)
-    times = fields.read("times", partial(parse_whole, minimum=1, maximum=MAX_CALLS), 1)
+    every_us = fields.read_optional("every", parse_positive_duration, 0)
+    times = fields.read_optional("times", partial(parse_integer, minimum=1, maximum=MAX_CALLS), 1)
     target: WorkloadTarget | None = fields.require("node", parse_node, "a node or {random: 1}")
     node, role = target or (None, None)
 
@@ -126,7 +132,7 @@ def _parse_node(
     if not isinstance(value, str):
         raise FieldError(value, "a node such as n1, or {random: 1}")
     if nodes is not None and value not in nodes:
-        error = unknown_name(value, nodes, "a node or {random: 1}; the nodes")
+        error = unknown_name_error(value, nodes, "a node or {random: 1}; the nodes")
         hint = "write {random: 1}" if value == "random" else error.hint
         raise FieldError(value, error.allowed, hint=hint)
     return value, None
@@ -149,7 +155,7 @@ def _read_arguments(
             check_nodes(operation, arguments, nodes)
         return arguments
     except FieldError as error:
-        fields.errors.append(error.under("with"))
+        fields.errors.append(error.with_path_prefix("with"))
         return {}
 
 
@@ -202,7 +208,7 @@ CALLS = 1 << 28
 SCRIPTED = 1 << 29
 """Base ranks that order simultaneous events: faults, then workload, then scripted client calls.
 
-See :meth:`splitbrain.sim.engine.Engine.call_first`.
+See :meth:`splitbrain.sim.engine.Engine.call_at_with_priority`.
 """
 
 
@@ -221,7 +227,7 @@ def schedule(cluster: Cluster, workload: Sequence[WorkItem], kinds: Kinds) -> No
         nodes = nodes_handling(kinds, cls) if item.node is None else ()
         for number in range(item.times):
             at_us = item.at_us + number * item.every_us
-            cluster.engine.call_first(at_us, rank, call, (item, cls, number + 1, nodes))
+            cluster.engine.call_at_with_priority(at_us, rank, call, (item, cls, number + 1, nodes))
             rank += 1
 
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO
 
 import msgspec
 
-from splitbrain.sim.cluster.recorder import as_json, write_bytes
+from splitbrain.sim.cluster.recorder import encode_json, write_bytes_atomically
 
 if TYPE_CHECKING:
     from typing import Self
@@ -25,7 +25,7 @@ _DECODER = msgspec.json.Decoder(Row)
 
 def encode_row(row: Row) -> bytes:
     """Encode a row as one JSON line."""
-    return as_json(row) + b"\n"
+    return encode_json(row) + b"\n"
 
 
 def decode_row(line: bytes) -> Row:
@@ -69,7 +69,7 @@ class Rows:
 
     def write(self, lines: Iterable[bytes]) -> None:
         """Atomically replace the file's content with ``lines``."""
-        write_bytes(self.path, b"".join(lines))
+        write_bytes_atomically(self.path, b"".join(lines))
 
     def __enter__(self) -> Self:
         """Open the file for appending."""
@@ -81,7 +81,7 @@ class Rows:
         if self._file is not None:
             self._file.close()
 
-    def add(self, row: Row) -> bytes:
+    def append_row(self, row: Row) -> bytes:
         """Append a row, flush it to the operating system, and return its encoded line."""
         assert self._file is not None
         line = encode_row(row)

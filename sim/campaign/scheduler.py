@@ -83,7 +83,7 @@ class ChunkScheduler:
         """
         return self._keys[self._next]
 
-    def outcomes(self) -> Iterator[Outcome]:
+    def run_and_yield_outcomes(self) -> Iterator[Outcome]:
         """Run the job for every key (such as a seed), and yield the outcomes as they complete."""
         while self._fill_pool():
             try:

@@ -15,8 +15,8 @@ from collections.abc import Container, Iterable, Mapping
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, violation
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, build_violation
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -58,23 +58,25 @@ class AcceptorMonitor:
             promises = hasattr(process, "promised") or hasattr(process, "ballot")
             if promises and getattr(process, "accepted", process) is None:
                 self.servers += 1
-                watch(node, self.after_step)
+                add_after_step_callback(node, self.after_step)
 
     def after_step(self, node: Node) -> None:
         """Check a Paxos acceptor's promised ballot and accepted value once they are on disk."""
         process, event = node.process, node.step_cause
-        field = self._promise_field(process)
+        field = self._promised_ballot_field_name(process)
         ballot, accepted = getattr(process, field, None), process.accepted
         decided = getattr(process, "is_decided", False)
         if ballot is not None:
             self._promisers[node.id] = process
         elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
-            self._check_restart(node, event, field, crashed)
+            self._check_promise_after_restart(node, event, field, crashed)
         node.when_durable(
             lambda: self._check_stored_state(node, event, field, ballot, accepted, decided)
         )
 
-    def _check_restart(self, node: Node, event: int, field: str, crashed: Any) -> None:
+    def _check_promise_after_restart(
+        self, node: Node, event: int, field: str, crashed: Any
+    ) -> None:
         """Report a volatile promise that a crash erased, even if the node had learned the value."""
         recovered = copy(crashed)  # `field` may be a property, so its declaration does not tell
         for name in node.spec.volatile:
@@ -83,14 +85,14 @@ class AcceptorMonitor:
         if self.servers and getattr(recovered, field, None) is None and lost not in (None, ()):
             self._record_violation(node, event, f"went back from ballot {lost} to None")
 
-    def _promise_field(self, process: Any) -> str:
+    def _promised_ballot_field_name(self, process: Any) -> str:
         """Name the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
         promised: Any = getattr(process, "promised", frozenset())
         cls, accepted = type(process), process.accepted
         # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
         if promised and isinstance(accepted, tuple) and accepted[:1] == (promised,):
             self._collects[cls] = False
-        elif _is_collection(promised):
+        elif _is_promise_collection(promised):
             self._collects.setdefault(cls, True)
         return "ballot" if self._collects.get(cls) else "promised"
 
@@ -103,13 +105,13 @@ class AcceptorMonitor:
             ballot = before[0]  # the promise still binds the node
             if self.servers and not decided and node.id not in self.cleared:
                 why = f"{node.id} went back from ballot {ballot} to None"
-                self.cleared[node.id] = violation(why, (node.id,), self.cluster.now, (event,))
+                self.cleared[node.id] = build_violation(why, (node.id,), self.cluster.now, (event,))
         if not _is_acceptor_state(ballot, accepted):
             self.servers = 0  # majorities cannot be counted without this acceptor
         if not self.servers:
             return
         self._last[node.id, field] = (ballot, accepted)
-        if before is not None and _decreased(before[0], ballot) and not decided:
+        if before is not None and _has_decreased(before[0], ballot) and not decided:
             self._record_violation(node, event, f"went back from ballot {before[0]} to {ballot}")
         if accepted is not None and (before is None or accepted is not before[1]):
             self._record_acceptance(node, event, *accepted)
@@ -133,10 +135,10 @@ class AcceptorMonitor:
     def _record_violation(self, node: Node, event: int, what: str) -> None:
         if self.broken is None:
             at = self.cluster.engine.now
-            self.broken = violation(f"{node.id} {what}", (node.id,), at, (event,))
+            self.broken = build_violation(f"{node.id} {what}", (node.id,), at, (event,))
 
 
-def _is_collection(promised: Any) -> bool:
+def _is_promise_collection(promised: Any) -> bool:
     """Distinguish the promises that a proposer has received from a ballot such as (round, node)."""
     if isinstance(promised, tuple) and promised:
         first = promised[0]
@@ -150,7 +152,7 @@ def _is_acceptor_state(ballot: Any, accepted: Any) -> bool:
     )
 
 
-def _decreased(old: Any, new: Any) -> bool:
+def _has_decreased(old: Any, new: Any) -> bool:
     try:
         return bool(new < old)
     except TypeError:  # None stands for no promise
@@ -185,12 +187,12 @@ def agreement(
         learned.setdefault(node, at)
         if value not in proposed:
             why = f"validity: {node} chose {value!r}, which nobody proposed"
-            return violation(why, (node,), at, (event,))
+            return build_violation(why, (node,), at, (event,))
         if first is None:
             first = (at, node, value, event)
         elif first[2] != value:
             why = f"agreement: {first[1]} chose {first[2]!r}, {node} chose {value!r}"
-            return violation(why, (first[1], node), at, (first[3], event))
+            return build_violation(why, (first[1], node), at, (first[3], event))
     for node, cleared in acceptors.cleared.items() if acceptors is not None else ():
         # An acceptor that knows the result may retire.
         if node not in learned or learned[node] > cleared.counterexample.time_us:
@@ -202,7 +204,7 @@ def agreement(
     chosen = acceptors.chosen if acceptors is not None and acceptors.servers else None
     if chosen is not None and first[2] not in chosen and _proposed_value(first[2]) not in chosen:
         why = f"{first[1]} learned {first[2]!r}, but no majority accepted it in one ballot"
-        return violation(why, (first[1],), first[0], (first[3],))
+        return build_violation(why, (first[1],), first[0], (first[3],))
     facts = {"learned_by": len(learned), "proposed": len(proposed), "first_us": first[0]}
     skipped = (_MAJORITY,) if chosen is None else ()
     return Ok("one proposed value was chosen, and no other was learned", facts, skipped=skipped)

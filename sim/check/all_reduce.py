@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from math import fsum, isfinite, isnan
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.sim.check.stats import mean
 from splitbrain.sim.units import format_duration
 
@@ -14,7 +14,7 @@ Record = tuple[int, str, Any, int]
 _FLOAT_ERROR = 1e-9
 
 
-def all_reduce(
+def check_all_reduce_results(
     records: Sequence[Record], lifecycle: Iterable[tuple[int, str, str]], bound_us: int, end_us: int
 ) -> Result:
     """Check every result, and unless ``bound_us`` is 0, that no live rank waits longer for one."""
@@ -25,19 +25,21 @@ def all_reduce(
             inputs.setdefault(seen.collective, {})[node] = seen
         elif type(seen).__name__ == "Reduced":
             results += 1
-            if error := _result_error(node, seen.values, inputs.get(seen.collective, {})):
+            if error := _describe_wrong_result(node, seen.values, inputs.get(seen.collective, {})):
                 why = f"{node} left collective {seen.collective} {error}"
-                return violation(why, (node,), at_us, (event,))
+                return build_violation(why, (node,), at_us, (event,))
     if bound_us and (hung := _find_hung_rank(records, lifecycle, bound_us, end_us)):
         nodes = tuple(sorted({node for _, node, _, _ in hung}))
         why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
-        return violation(why, nodes, hung[0][0] + bound_us, (hung[0][3],))
+        return build_violation(why, nodes, hung[0][0] + bound_us, (hung[0][3],))
     if not results:
         return Unknown("no collective completed, so there is no result to check")
     return Ok(f"all {results:,} results are the sum of their inputs", {"results": results})
 
 
-def _result_error(node: str, values: tuple[float, ...], inputs: dict[str, Any]) -> str | None:
+def _describe_wrong_result(
+    node: str, values: tuple[float, ...], inputs: dict[str, Any]
+) -> str | None:
     ranks = sorted(inputs[node].ranks) if node in inputs else [node]
     if absent := [rank for rank in ranks if rank not in inputs]:
         return f"before {', '.join(absent)} contributed"
@@ -88,7 +90,7 @@ def _find_hung_rank(
     ]
 
 
-def collective_times(records: Iterable[Record]) -> dict[str, Any]:
+def mean_time_in_collectives(records: Iterable[Record]) -> dict[str, Any]:
     """Measure each rank's mean time in the collectives that it completed."""
     waits: dict[str, list[int]] = {}
     for (entered_us, node, _, _), left_us in _contributions_with_result_times(records):

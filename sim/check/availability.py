@@ -124,10 +124,10 @@ def client_operations(
     for at, node, what in lifecycle:
         if what in ("crash", "leave"):
             crashes.setdefault(node, []).append(at)
-    return [_client_operation(record, crashes.get(record.node, ())) for record in records]
+    return [_to_client_operation(record, crashes.get(record.node, ())) for record in records]
 
 
-def _client_operation(record: _Record, crashes: Sequence[int]) -> ClientOperation:
+def _to_client_operation(record: _Record, crashes: Sequence[int]) -> ClientOperation:
     name = type(record.call).__name__.lower()
     outcome, invoked = record.outcome, record.invoked_us
     if outcome is None:
@@ -137,7 +137,7 @@ def _client_operation(record: _Record, crashes: Sequence[int]) -> ClientOperatio
     return ClientOperation(record.node, name, invoked, record.completed_us, outcome.kind, reason)
 
 
-def summary(operations: Sequence[ClientOperation]) -> dict[str, Any]:
+def summarize_operations(operations: Sequence[ClientOperation]) -> dict[str, Any]:
     """Return outcome counts, failure reasons and latencies (µs), overall and by operation type."""
     kinds: dict[str, list[ClientOperation]] = {}
     for one in operations:
@@ -154,10 +154,10 @@ def _outcome_metrics(operations: Sequence[ClientOperation]) -> dict[str, Any]:
         if one.kind in reasons:
             of_kind = reasons[one.kind]
             of_kind[one.reason] = of_kind.get(one.reason, 0) + 1
-    return {**counts, "latency_us": latency(operations), "reasons": reasons}
+    return {**counts, "latency_us": latency_percentiles(operations), "reasons": reasons}
 
 
-def latency(operations: Iterable[ClientOperation]) -> dict[str, float | None]:
+def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, float | None]:
     """Return p50, p90, p99, p99.9 (``p999``) and maximum latency of successful operations, in µs.
 
     A percentile is None if there are too few samples to distinguish it from the maximum.
@@ -176,14 +176,14 @@ def latency(operations: Iterable[ClientOperation]) -> dict[str, float | None]:
 # -- gaps ---------------------------------------------------------------------------------------
 
 
-def unavailable(
+def find_outages(
     operations: Sequence[ClientOperation], end_us: int, threshold_us: int | None = None
 ) -> Unavailability:
     """Find the periods in which operations were pending but none succeeded for too long.
 
     Without ``threshold_us``, the limit is derived from this run's latencies.
     """
-    every = gaps(operations, end_us)
+    every = gaps_between_successes(operations, end_us)
     threshold = _outage_threshold_us(operations) if threshold_us is None else threshold_us
     last_call = max((one.invoked_us for one in operations), default=0)
     windows = tuple(g for g in every if g.length_us > threshold and g.from_us <= last_call)
@@ -207,7 +207,7 @@ def _outage_threshold_us(operations: Sequence[ClientOperation]) -> int:
     return round(OUTAGE_LATENCY_FACTOR * max(medians, default=0.0))
 
 
-def gaps(operations: Sequence[ClientOperation], end_us: int) -> list[Gap]:
+def gaps_between_successes(operations: Sequence[ClientOperation], end_us: int) -> list[Gap]:
     """Return all gaps between successful operations in time order; the run ends at ``end_us``."""
     if not operations:
         return []

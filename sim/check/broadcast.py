@@ -15,8 +15,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations, pairwise
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.gossip import eventual_delivery
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, violation
+from splitbrain.sim.check.gossip import check_eventual_delivery
+from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, build_violation
 from splitbrain.sim.check.suspicion_timeline import Span
 
 ObservationRecord = tuple[int, str, object, int]
@@ -45,10 +45,10 @@ class Step(NamedTuple):
 
     def to_violation(self, why: str) -> Violated:
         """Return a violation located at this send or delivery."""
-        return violation(f"{self.node} {why}", (self.node,), self.at_us, (self.event,))
+        return build_violation(f"{self.node} {why}", (self.node,), self.at_us, (self.event,))
 
 
-def extract_steps(observations: Iterable[ObservationRecord]) -> list[Step]:
+def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> list[Step]:
     """Extract the broadcast sends and deliveries from a run's observations, in order."""
     found = []
     for at, node, observation, event in observations:
@@ -64,7 +64,7 @@ def extract_steps(observations: Iterable[ObservationRecord]) -> list[Step]:
 _NO_DELIVERIES = Unknown("no node delivered anything, so there is nothing to check")
 
 
-def integrity(steps: Sequence[Step]) -> Result:
+def check_integrity(steps: Sequence[Step]) -> Result:
     """Check that every delivered message was sent, and that no node delivers it twice."""
     sent, delivered = set(), set()
     for step in steps:
@@ -86,7 +86,7 @@ def integrity(steps: Sequence[Step]) -> Result:
     )
 
 
-def all_deliver(
+def check_all_correct_deliver(
     steps: Sequence[Step],
     nodes: Sequence[str],
     downs: Mapping[str, Sequence[Span]],
@@ -117,12 +117,12 @@ def all_deliver(
         if message not in required:
             continue
         start_us = min(max(sent_at.get(message, 0), stable_us), end_us)
-        result = eventual_delivery(
+        result = check_eventual_delivery(
             times, nodes, start_us=start_us, bound_us=bound_us, end_us=end_us, downs=downs
         )
         if isinstance(result, Violated):
             at = result.counterexample
-            return violation(f"{message}: {at.explanation}", at.nodes, at.time_us)
+            return build_violation(f"{message}: {at.explanation}", at.nodes, at.time_us)
         if isinstance(result, Unknown):
             unknown = Unknown(f"{message}: {result.why}")
     if unknown is not None:
@@ -132,12 +132,12 @@ def all_deliver(
     return Ok(f"all correct nodes delivered {len(required)} messages", {"messages": len(required)})
 
 
-def fifo_order(steps: Sequence[Step]) -> Result:
+def check_fifo_order(steps: Sequence[Step]) -> Result:
     """Check that each message is delivered after all earlier messages from the same sender."""
     return _check_delivery_order(steps, causal=False)
 
 
-def causal_order(steps: Sequence[Step]) -> Result:
+def check_causal_order(steps: Sequence[Step]) -> Result:
     """Check that each message is delivered after all messages that causally precede it.
 
     These are, transitively, the messages that its sender had sent or delivered before it.
@@ -186,7 +186,7 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
     )
 
 
-def total_order(steps: Sequence[Step]) -> Result:
+def check_total_order(steps: Sequence[Step]) -> Result:
     """Check that any two nodes deliver any two messages in the same order."""
     orders: dict[str, dict[Message, Step]] = {}
     for step in steps:

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 
 ObservationRecord = tuple[int, str, Any, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
@@ -48,7 +48,7 @@ class CausalEvent:
         return f"event {self.seen.event} of {self.node}"
 
 
-def causal_events(
+def events_with_predecessors(
     observations: Iterable[ObservationRecord],
 ) -> Iterator[tuple[CausalEvent, tuple[CausalEvent, ...]]]:
     """Yield each event with its immediate causal predecessors, in emission order.
@@ -71,16 +71,16 @@ def causal_events(
             known[node, seen.event] = last[node] = now
 
 
-def clock_condition(observations: Iterable[ObservationRecord]) -> Result:
+def check_clock_condition(observations: Iterable[ObservationRecord]) -> Result:
     """Check the logical clocks of every event against the happened-before relation."""
     events = messages = clocked = 0
-    for now, before in causal_events(observations):
+    for now, before in events_with_predecessors(observations):
         events += 1
         clocked += any(getattr(now.seen, name, None) is not None for name in _CLOCKS)
         messages += any(one.node != now.node for one in before)
-        if why := next(_clock_errors(now, before), None):
+        if why := next(_describe_clock_violations(now, before), None):
             nodes = tuple(dict.fromkeys(one.node for one in (*before, now)))
-            return violation(why, nodes, now.at_us, (one.id for one in (*before, now)))
+            return build_violation(why, nodes, now.at_us, (one.id for one in (*before, now)))
     if not messages:
         return Unknown("no node received a message from another, so no clocks were compared")
     if clocked < events:
@@ -96,7 +96,7 @@ def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
     nodes that are concurrent. ``ahead_us`` is the furthest that a hybrid clock ran ahead of its
     node's physical clock.
     """
-    events = [now for now, _ in causal_events(observations)]
+    events = [now for now, _ in events_with_predecessors(observations)]
     apart = [(a, b) for a, b in combinations(events, 2) if a.node != b.node]
     # a was emitted first, so b cannot precede it
     concurrent = sum(not b.causally_follows(a) for a, b in apart)
@@ -112,7 +112,7 @@ def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
     }
 
 
-def _clock_errors(now: CausalEvent, before: tuple[CausalEvent, ...]) -> Iterator[str]:
+def _describe_clock_violations(now: CausalEvent, before: tuple[CausalEvent, ...]) -> Iterator[str]:
     """Yield a message for each clock of an event that contradicts its causal predecessors."""
     lamport, vector = getattr(now.seen, "lamport", None), getattr(now.seen, "vector", None)
     for one in before if lamport is not None else ():

@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Literal, get_args
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, build_violation
 from splitbrain.sim.units import format_duration
 
 ObservationRecord = tuple[int, str, object, int]
@@ -95,7 +95,7 @@ def parse_vote(value: object) -> bool | None:
     return bool(word) if word in (0, 1) else None
 
 
-def transactions(
+def collect_transactions(
     observations: Iterable[ObservationRecord], byzantine: Container[str] = ()
 ) -> dict[Any, Transaction]:
     """Collect a run's transactions from its observations, in the order they began.
@@ -126,7 +126,7 @@ def transactions(
     return found
 
 
-def atomic_commit(
+def check_commit_properties(
     found: Mapping[Any, Transaction],
     *,
     end_us: int,
@@ -174,7 +174,7 @@ def atomic_commit(
             return termination
     decided = [one for one in found.values() if one.decided]
     if not decided:
-        began = f"{_format_count(found)} began, and none was ever decided"
+        began = f"{_format_transaction_count(found)} began, and none was ever decided"
         return Unknown(began if found else "no transaction began")
     committed = sum(one.outcome is True for one in decided)
     facts: dict[str, object] = {
@@ -188,16 +188,20 @@ def atomic_commit(
             return termination
         facts |= termination.facts()
     was_or_were = "was" if len(decided) == 1 else "were"
-    return Ok(f"{_format_count(decided)} {was_or_were} decided with no disagreement", facts)
+    return Ok(
+        f"{_format_transaction_count(decided)} {was_or_were} decided with no disagreement", facts
+    )
 
 
-def _format_count(some: Sized) -> str:
+def _format_transaction_count(some: Sized) -> str:
     """Format a count, such as ``3 transactions``."""
     return f"{len(some)} transaction{'s' * (len(some) != 1)}"
 
 
-def _violated(one: Transaction, at: int, nodes: tuple[str, ...], events: Any, why: str) -> Violated:
-    return violation(f"{why} (transaction {format_tx_id(one.tx)})", nodes, at, events)
+def _build_violation(
+    one: Transaction, at: int, nodes: tuple[str, ...], events: Any, why: str
+) -> Violated:
+    return build_violation(f"{why} (transaction {format_tx_id(one.tx)})", nodes, at, events)
 
 
 def _decision_name(commit: bool) -> str:
@@ -214,7 +218,7 @@ def _check_ac1_agreement(one: Transaction) -> Violated | None:
                 f"at {format_duration(first[0])}, "
                 f"{node} decided {_decision_name(commit)} at {format_duration(at)}"
             )
-            return _violated(one, at, (first[1], node), (first[3], event), why)
+            return _build_violation(one, at, (first[1], node), (first[3], event), why)
     return None
 
 
@@ -226,7 +230,7 @@ def _check_ac2_irrevocability(one: Transaction) -> Violated | None:
             why = (
                 f"AC2: {node} decided {_decision_name(before[0])} and then {_decision_name(commit)}"
             )
-            return _violated(one, at, (node,), (before[1], event), why)
+            return _build_violation(one, at, (node,), (before[1], event), why)
     return None
 
 
@@ -235,7 +239,7 @@ def _check_ac3_commit_validity(one: Transaction) -> Violated | None:
         without = [p for p in one.participants if one.yes.get(p, at + 1) > at]
         if commit and without:
             why = f"AC3: {node} decided commit, but {', '.join(without)} had not voted yes"
-            return _violated(one, at, (node, *without), (event,), why)
+            return _build_violation(one, at, (node, *without), (event,), why)
     return None
 
 
@@ -248,7 +252,7 @@ def _check_ac4_non_triviality(one: Transaction) -> Violated | None:
         arrived = all(one.counted.get(p, at + 1) <= at for p in one.participants)
         if not commit and arrived and not one.no:
             why = f"AC4: {node} decided abort, although all had voted yes and nothing had failed"
-            return _violated(one, at, (node,), (event,), why)
+            return _build_violation(one, at, (node,), (event,), why)
     return None
 
 
@@ -256,14 +260,14 @@ def _check_ac4_non_triviality(one: Transaction) -> Violated | None:
 class _Survivors:
     """Determines which nodes must still decide a transaction when other nodes have crashed.
 
-    The fields have the same meaning as the arguments of `atomic_commit`.
+    The fields have the same meaning as the arguments of `check_commit_properties`.
     """
 
     down: tuple[str, ...]
     may_block: MayBlock
     never_crashed: Container[str]
 
-    def required_to_decide(self, one: Transaction) -> list[str]:
+    def nodes_required_to_decide(self, one: Transaction) -> list[str]:
         nodes = dict.fromkeys((*one.yes, one.coordinator))
         return [node for node in nodes if node not in self.down]
 
@@ -305,13 +309,13 @@ def _check_ac5_termination(
         start = max(one.began_us, stable_us)
         if start + bound_us > end_us or survivors.is_allowed_to_block(one):
             continue
-        for node in survivors.required_to_decide(one):
+        for node in survivors.nodes_required_to_decide(one):
             at = one.durably_decided_us(node)
             if at is not None and at <= start + bound_us:
                 checked, slowest = checked + 1, max(slowest, at - start)
             elif not survivors.may_have_forgotten(one, node):
                 why = f"AC5: {node} had not decided {format_duration(bound_us)} after the failures"
-                return _violated(one, start + bound_us, (node,), (), why)
+                return _build_violation(one, start + bound_us, (node,), (), why)
     if not checked:
         return Unknown(
             "AC5: the run ended before any transaction's decision deadline, so termination "

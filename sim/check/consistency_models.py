@@ -147,12 +147,12 @@ MODELS: Mapping[str, Consistency] = {
 """The consistency models by name, each before the weaker models that it implies."""
 
 
-def models_of(kind: Kind) -> tuple[str, ...]:
+def models_for_history_kind(kind: Kind) -> tuple[str, ...]:
     """Return the consistency models that apply to this kind of history, strongest first."""
     return tuple(name for name, model in MODELS.items() if kind in model.of)
 
 
-def weaker(name: str) -> Iterator[str]:
+def weaker_models(name: str) -> Iterator[str]:
     """Iterate over the consistency models weaker than ``name``, directly implied ones first."""
     found = [*MODELS[name].implies]
     for one in found:
@@ -160,12 +160,12 @@ def weaker(name: str) -> Iterator[str]:
     return iter(found)
 
 
-def stronger(name: str) -> Iterator[str]:
+def stronger_models(name: str) -> Iterator[str]:
     """Iterate over the consistency models that imply ``name``, in registry order."""
-    return (one for one in MODELS if name in weaker(one))
+    return (one for one in MODELS if name in weaker_models(one))
 
 
-def strongest(names: Iterable[str]) -> tuple[str, ...]:
+def strongest_models(names: Iterable[str]) -> tuple[str, ...]:
     """Return the models in ``names`` that no other model in ``names`` implies."""
     given: Container[str] = (kept := tuple(names))
-    return tuple(name for name in kept if not any(one in given for one in stronger(name)))
+    return tuple(name for name in kept if not any(one in given for one in stronger_models(name)))

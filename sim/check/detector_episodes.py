@@ -9,7 +9,12 @@ from bisect import bisect_right
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Stretch, count_before
+from splitbrain.sim.check.suspicion_timeline import (
+    Change,
+    PairRecord,
+    Stretch,
+    count_changes_before,
+)
 
 Piece: TypeAlias = tuple[int, int, int]  # (suspected_us, length_us, mistakes)
 
@@ -40,13 +45,13 @@ class Observations:
     pieces: tuple[Piece, ...]
 
 
-def measure(record: PairRecord) -> Observations:
+def extract_qos_samples(record: PairRecord) -> Observations:
     """Extract the raw QoS samples from one monitor-target timeline."""
-    changes = record.changes()
+    changes = record.suspicion_changes()
     tally = _Tally()
     for stretch in record.both_up_intervals():
         _tally_interval(tally, record, stretch, changes)
-    detected, undetected, missed = _detections(record, changes)
+    detected, undetected, missed = _measure_detection_times(record, changes)
     return Observations(
         observed_us=sum(length for _, length, _ in tally.pieces),
         suspected_us=sum(suspected for suspected, _, _ in tally.pieces),
@@ -66,15 +71,18 @@ def measure(record: PairRecord) -> Observations:
 def _tally_interval(
     tally: _Tally, record: PairRecord, stretch: Stretch, changes: list[Change]
 ) -> None:
-    low, high = count_before(changes, stretch.start_us), count_before(changes, stretch.end_us)
+    low, high = (
+        count_changes_before(changes, stretch.start_us),
+        count_changes_before(changes, stretch.end_us),
+    )
     suspected = changes[low - 1].suspected if low else record.initially_suspected
-    tally.begin(stretch, suspected)
+    tally.begin_interval(stretch, suspected)
     for change in changes[low:high]:
         if change.suspected:
-            tally.suspect(change.time_us)
+            tally.record_suspicion(change.time_us)
         else:
-            tally.trust(change.time_us)
-    tally.end(stretch.end_us)
+            tally.record_trust(change.time_us)
+    tally.end_interval(stretch.end_us)
 
 
 class _Tally:
@@ -91,14 +99,14 @@ class _Tally:
         self.pieces: list[Piece] = []
         self.open_mistakes = 0
 
-    def begin(self, stretch: Stretch, suspected: bool) -> None:
+    def begin_interval(self, stretch: Stretch, suspected: bool) -> None:
         self.after = stretch.after
         self.piece_start, self.piece_suspected, self.piece_mistakes = stretch.start_us, 0, 0
         self.suspected_since = stretch.start_us if suspected else None
         self.last_s: int | None = None
         self.last_t: int | None = None
 
-    def suspect(self, time_us: int) -> None:
+    def record_suspicion(self, time_us: int) -> None:
         if self.last_s is not None:
             self.t_mr.append(time_us - self.last_s)
         if self.last_t is not None:
@@ -107,7 +115,7 @@ class _Tally:
         self.piece_mistakes = 1
         self.last_s = self.suspected_since = time_us
 
-    def trust(self, time_us: int) -> None:
+    def record_trust(self, time_us: int) -> None:
         assert self.suspected_since is not None, "a change to trusted follows a suspicion"
         lasted = time_us - self.suspected_since
         if self.last_s is not None:
@@ -117,7 +125,7 @@ class _Tally:
         self.piece_suspected += lasted
         self.suspected_since, self.last_t = None, time_us
 
-    def end(self, time_us: int) -> None:
+    def end_interval(self, time_us: int) -> None:
         if self.suspected_since is not None:
             self.piece_suspected += time_us - self.suspected_since
             self.open_mistakes += self.last_s is not None
@@ -130,7 +138,9 @@ class _Tally:
         self.piece_start, self.piece_suspected, self.piece_mistakes = time_us, 0, 0
 
 
-def _detections(record: PairRecord, changes: list[Change]) -> tuple[list[int], list[int], int]:
+def _measure_detection_times(
+    record: PairRecord, changes: list[Change]
+) -> tuple[list[int], list[int], int]:
     """Measure how long the monitor took to detect each crash of the monitored node.
 
     Return three values: the detection times, how long each undetected crash was observed, and the
@@ -138,10 +148,10 @@ def _detections(record: PairRecord, changes: list[Change]) -> tuple[list[int], l
     """
     detected, undetected, missed = [], [], 0
     for crash, recovery in record.target_downtimes():
-        until = min(recovery, record.end_us, _monitor_up_until(record, crash))
+        until = min(recovery, record.end_us, _next_monitor_crash_us(record, crash))
         if not record.start_us <= crash < until:
             continue
-        at = count_before(changes, until)
+        at = count_changes_before(changes, until)
         if not (changes[at - 1].suspected if at else record.initially_suspected):
             undetected.append(until - crash)
             missed += until == recovery
@@ -151,7 +161,7 @@ def _detections(record: PairRecord, changes: list[Change]) -> tuple[list[int], l
     return detected, undetected, missed
 
 
-def _monitor_up_until(record: PairRecord, time_us: int) -> int:
+def _next_monitor_crash_us(record: PairRecord, time_us: int) -> int:
     """Return the time of the monitor's next crash after ``time_us``.
 
     If the monitor is already down then, return ``time_us``.

@@ -19,7 +19,14 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated, combine
+from splitbrain.sim.check.result import (
+    Counterexample,
+    Ok,
+    Result,
+    Unknown,
+    Violated,
+    combine_results,
+)
 from splitbrain.sim.check.suspicion_timeline import Change, PairRecord
 from splitbrain.sim.units import format_duration as shown
 
@@ -56,7 +63,7 @@ _PairResult: TypeAlias = _Pending | _PairHeld | _PairViolation
 _PairChecker: TypeAlias = Callable[[PairRecord], _PairResult | None]
 
 
-def strong_completeness(
+def check_strong_completeness(
     records: Sequence[PairRecord], bound_us: int, stable_from_us: int | None = None
 ) -> Result:
     """Check that every correct process eventually suspects every crashed one permanently.
@@ -65,45 +72,48 @@ def strong_completeness(
     ``stable_from_us``. Returns Unknown if no process crashed.
     """
     return _check_every_pair(
-        "strong completeness", records, _completeness_check(bound_us, stable_from_us), _CRASH
+        "strong completeness", records, _make_completeness_check(bound_us, stable_from_us), _CRASH
     )
 
 
-def weak_completeness(
+def check_weak_completeness(
     records: Sequence[PairRecord], bound_us: int, stable_from_us: int | None = None
 ) -> Result:
     """Check that every crashed process is eventually suspected permanently by some correct one.
 
-    The deadline is as in :func:`strong_completeness`.
+    The deadline is as in :func:`check_strong_completeness`.
     """
-    check_pair = _completeness_check(bound_us, stable_from_us)
-    targets = [_combine_any(answers) for answers in _results_by_target(records, check_pair)]
-    return _verdict("weak completeness", targets, _CRASH, "target")
+    check_pair = _make_completeness_check(bound_us, stable_from_us)
+    targets = [
+        _combine_requiring_any(answers) for answers in _results_by_target(records, check_pair)
+    ]
+    return _verdict_from_pair_results("weak completeness", targets, _CRASH, "target")
 
 
-def strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
+def check_strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
     """Check that no process is suspected before it crashes.
 
     With crash recovery, this means that a monitor must not suspect a target while both are up.
     Suspicions are tolerated for ``bound_us`` after either node recovers, but not after the start of
     the run.
     """
-    return _check_every_pair("strong accuracy", records, _accuracy_check(bound_us), _BOTH_UP)
+    return _check_every_pair("strong accuracy", records, _make_accuracy_check(bound_us), _BOTH_UP)
 
 
-def weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
+def check_weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
     """Check that some correct process is never suspected, by anyone.
 
-    As in ``strong_accuracy``, suspicions are tolerated for ``bound_us`` after a recovery.
+    As in ``check_strong_accuracy``, suspicions are tolerated for ``bound_us`` after a recovery.
     """
-    correct = [r for r in records if r.crashed_for_good_us() is None]
+    correct = [r for r in records if r.permanent_crash_us() is None]
     targets = [
-        _combine_all(answers) for answers in _results_by_target(correct, _accuracy_check(bound_us))
+        _combine_requiring_all(answers)
+        for answers in _results_by_target(correct, _make_accuracy_check(bound_us))
     ]
     return _weak_accuracy_verdict("weak accuracy", targets)
 
 
-def eventual_strong_accuracy(
+def check_eventual_strong_accuracy(
     records: Sequence[PairRecord], stable_from_us: int, bound_us: int
 ) -> Result:
     """Check that eventually no correct process is suspected by a correct one.
@@ -112,54 +122,70 @@ def eventual_strong_accuracy(
     global stabilisation time) and the last recovery of either node. From then on the monitor must
     trust the target. Returns Unknown if the run does not continue past the deadline.
     """
-    check_pair = _eventual_accuracy_check(stable_from_us, bound_us)
+    check_pair = _make_eventual_accuracy_check(stable_from_us, bound_us)
     return _check_every_pair("eventual strong accuracy", records, check_pair, _CORRECT_PAIR)
 
 
-def eventual_weak_accuracy(
+def check_eventual_weak_accuracy(
     records: Sequence[PairRecord], stable_from_us: int, bound_us: int
 ) -> Result:
     """Check that eventually some correct process is suspected by no correct one.
 
-    The deadline for "eventually" is the same as in ``eventual_strong_accuracy``.
+    The deadline for "eventually" is the same as in ``check_eventual_strong_accuracy``.
     """
-    check_pair = _eventual_accuracy_check(stable_from_us, bound_us)
-    targets = [_combine_all(answers) for answers in _results_by_target(records, check_pair)]
+    check_pair = _make_eventual_accuracy_check(stable_from_us, bound_us)
+    targets = [
+        _combine_requiring_all(answers) for answers in _results_by_target(records, check_pair)
+    ]
     return _weak_accuracy_verdict("eventual weak accuracy", targets)
 
 
-def perfect(records: Sequence[PairRecord], bound_us: int) -> Result:
+def check_perfect_detector(records: Sequence[PairRecord], bound_us: int) -> Result:
     """Check for a perfect failure detector (class P): strong completeness and strong accuracy."""
-    return combine([strong_completeness(records, bound_us), strong_accuracy(records, bound_us)])
+    return combine_results(
+        [check_strong_completeness(records, bound_us), check_strong_accuracy(records, bound_us)]
+    )
 
 
-def strong(records: Sequence[PairRecord], bound_us: int) -> Result:
+def check_strong_detector(records: Sequence[PairRecord], bound_us: int) -> Result:
     """Check for a strong failure detector (class S): strong completeness and weak accuracy."""
-    return combine([strong_completeness(records, bound_us), weak_accuracy(records, bound_us)])
+    return combine_results(
+        [check_strong_completeness(records, bound_us), check_weak_accuracy(records, bound_us)]
+    )
 
 
-def eventually_perfect(records: Sequence[PairRecord], stable_from_us: int, bound_us: int) -> Result:
+def check_eventually_perfect(
+    records: Sequence[PairRecord], stable_from_us: int, bound_us: int
+) -> Result:
     """Check that the failure detector is eventually perfect (class ◇P).
 
     After ``stable_from_us + bound_us``, it must suspect all crashed processes and no others.
 
     Returns Unknown if no process crashed, because completeness was not exercised. Use
-    :func:`eventual_strong_accuracy` to check accuracy alone.
+    :func:`check_eventual_strong_accuracy` to check accuracy alone.
     """
-    complete = strong_completeness(records, bound_us, stable_from_us)
-    return combine([complete, eventual_strong_accuracy(records, stable_from_us, bound_us)])
+    complete = check_strong_completeness(records, bound_us, stable_from_us)
+    return combine_results(
+        [complete, check_eventual_strong_accuracy(records, stable_from_us, bound_us)]
+    )
 
 
-def eventually_strong(records: Sequence[PairRecord], stable_from_us: int, bound_us: int) -> Result:
+def check_eventually_strong(
+    records: Sequence[PairRecord], stable_from_us: int, bound_us: int
+) -> Result:
     """Check that the failure detector is eventually strong (class ◇S).
 
     This requires strong completeness and eventual weak accuracy.
     """
-    complete = strong_completeness(records, bound_us, stable_from_us)
-    return combine([complete, eventual_weak_accuracy(records, stable_from_us, bound_us)])
+    complete = check_strong_completeness(records, bound_us, stable_from_us)
+    return combine_results(
+        [complete, check_eventual_weak_accuracy(records, stable_from_us, bound_us)]
+    )
 
 
-def eventually_weak(records: Sequence[PairRecord], stable_from_us: int, bound_us: int) -> Result:
+def check_eventually_weak(
+    records: Sequence[PairRecord], stable_from_us: int, bound_us: int
+) -> Result:
     """Check that the failure detector is eventually weak (class ◇W).
 
     This requires weak completeness and eventual weak accuracy. ◇W is the weakest class that can
@@ -167,23 +193,25 @@ def eventually_weak(records: Sequence[PairRecord], stable_from_us: int, bound_us
 
     Chandra, Hadzilacos, Toueg, JACM 43(4), 1996.
     """
-    complete = weak_completeness(records, bound_us, stable_from_us)
-    return combine([complete, eventual_weak_accuracy(records, stable_from_us, bound_us)])
+    complete = check_weak_completeness(records, bound_us, stable_from_us)
+    return combine_results(
+        [complete, check_eventual_weak_accuracy(records, stable_from_us, bound_us)]
+    )
 
 
 # --- checks of one monitor-target pair --------------------------------------------------------
 
 
-def _completeness_check(bound_us: int, stable_from_us: int | None) -> _PairChecker:
-    _check_bound(bound_us)
+def _make_completeness_check(bound_us: int, stable_from_us: int | None) -> _PairChecker:
+    _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
-        crash = record.crashed_for_good_us()
+        crash = record.permanent_crash_us()
         if crash is None or not record.monitor_is_correct():
             return None
         stable = crash if stable_from_us is None else stable_from_us
-        due = _deadline(record, max(crash, stable), bound_us)
-        return _check_output_until_end(
+        due = _convergence_deadline_us(record, max(crash, stable), bound_us)
+        return _check_suspicion_until_end(
             record,
             True,
             due,
@@ -193,21 +221,23 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _PairCheck
     return check_pair
 
 
-def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker:
-    _check_bound(bound_us)
+def _make_eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker:
+    _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
-        if record.crashed_for_good_us() is not None or not record.monitor_is_correct():
+        if record.permanent_crash_us() is not None or not record.monitor_is_correct():
             return None
-        due = _deadline(record, stable_from_us, bound_us)
+        due = _convergence_deadline_us(record, stable_from_us, bound_us)
         if due == record.end_us:  # one moment proves nothing
             return _Pending(record, due)
-        return _check_output_until_end(record, False, due, f"is up, {record.monitor} must trust it")
+        return _check_suspicion_until_end(
+            record, False, due, f"is up, {record.monitor} must trust it"
+        )
 
     return check_pair
 
 
-def _check_output_until_end(
+def _check_suspicion_until_end(
     record: PairRecord, suspected: bool, due_us: int, name: str
 ) -> _PairResult:
     """Check that a monitor's view of its target is right from ``due_us`` to the end of the run.
@@ -216,7 +246,7 @@ def _check_output_until_end(
     """
     if due_us > record.end_us:
         return _Pending(record, due_us)
-    wrong = record.first_time_of_output(not suspected, due_us, record.end_us)
+    wrong = record.find_first_suspicion_state(not suspected, due_us, record.end_us)
     if wrong is None:
         return _PairHeld(record, record.end_us - due_us)
     outcome = "still did not" if wrong.time_us == due_us else "no longer did"
@@ -226,8 +256,8 @@ def _check_output_until_end(
     return _PairViolation(record, wrong, what)
 
 
-def _accuracy_check(bound_us: int) -> _PairChecker:
-    _check_bound(bound_us)
+def _make_accuracy_check(bound_us: int) -> _PairChecker:
+    _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
         watched, downs = 0, record.all_downtimes()
@@ -238,7 +268,7 @@ def _accuracy_check(bound_us: int) -> _PairChecker:
             last = end - 1 if goes_down else end
             if from_us > last:
                 continue
-            wrong = record.first_time_of_output(True, from_us, last)
+            wrong = record.find_first_suspicion_state(True, from_us, last)
             if wrong is not None:
                 what = (
                     f"{record.monitor} suspected {record.target} at {shown(wrong.time_us)} while "
@@ -251,13 +281,13 @@ def _accuracy_check(bound_us: int) -> _PairChecker:
     return check_pair
 
 
-def _deadline(record: PairRecord, from_us: int, bound_us: int) -> int:
+def _convergence_deadline_us(record: PairRecord, from_us: int, bound_us: int) -> int:
     recovery = record.last_recovery_us()
     since = from_us if recovery is None else max(from_us, recovery)
     return max(since + bound_us, record.start_us)
 
 
-def _check_bound(bound_us: int) -> None:
+def _require_nonnegative_bound(bound_us: int) -> None:
     if bound_us < 0:
         raise ValueError(f"bound_us must be at least 0 µs, got {bound_us}")
 
@@ -273,7 +303,7 @@ def _check_every_pair(
     name: str, records: Iterable[PairRecord], check_pair: _PairChecker, missing: str
 ) -> Result:
     answers = [answer for answer in map(check_pair, records) if answer is not None]
-    return _verdict(name, answers, missing, "pair")
+    return _verdict_from_pair_results(name, answers, missing, "pair")
 
 
 def _results_by_target(
@@ -287,47 +317,49 @@ def _results_by_target(
     return list(targets.values())
 
 
-def _combine_any(answers: Sequence[_PairResult]) -> _PairResult:
+def _combine_requiring_any(answers: Sequence[_PairResult]) -> _PairResult:
     """Combine the results of monitor-target pairs when only one pair must satisfy the property.
 
     Prefer a pair that satisfied it, then an inconclusive pair, then the latest violation.
     """
-    return max(answers, key=lambda a: (_severity_rank(a), _result_time(a)))
+    return max(answers, key=lambda a: (_severity_rank(a), _time_sort_key(a)))
 
 
-def _combine_all(answers: Sequence[_PairResult]) -> _PairResult:
+def _combine_requiring_all(answers: Sequence[_PairResult]) -> _PairResult:
     """Combine the results of monitor-target pairs when every pair must satisfy the property.
 
     Prefer the first violation, then an inconclusive pair, then the pair observed for the shortest
     time.
     """
-    return min(answers, key=lambda a: (_severity_rank(a), _result_time(a)))
+    return min(answers, key=lambda a: (_severity_rank(a), _time_sort_key(a)))
 
 
 def _severity_rank(answer: _PairResult) -> int:
     return 0 if isinstance(answer, _PairViolation) else 1 if isinstance(answer, _Pending) else 2
 
 
-def _result_time(answer: _PairResult) -> int:
+def _time_sort_key(answer: _PairResult) -> int:
     if isinstance(answer, _PairHeld):
         return answer.watched_us
     return answer.change.time_us if isinstance(answer, _PairViolation) else -answer.due_us
 
 
-def _verdict(name: str, answers: Sequence[_PairResult], missing: str, unit: str) -> Result:
+def _verdict_from_pair_results(
+    name: str, answers: Sequence[_PairResult], missing: str, unit: str
+) -> Result:
     """Return the verdict for a failure-detector property that must hold in every case checked.
 
     ``answers`` has one result per monitor-target pair, or one per monitored node.
     """
     if not answers:
         return Unknown(f"{name}: {missing}")
-    worst = _combine_all(answers)
+    worst = _combine_requiring_all(answers)
     if isinstance(worst, _PairViolation):
-        return _violated(name, worst)
+        return _build_violation(name, worst)
     pending = [answer for answer in answers if isinstance(answer, _Pending)]
     if pending:
         return _run_too_short_verdict(name, pending, len(answers), unit)
-    watched = min(_result_time(answer) for answer in answers)
+    watched = min(_time_sort_key(answer) for answer in answers)
     facts = {f"{unit}s": len(answers), "shortest_watch_us": watched}
     return Ok(f"{name} held for all {len(answers)} {unit}s", facts)
 
@@ -339,9 +371,9 @@ def _weak_accuracy_verdict(name: str, targets: Sequence[_PairResult]) -> Result:
     """
     if not targets:
         return Unknown(f"{name}: {_CORRECT_PAIR}")
-    best = _combine_any(targets)
+    best = _combine_requiring_any(targets)
     if isinstance(best, _PairViolation):
-        return _violated(name, best, f"all {len(targets)} correct targets; the last: ")
+        return _build_violation(name, best, f"all {len(targets)} correct targets; the last: ")
     pending = [answer for answer in targets if isinstance(answer, _Pending)]
     if isinstance(best, _Pending):
         return _run_too_short_verdict(name, pending, len(targets), "target")
@@ -349,7 +381,7 @@ def _weak_accuracy_verdict(name: str, targets: Sequence[_PairResult]) -> Result:
     return Ok(f"{name} held: {best.record.target} was not suspected", {"unsuspected": kept})
 
 
-def _violated(name: str, broken: _PairViolation, prefix: str = "") -> Violated:
+def _build_violation(name: str, broken: _PairViolation, prefix: str = "") -> Violated:
     record, change = broken.record, broken.change
     events = () if change.event_id < 0 else (change.event_id,)
     nodes = (record.monitor, record.target)

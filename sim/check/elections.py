@@ -48,12 +48,12 @@ class Elections:
     end_us: int
 
     @property
-    def leaderless(self) -> list[Span]:
+    def leaderless_intervals(self) -> list[Span]:
         """The intervals in which no server considered itself leader."""
         return [span for span, leading in self._constant_leader_intervals() if not leading]
 
     @property
-    def several_leaders(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
+    def multi_leader_intervals(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
         """The intervals in which several servers considered themselves leader, with their terms."""
         spans: list[tuple[Span, tuple[Leadership, ...]]] = []
         for (start, end), leading in self._constant_leader_intervals():
@@ -66,7 +66,7 @@ class Elections:
         return spans
 
     @property
-    def leaderless_terms(self) -> int:
+    def leaderless_term_count(self) -> int:
         """The number of terms in which no leader was elected.
 
         Terms after the last successful election are not counted.
@@ -74,7 +74,7 @@ class Elections:
         terms = {one.term for one in self.leaderships if one.term}  # views begin at 0
         return max(terms, default=0) - len(terms)
 
-    def leading_at(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
+    def tenures_overlapping(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
         """Return the leader tenures that overlap the interval from ``start_us`` to ``end_us``.
 
         Without ``end_us``, return the tenures that include the instant ``start_us``.
@@ -84,12 +84,12 @@ class Elections:
 
     def to_json(self) -> dict[str, Any]:
         """Return the election metrics as a JSON-serializable dict, with times in µs."""
-        spans, several = self.leaderless, self.several_leaders
+        spans, several = self.leaderless_intervals, self.multi_leader_intervals
         leaderless = {end: end - start for start, end in spans}
         return {
             "elected": len(self.leaderships),
             "highest_term": max((one.term for one in self.leaderships), default=0),
-            "unled_terms": self.leaderless_terms,
+            "unled_terms": self.leaderless_term_count,
             "leaderless": {
                 "total_us": sum(leaderless.values()),
                 "longest_us": max(leaderless.values(), default=0),
@@ -139,7 +139,7 @@ def leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[Lea
     ]
 
 
-def elections(
+def summarize_elections(
     role_changes: Iterable[LeaderEvent], lifecycle: Iterable[Lifecycle], end_us: int
 ) -> Elections | None:
     """Summarize a run's leader elections; return None if no server ever became leader.
@@ -147,11 +147,11 @@ def elections(
     ``role_changes`` (leader events) and ``lifecycle`` must be in time order. Crashing or leaving
     ends a leader's tenure; pausing does not.
     """
-    led = leaderships(list(role_changes), list(lifecycle), end_us)
+    led = leader_tenures(list(role_changes), list(lifecycle), end_us)
     return Elections(tuple(led), end_us) if led else None
 
 
-def leaderships(
+def leader_tenures(
     role_changes: Sequence[LeaderEvent], lifecycle: Sequence[Lifecycle], end_us: int
 ) -> list[Leadership]:
     """Return every leader's tenure, sorted by start time."""

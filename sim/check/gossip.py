@@ -42,7 +42,7 @@ class Spread:
         return (self.n - len(self.times)) / self.n
 
     @property
-    def traffic(self) -> float | None:
+    def messages_per_node(self) -> float | None:
         """The number of update messages per node (m in Demers et al.), or None if not counted."""
         return None if self.messages is None else self.messages / self.n
 
@@ -56,11 +56,11 @@ class Spread:
         """Delay until the last informed node received the update."""
         return self.times[-1] - self.start
 
-    def fraction_at(self, time: int) -> float:
+    def informed_fraction_at(self, time: int) -> float:
         """Return the share of all nodes that have the update at ``time``."""
         return bisect_right(self.times, time) / self.n
 
-    def curve(self) -> tuple[tuple[int, float], ...]:
+    def coverage_curve(self) -> tuple[tuple[int, float], ...]:
         """Return ``(time, fraction of nodes informed)`` for each time the fraction grew."""
         counts = {time: count for count, time in enumerate(self.times, 1)}
         return tuple((time, count / self.n) for time, count in counts.items())
@@ -83,14 +83,14 @@ class Spread:
         return {
             "n": self.n,
             "residue": self.residue,
-            "traffic": self.traffic,
+            "traffic": self.messages_per_node,
             "t_ave": self.t_ave,
             "t_last": self.t_last,
             "coverage": {str(share): self.coverage_delay(share) for share in COVERAGES},
         }
 
 
-def spread(
+def measure_spread(
     informed: Iterable[tuple[int, str]],
     n: int,
     *,
@@ -120,7 +120,7 @@ def spread(
     return Spread(n, begin, times, messages)
 
 
-def eventual_delivery(
+def check_eventual_delivery(
     informed: Iterable[tuple[int, str]],
     nodes: Sequence[str],
     *,
@@ -139,14 +139,14 @@ def eventual_delivery(
     Returns Unknown if the run ends before an uninformed node's deadline, or if the only correct
     node had the update from the start.
     """
-    _check_times(start_us, bound_us, end_us)
-    have = _arrival_times(informed, nodes, end_us)
-    due = _deadlines(nodes, start_us, bound_us, end_us, downs or {})
+    _validate_time_arguments(start_us, bound_us, end_us)
+    have = _validated_arrival_times(informed, nodes, end_us)
+    due = _delivery_deadlines(nodes, start_us, bound_us, end_us, downs or {})
     waiting = {node: at for node, at in due.items() if have.get(node, end_us + 1) > start_us}
     return _check_delivery("eventual delivery", have, waiting, end_us, len(due))
 
 
-def agreement(
+def check_agreement(
     informed: Iterable[tuple[int, str]],
     nodes: Sequence[str],
     *,
@@ -156,19 +156,19 @@ def agreement(
 ) -> Result:
     """Check that once one correct node has an update, all correct nodes get it.
 
-    This works like ``eventual_delivery``, but deadlines count from the time at which a correct node
-    first had the update. An update may therefore be lost if its source crashes before any correct
-    node receives it. Returns Unknown if no correct node ever had the update.
+    This works like ``check_eventual_delivery``, but deadlines count from the time at which a
+    correct node first had the update. An update may therefore be lost if its source crashes before
+    any correct node receives it. Returns Unknown if no correct node ever had the update.
     """
-    have = _arrival_times(informed, nodes, end_us)
-    correct = _deadlines(nodes, 0, 0, end_us, downs or {})
+    have = _validated_arrival_times(informed, nodes, end_us)
+    correct = _delivery_deadlines(nodes, 0, 0, end_us, downs or {})
     times = [have[node] for node in correct if node in have]
     if not times:
         return Unknown(
             "agreement: no correct node ever had the update, so there is nothing to check"
         )
-    _check_times(min(times), bound_us, end_us)
-    due = _deadlines(nodes, min(times), bound_us, end_us, downs or {})
+    _validate_time_arguments(min(times), bound_us, end_us)
+    due = _delivery_deadlines(nodes, min(times), bound_us, end_us, downs or {})
     waiting = {node: at for node, at in due.items() if have.get(node) != min(times)}
     return _check_delivery("agreement", have, waiting, end_us, len(due))
 
@@ -224,7 +224,7 @@ def _first_arrival_times(informed: Iterable[tuple[int, str]]) -> dict[str, int]:
     return first
 
 
-def _arrival_times(
+def _validated_arrival_times(
     informed: Iterable[tuple[int, str]], nodes: Sequence[str], end_us: int
 ) -> dict[str, int]:
     have = _first_arrival_times(informed)
@@ -236,7 +236,7 @@ def _arrival_times(
     return {node: time for node, time in have.items() if time <= end_us}
 
 
-def _deadlines(
+def _delivery_deadlines(
     nodes: Sequence[str],
     start_us: int,
     bound_us: int,
@@ -252,7 +252,7 @@ def _deadlines(
     return due
 
 
-def _check_times(start_us: int, bound_us: int, end_us: int) -> None:
+def _validate_time_arguments(start_us: int, bound_us: int, end_us: int) -> None:
     if bound_us < 0:
         raise ValueError(f"bound_us must be at least 0 µs, got {bound_us}")
     if end_us < start_us:

@@ -20,8 +20,8 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, violation
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, build_violation
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.units import format_duration as shown
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 
-def failure_message(answer: Any) -> str | None:
+def to_failure_message(answer: Any) -> str | None:
     """Convert a predicate's return value to a failure message, or to None if it holds.
 
     Raises:
@@ -45,21 +45,26 @@ def failure_message(answer: Any) -> str | None:
         case (True, str() | None):
             pass
         case tuple((False, why)):
-            return str(why) if why else failure_message(False)
+            return str(why) if why else to_failure_message(False)
         case tuple((holds, str(why))) if not holds:  # such as `leaders and unique, "message"`
-            return why or failure_message(False)
+            return why or to_failure_message(False)
         case Coroutine():
             answer.close()
-            raise ProtocolError(f"{_result_error(answer)}: define it without async")
+            raise ProtocolError(f"{_describe_bad_return_value(answer)}: define it without async")
         case Iterator() | AsyncIterator():
-            raise ProtocolError(f"{_result_error(answer)}: combine the values with all() or any()")
+            raise ProtocolError(
+                f"{_describe_bad_return_value(answer)}: combine the values with all() or any()"
+            )
         case Collection():
             # Only a warning: a list of leaders means "true", although a list of errors does not.
-            warnings.warn(f"{_result_error(answer)}. It counts as true unless empty", stacklevel=1)
+            warnings.warn(
+                f"{_describe_bad_return_value(answer)}. It counts as true unless empty",
+                stacklevel=1,
+            )
     return None
 
 
-def _result_error(answer: object) -> str:
+def _describe_bad_return_value(answer: object) -> str:
     given = f"{type(answer).__name__} {getattr(answer, '__qualname__', '')}".strip()
     return f"expected a predicate to return True, False, None or a message, got {given}"
 
@@ -106,12 +111,12 @@ class _PredicateCheck:
     def __init__(self, cluster: Cluster, predicate: Predicate) -> None:
         self.cluster = cluster
         self.predicate = predicate
-        self.present = ClusterState(tuple(cluster.correct.values()), cluster.history)
+        self.present = ClusterState(tuple(cluster.non_byzantine_nodes.values()), cluster.history)
 
     @one_step
     def evaluate_predicate(self) -> str | None:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
-        return failure_message(self.predicate(self.present))
+        return to_failure_message(self.predicate(self.present))
 
 
 class Always(_PredicateCheck):
@@ -125,8 +130,8 @@ class Always(_PredicateCheck):
         self.from_us = from_us
         self.steps = 0
         self.broken: Violated | None = None
-        for node in cluster.correct.values():
-            watch(node, self._after_step)
+        for node in cluster.non_byzantine_nodes.values():
+            add_after_step_callback(node, self._after_step)
 
     def _after_step(self, node: Node) -> None:
         if self.broken is None and node.cluster.now >= self.from_us:
@@ -136,7 +141,7 @@ class Always(_PredicateCheck):
     def _evaluate(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
         why = self.evaluate_predicate()
         if why is not None:
-            self.broken = violation(why, nodes, self.cluster.now, events)
+            self.broken = build_violation(why, nodes, self.cluster.now, events)
 
     def result(self) -> Result:
         """Return the verdict after the run has ended."""
@@ -179,8 +184,10 @@ class EventuallyAlways(_PredicateCheck):
     def __init__(self, cluster: Cluster, predicate: Predicate) -> None:
         super().__init__(cluster, predicate)
         self.breaches: list[_ViolationPeriod] = []
-        for node in cluster.correct.values():
-            watch(node, lambda node: self._evaluate((node.id,), (node.step_cause,)))
+        for node in cluster.non_byzantine_nodes.values():
+            add_after_step_callback(
+                node, lambda node: self._evaluate((node.id,), (node.step_cause,))
+            )
 
     def _evaluate(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
         why, now = self.evaluate_predicate(), self.cluster.now
@@ -190,7 +197,7 @@ class EventuallyAlways(_PredicateCheck):
         elif why is not None and lasting:
             self.breaches[-1].why = why
         elif why is not None:
-            self.breaches.append(_ViolationPeriod(violation(why, nodes, now, events), why))
+            self.breaches.append(_ViolationPeriod(build_violation(why, nodes, now, events), why))
 
     def result(self, due_us: int) -> Result:
         """Check that the predicate held from ``due_us`` until now, the end of the run."""
@@ -202,12 +209,12 @@ class EventuallyAlways(_PredicateCheck):
         self._evaluate((), ())  # a crash changes the state without a step
         for one in self.breaches:
             if one.until_us is None or one.until_us > due_us:
-                return _late_violation(one, due_us)
+                return _missed_deadline_violation(one, due_us)
         since_us = max((one.until_us or 0 for one in self.breaches), default=0)
         return Ok(f"the property held from {shown(since_us)} until the end", {"since_us": since_us})
 
 
-def _late_violation(breach: _ViolationPeriod, due_us: int) -> Violated:
+def _missed_deadline_violation(breach: _ViolationPeriod, due_us: int) -> Violated:
     """Build the violation for a predicate that was still false after the deadline."""
     at = breach.found.counterexample
     until = "the end" if breach.until_us is None else shown(breach.until_us)
@@ -227,5 +234,5 @@ class Finally(_PredicateCheck):
         return (
             Ok("the property held at the end")
             if why is None
-            else violation(why, (), self.cluster.now)
+            else build_violation(why, (), self.cluster.now)
         )

@@ -10,14 +10,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import OperationRecord
 
 
-def progress(
+def check_bounded_progress(
     records: Sequence[OperationRecord], *, stable_us: int, bound_us: int, end_us: int
 ) -> Result:
     """Check that every operation invoked from ``stable_us`` on succeeded within ``bound_us``.
@@ -34,7 +34,7 @@ def progress(
         if failure := _describe_failure(record, bound_us):
             text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
             at_us = min(record.invoked_us + bound_us, end_us)
-            return violation(text, (record.node,), at_us)
+            return build_violation(text, (record.node,), at_us)
     stable_time = format_duration(stable_us)
     if not checked:
         return Unknown(

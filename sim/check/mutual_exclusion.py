@@ -12,13 +12,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 
 ObservationRecord = tuple[int, str, object, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 
 
-def mutual_exclusion(
+def check_mutual_exclusion(
     observations: Iterable[ObservationRecord], lifecycle: Iterable[tuple[int, str, str]]
 ) -> Result:
     """Check that no node entered the critical section while another was in it.
@@ -37,7 +37,7 @@ def mutual_exclusion(
             if inside:
                 other, since = next(iter(inside.items()))
                 why = f"{node} entered the critical section while {other} was inside"
-                return violation(why, (other, node), at, (since, event))
+                return build_violation(why, (other, node), at, (since, event))
             inside[node] = event
     if not entries:
         return Unknown("no node entered its critical section, so mutual exclusion was not tested")

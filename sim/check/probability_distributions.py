@@ -26,7 +26,7 @@ def normal_cdf(x: float) -> float:
 @lru_cache(maxsize=256)
 def normal_quantile(p: float) -> float:
     """Return x with P(Z <= x) = p, for 0 < p < 1."""
-    _check_probability(p)
+    _validate_probability(p)
     if p > 0.5:
         return -normal_quantile(1 - p)
     return -_bisect(lambda x: normal_cdf(-x) <= p)
@@ -41,7 +41,7 @@ def student_tail(t: float, df: float) -> float:
 @lru_cache(maxsize=256)
 def student_quantile(p: float, df: float) -> float:
     """Return t with P(T <= t) = p for Student's t with ``df`` > 0 degrees of freedom."""
-    _check_probability(p)
+    _validate_probability(p)
     if df <= 0:
         raise ValueError(f"degrees of freedom are {df}; they must be above 0")
     if p < 0.5:
@@ -52,7 +52,7 @@ def student_quantile(p: float, df: float) -> float:
 @lru_cache(maxsize=256)
 def gamma_quantile(p: float, shape: float) -> float:
     """Return x with P(G <= x) = p for a gamma variable of ``shape`` > 0 and scale 1."""
-    _check_probability(p)
+    _validate_probability(p)
     if shape <= 0:
         raise ValueError(f"invalid gamma distribution: the shape is {shape}; it must be above 0")
     return _bisect(lambda x: gamma_regularised(shape, x) >= p)
@@ -134,6 +134,6 @@ def _bisect(reached: Callable[[float], bool]) -> float:
         low, high = (low, middle) if reached(middle) else (middle, high)
 
 
-def _check_probability(p: float) -> None:
+def _validate_probability(p: float) -> None:
     if not 0 < p < 1:
         raise ValueError(f"the probability is {p}; it must lie strictly between 0 and 1")

@@ -46,7 +46,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, fields
 from typing import Literal, TypeAlias
 
-from splitbrain.sim.check.detector_episodes import Observations, measure
+from splitbrain.sim.check.detector_episodes import Observations, extract_qos_samples
 from splitbrain.sim.check.stats import (
     Interval,
     bootstrap_interval,
@@ -55,7 +55,7 @@ from splitbrain.sim.check.stats import (
 )
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
-__all__ = ["Metric", "QosSummary", "pool", "summarise"]
+__all__ = ["Metric", "QosSummary", "summarise_pair_qos", "summarise_pooled_qos"]
 
 By: TypeAlias = Literal["pair", "target", "run"]
 Terms: TypeAlias = list[tuple[int, int]]  # of one unit, in time order: (numerator, denominator)
@@ -124,14 +124,14 @@ class QosSummary:
         return {name: v.to_json() if isinstance(v, Metric) else v for name, v in values}
 
 
-def summarise(
+def summarise_pair_qos(
     record: PairRecord, *, level: float = 0.95, rng: random.Random | None = None
 ) -> QosSummary:
     """Return the failure-detector QoS metrics of one monitor-target pair."""
-    return pool((record,), level=level, rng=rng)
+    return summarise_pooled_qos((record,), level=level, rng=rng)
 
 
-def pool(
+def summarise_pooled_qos(
     records: Iterable[PairRecord],
     *,
     level: float = 0.95,
@@ -146,7 +146,7 @@ def pool(
     records of one target in one run (``"target"``, since its monitors see the same crash), or all
     records of one run (``"run"``).
     """
-    units = _independent_units(records, by)
+    units = _group_independent_samples(records, by)
     every = [one for unit in units for one in unit]
     estimator = _Estimator(units, level, rng, in_time=by == "pair")
     undetected = sum(len(one.undetected_us) for one in every)
@@ -165,18 +165,18 @@ def pool(
         t_fg=estimator.forward_good_period(),
         t_r=estimator.mean("t_r_us"),
         mistake_rate_per_s=estimator.mistake_rate(),
-        p_a=estimator.accuracy(),
+        p_a=estimator.query_accuracy(),
     )
 
 
-def _independent_units(records: Iterable[PairRecord], by: By) -> list[list[Observations]]:
+def _group_independent_samples(records: Iterable[PairRecord], by: By) -> list[list[Observations]]:
     if by not in ("pair", "target", "run"):
         raise ValueError(f"`by` must be 'pair', 'target' or 'run', got {by!r}")
     units: dict[object, list[Observations]] = {}
     for index, record in enumerate(records):
         target = (record.run, record.target)
         key: object = index if by == "pair" else target if by == "target" else record.run
-        units.setdefault(key, []).append(measure(record))
+        units.setdefault(key, []).append(extract_qos_samples(record))
     return list(units.values())
 
 
@@ -209,24 +209,26 @@ class _Estimator:
 
     def forward_good_period(self) -> Metric | None:
         series = [[(g * g, 2 * g) for one in unit for g in one.t_g_us] for unit in self.units]
-        n, value = sum(map(len, series)), _ratio_of_series(series)
+        n, value = sum(map(len, series)), _pooled_ratio_of_sums(series)
         return (
             None
             if value is None
             else Metric(n, value, self._confidence_interval(self._sum_by_group(series)))
         )
 
-    def accuracy(self) -> Metric | None:
+    def query_accuracy(self) -> Metric | None:
         series = [[p[:2] for one in unit for p in one.pieces] for unit in self.units]
-        suspected = _ratio_of_series(series)
+        suspected = _pooled_ratio_of_sums(series)
         if suspected is None:
             return None
-        interval = self._confidence_interval(self._sum_by_group(series), self._mistakes_by_group())
-        return Metric(self._mistake_count(), 1 - suspected, _one_minus(interval))
+        interval = self._confidence_interval(
+            self._sum_by_group(series), self._count_groups_with_mistakes()
+        )
+        return Metric(self._mistake_count(), 1 - suspected, _complement_interval(interval))
 
     def mistake_rate(self) -> Metric | None:
         series = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
-        rate = _ratio_of_series(series)
+        rate = _pooled_ratio_of_sums(series)
         if rate is None:
             return None
         mistakes, observed_us = self._mistake_count(), sum(x for terms in series for _, x in terms)
@@ -234,14 +236,14 @@ class _Estimator:
             interval = poisson_rate_interval(mistakes, observed_us, level=self.level)
         else:
             interval = self._confidence_interval(
-                self._sum_by_group(series), self._mistakes_by_group()
+                self._sum_by_group(series), self._count_groups_with_mistakes()
             )
-        return Metric(mistakes, rate * _SECOND, _scaled(interval, _SECOND))
+        return Metric(mistakes, rate * _SECOND, _scale_interval(interval, _SECOND))
 
     def _mistake_count(self) -> int:
         return sum(one.mistakes for unit in self.units for one in unit)
 
-    def _mistakes_by_group(self) -> int:
+    def _count_groups_with_mistakes(self) -> int:
         """Count the independent sample groups (such as runs) that contain a false suspicion."""
         rate = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
         return sum(mistakes > 0 for mistakes, _ in self._sum_by_group(rate))
@@ -263,7 +265,7 @@ class _Estimator:
         if len(units) >= MIN_UNITS or not self.in_time:
             return [_sum_pairs(terms) for terms in units]
         size = max(MIN_BATCH, -(-sum(map(len, units)) // MAX_BATCHES))
-        batches = [batch for terms in units for batch in _batches(terms, size)]
+        batches = [batch for terms in units for batch in _split_into_batches(terms, size)]
         return [group for group in map(_sum_pairs, batches) if group[1]]
 
 
@@ -271,12 +273,12 @@ def _ratio_of_sums(terms: Sequence[tuple[int, int]]) -> float:
     return sum(y for y, _ in terms) / sum(x for _, x in terms)
 
 
-def _ratio_of_series(series: Sequence[Terms]) -> float | None:
+def _pooled_ratio_of_sums(series: Sequence[Terms]) -> float | None:
     terms = [term for unit in series for term in unit]
     return _ratio_of_sums(terms) if any(x for _, x in terms) else None
 
 
-def _batches(terms: Terms, size: int) -> list[Terms]:
+def _split_into_batches(terms: Terms, size: int) -> list[Terms]:
     """Split ``terms`` into batches of ``size``, adding the remainder to the last batch."""
     count = max(1, len(terms) // size)
     ends = [size * (i + 1) for i in range(count - 1)] + [len(terms)]
@@ -287,14 +289,14 @@ def _sum_pairs(terms: Terms) -> tuple[int, int]:
     return sum(y for y, _ in terms), sum(x for _, x in terms)
 
 
-def _one_minus(interval: Interval | None) -> Interval | None:
+def _complement_interval(interval: Interval | None) -> Interval | None:
     if interval is None:
         return None
     low, high = max(0.0, 1 - interval.high), min(1.0, 1 - interval.low)
     return Interval(low, high, interval.level, interval.method)
 
 
-def _scaled(interval: Interval | None, factor: float) -> Interval | None:
+def _scale_interval(interval: Interval | None, factor: float) -> Interval | None:
     if interval is None:
         return None
     low, high = max(0.0, interval.low * factor), interval.high * factor

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 Verdict: TypeAlias = Literal["ok", "violated", "unknown"]
 Facts: TypeAlias = Mapping[str, object] | tuple[tuple[str, object], ...]
 
-_MAX_LISTED_REASONS = 3  # reasons that ``combine`` quotes in its message
+_MAX_LISTED_REASONS = 3  # reasons that ``combine_results`` quotes in its message
 _MAX_EVIDENCE_REASONS = 20  # distinct reasons that it keeps as evidence
 
 
@@ -52,7 +52,10 @@ class _ResultBase:
         shown = getattr(self, "counterexample", None)
         more = "" if shown is None else shown._repr_html_()
         why = str(getattr(self, "why", ""))
-        return html.facts({"verdict": html.verdict(self.verdict), "why": why}) + more
+        return (
+            html.render_key_value_table({"verdict": html.format_verdict(self.verdict), "why": why})
+            + more
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +90,7 @@ class Counterexample:
         from splitbrain.sim import notebook_html as html
         from splitbrain.sim.units import format_duration
 
-        return html.facts(
+        return html.render_key_value_table(
             {
                 "time": format_duration(self.time_us),
                 "nodes": ", ".join(self.nodes),
@@ -121,8 +124,13 @@ class Ok(_ResultBase):
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
-        facts = {name: _thaw(value) for name, value in dict(self.evidence).items()}
-        return {"verdict": self.verdict, "why": self.why, "evidence": facts, **_skipped_json(self)}
+        facts = {name: _tuples_to_lists(value) for name, value in dict(self.evidence).items()}
+        return {
+            "verdict": self.verdict,
+            "why": self.why,
+            "evidence": facts,
+            **_skipped_checks_to_json(self),
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,7 +149,7 @@ class Violated(_ResultBase):
             "verdict": self.verdict,
             "why": self.why,
             "counterexample": shown,
-            **_skipped_json(self),
+            **_skipped_checks_to_json(self),
         }
 
 
@@ -155,13 +163,13 @@ class Unknown(_ResultBase):
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
-        return {"verdict": self.verdict, "why": self.why, **_skipped_json(self)}
+        return {"verdict": self.verdict, "why": self.why, **_skipped_checks_to_json(self)}
 
 
 Result: TypeAlias = Ok | Violated | Unknown
 
 
-def violation(
+def build_violation(
     why: str, nodes: tuple[str, ...], time_us: int, events: Iterable[int] = ()
 ) -> Violated:
     """Build a ``Violated`` result whose counterexample has the given message as its explanation.
@@ -172,7 +180,7 @@ def violation(
     return Violated(why, Counterexample(nodes, time_us, ids, why))
 
 
-def combine(results: Iterable[Result]) -> Result:
+def combine_results(results: Iterable[Result]) -> Result:
     """Combine several check results into one: Violated overrides Unknown, which overrides Ok.
 
     If there are several violations, the earliest in simulated time is kept, with ties going to the
@@ -200,7 +208,7 @@ def combine(results: Iterable[Result]) -> Result:
     )
 
 
-def _skipped_json(result: Result) -> dict[str, object]:
+def _skipped_checks_to_json(result: Result) -> dict[str, object]:
     return {"skipped": [one._asdict() for one in result.skipped]} if result.skipped else {}
 
 
@@ -211,19 +219,19 @@ def _join_reasons(reasons: list[str]) -> str:
 
 def _freeze_facts(facts: Facts) -> tuple[tuple[str, object], ...]:
     pairs = facts.items() if isinstance(facts, Mapping) else facts
-    return tuple((name, _freeze(name, value)) for name, value in pairs)
+    return tuple((name, _freeze_fact_value(name, value)) for name, value in pairs)
 
 
-def _freeze(name: str, value: object) -> object:
+def _freeze_fact_value(name: str, value: object) -> object:
     if value is None or isinstance(value, (str, int, float)):
         return value
     if isinstance(value, (list, tuple)):
-        return tuple(_freeze(name, item) for item in value)
+        return tuple(_freeze_fact_value(name, item) for item in value)
     raise TypeError(
         f"evidence {name!r} is a {type(value).__name__}; allowed are str, int, float, bool, None "
         "and lists or tuples of them (give a nested mapping as several named facts)"
     )
 
 
-def _thaw(value: object) -> object:
-    return [_thaw(item) for item in value] if isinstance(value, tuple) else value
+def _tuples_to_lists(value: object) -> object:
+    return [_tuples_to_lists(item) for item in value] if isinstance(value, tuple) else value

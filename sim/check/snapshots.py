@@ -13,13 +13,13 @@ from collections.abc import Collection, Iterable
 from numbers import Real
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 
 ObservationRecord = tuple[int, str, Any, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 
 
-def snapshots(
+def check_snapshot_totals(
     observations: Iterable[ObservationRecord], nodes: Collection[str], total: int
 ) -> Result:
     """Check that the balances and in-flight amounts in each snapshot add up to ``total``.
@@ -46,7 +46,7 @@ def snapshots(
                 f"snapshot {format_snapshot_id(observation.snapshot)} sums to {found} instead of "
                 f"{total}: {off}"
             )
-            return violation(why, tuple(nodes), at, (event for *_, event in taken))
+            return build_violation(why, tuple(nodes), at, (event for *_, event in taken))
     if not complete:
         return Unknown(f"nothing to check: no snapshot was completed ({len(parts)} started)")
     facts = {"snapshots": complete, "with_something_on_its_way": in_flight}
@@ -59,10 +59,10 @@ def total_balance(processes: Iterable[Any]) -> int:
     Called before the run starts, this gives the total that every snapshot must add up to.
     """
     balances: list[Any] = [getattr(process, "balance", 0) for process in processes]
-    return sum(balance for balance in balances if is_amount(balance))
+    return sum(balance for balance in balances if is_numeric_amount(balance))
 
 
-def is_amount(value: object) -> bool:
+def is_numeric_amount(value: object) -> bool:
     """Return whether a value is a number that can be added to a balance."""
     return isinstance(value, Real)
 

@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from splitbrain._runtime.watchdog import one_step
-from splitbrain.sim.check.invariants import ClusterState, Predicate, failure_message
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.invariants import ClusterState, Predicate, to_failure_message
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
 
@@ -27,25 +27,25 @@ class CoverageMonitor:
     def __init__(self, cluster: Cluster, steps: Sequence[Predicate]) -> None:
         self._steps = steps
         self.steps = len(steps)
-        self._present = ClusterState(tuple(cluster.correct.values()), cluster.history)
+        self._present = ClusterState(tuple(cluster.non_byzantine_nodes.values()), cluster.history)
         self.reached = 0
         self.waits = False
         self.at_us: int | None = None
-        for node in cluster.correct.values():
-            watch(node, self._after_step)
+        for node in cluster.non_byzantine_nodes.values():
+            add_after_step_callback(node, self._after_step)
 
     @property
-    def remaining(self) -> int:
+    def unsatisfied_count(self) -> int:
         """The number of predicates not yet satisfied."""
         return self.steps - self.reached
 
     @one_step
     def next_predicate_holds(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
-        return failure_message(self._steps[self.reached](self._present)) is None
+        return to_failure_message(self._steps[self.reached](self._present)) is None
 
     def _after_step(self, node: Node) -> None:
-        if self.waits and self.remaining and self.next_predicate_holds():
+        if self.waits and self.unsatisfied_count and self.next_predicate_holds():
             self.reached += 1
-            if not self.remaining:
+            if not self.unsatisfied_count:
                 self.at_us = node.cluster.now

@@ -13,14 +13,14 @@ from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from typing import Any
 
-from splitbrain.sim.history.from_simulation import Record, describe
+from splitbrain.sim.history.from_simulation import Record, split_call
 
 READS = ("get", "read")
 WRITES = ("put", "write", "delete")
 _NEVER = 1 << 62
 
 
-def freshness(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
+def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
     """Return the fractions of operations that did not succeed and of reads that were stale.
 
     ``siblings`` is the number of reads that found several versions, as reported by the processes.
@@ -30,7 +30,7 @@ def freshness(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
     refused = sum(r.outcome is None or r.outcome.kind != "ok" for r in operations)
     keys: dict[Any, list[tuple[str, Any, Record]]] = {}
     for record in operations:
-        name, key, value = describe(record.call)
+        name, key, value = split_call(record.call)
         if name in (*READS, *WRITES):
             keys.setdefault(key, []).append((name, value, record))
     reads = sum(name in READS and _succeeded(r) for found in keys.values() for name, _, r in found)

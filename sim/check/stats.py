@@ -93,19 +93,21 @@ def student_interval(values: Sequence[float], *, level: float = 0.95) -> Interva
 
     Returns None if there are fewer than two values or all values are equal.
     """
-    half = _half_width(values, level)
+    half = _t_interval_half_width(values, level)
     if half is None:
         return None
     centre = math.fsum(values) / len(values)
     return Interval(centre - half, centre + half, level, f"Student t, n={len(values)}")
 
 
-def _half_width(values: Sequence[float], level: float, scale: float | None = None) -> float | None:
+def _t_interval_half_width(
+    values: Sequence[float], level: float, scale: float | None = None
+) -> float | None:
     """Return the half-width of Student's t confidence interval.
 
     Return None if the variance is so small that it may be only floating-point error.
     """
-    _check_level(level)
+    _validate_confidence_level(level)
     spread = variance(values)
     if scale is None:
         scale = max(map(abs, values), default=0.0)
@@ -121,7 +123,7 @@ def wilson_interval(successes: int, trials: int, *, level: float = 0.95) -> Inte
     Unlike the normal approximation, it remains valid when no trials or all trials succeed (Wilson,
     JASA 22, 1927).
     """
-    _check_level(level)
+    _validate_confidence_level(level)
     if not 0 <= successes <= trials:
         raise ValueError(f"{successes} successes in {trials} trials; need 0 <= successes <= trials")
     if trials == 0:
@@ -141,7 +143,7 @@ def poisson_rate_interval(events: int, exposure: float, *, level: float = 0.95) 
     Returns None if ``exposure`` is 0. The interval is conservative, and is valid even for 0 events
     (Garwood, Biometrika 28, 1936).
     """
-    _check_level(level)
+    _validate_confidence_level(level)
     if events < 0 or exposure < 0:
         raise ValueError(
             "cannot estimate an event rate: the event count and the observation time must "
@@ -165,12 +167,12 @@ def ratio_interval(pairs: Sequence[tuple[float, float]], *, level: float = 0.95)
     """
     below = math.fsum(x for _, x in pairs)
     if len(pairs) < 2 or below <= 0:
-        _check_level(level)
+        _validate_confidence_level(level)
         return None
     ratio = math.fsum(y for y, _ in pairs) / below
     mean_x = below / len(pairs)
     scale = abs(ratio) * max(abs(x) for _, x in pairs) / mean_x
-    half = _half_width([(y - ratio * x) / mean_x for y, x in pairs], level, scale)
+    half = _t_interval_half_width([(y - ratio * x) / mean_x for y, x in pairs], level, scale)
     if half is None:
         return None
     return Interval(ratio - half, ratio + half, level, f"ratio, delta method, n={len(pairs)}")
@@ -194,7 +196,7 @@ def bootstrap_interval(
     Returns None if there are fewer than :data:`MIN_BOOTSTRAP` samples, or if the resampled
     statistics are all equal or all lie on one side of the estimate.
     """
-    _check_level(level)
+    _validate_confidence_level(level)
     if resamples < 100 or method not in ("bca", "percentile"):
         raise ValueError(
             "expected 100 or more resamples and method 'bca' or 'percentile', got "
@@ -207,7 +209,7 @@ def bootstrap_interval(
         return None
     tails: tuple[float, float] | None = ((1 - level) / 2, (1 + level) / 2)
     if method == "bca":
-        tails = _bca_tails(samples, statistic, drawn, level)
+        tails = _bca_tail_probabilities(samples, statistic, drawn, level)
     if tails is None:
         return None
     low, high = (_interpolate_percentile(drawn, 100 * tail) for tail in tails)
@@ -219,7 +221,7 @@ def _resample(samples: Sequence[T], rng: random.Random) -> list[T]:
     return [samples[int(draw() * n)] for _ in range(n)]
 
 
-def _bca_tails(
+def _bca_tail_probabilities(
     samples: Sequence[T],
     statistic: Callable[[Sequence[T]], float],
     drawn: Sequence[float],
@@ -248,6 +250,6 @@ def _bca_acceleration(samples: Sequence[T], statistic: Callable[[Sequence[T]], f
     return math.fsum(x**3 for x in off) / (6 * squares**1.5) if squares else 0.0
 
 
-def _check_level(level: float) -> None:
+def _validate_confidence_level(level: float) -> None:
     if not 0 < level < 1:
         raise ValueError(f"the confidence level must lie strictly between 0 and 1, got {level}")

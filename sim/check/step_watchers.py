@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 
-def watch(node: Node, after_step: Callable[[Node], None]) -> None:
+def add_after_step_callback(node: Node, after_step: Callable[[Node], None]) -> None:
     """Register a callback to run after every step of ``node``.
 
     Callbacks run in the order in which they were registered.

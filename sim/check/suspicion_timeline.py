@@ -87,13 +87,13 @@ class PairRecord:
                 f"expected one event id per transition, got {len(self.event_ids)} event_ids, "
                 f"{len(self.transitions)} transitions"
             )
-        self._check_downtimes("downs", self.downs)
-        self._check_downtimes("monitor_downs", self.monitor_downs)
+        self._validate_downtimes("downs", self.downs)
+        self._validate_downtimes("monitor_downs", self.monitor_downs)
         last = self.downs[-1] if self.downs else None
         if last and self.crash_us is not None and last[1] > self.crash_us != last[0]:
             self._raise_invalid(f"downtime {last} extends beyond the last crash at {self.crash_us}")
 
-    def _check_downtimes(self, name: str, downs: Sequence[Span]) -> None:
+    def _validate_downtimes(self, name: str, downs: Sequence[Span]) -> None:
         until = -_FOREVER
         for start, end in downs:
             if start >= end or start < until:
@@ -107,7 +107,7 @@ class PairRecord:
             f"invalid failure-detector record of {self.monitor} about {self.target}: {what}"
         )
 
-    def changes(self) -> list[Change]:
+    def suspicion_changes(self) -> list[Change]:
         """Return the monitor's switches between trusting and suspecting, up to ``end_us``.
 
         Recorded transitions that only repeat the current output are omitted.
@@ -135,13 +135,13 @@ class PairRecord:
         """Return the downtimes of the target, followed by those of the monitor."""
         return [*self.target_downtimes(), *self.monitor_downs]
 
-    def crashed_for_good_us(self) -> int | None:
+    def permanent_crash_us(self) -> int | None:
         """Return when the target crashed permanently, or None if it is up at the end."""
-        return _last_crash(self.target_downtimes(), self.end_us)
+        return _permanent_crash_time(self.target_downtimes(), self.end_us)
 
     def monitor_is_correct(self) -> bool:
         """Return whether the monitor is up at the end of the run."""
-        return _last_crash(self.monitor_downs, self.end_us) is None
+        return _permanent_crash_time(self.monitor_downs, self.end_us) is None
 
     def last_recovery_us(self) -> int | None:
         """Return when the monitor or the target last recovered from a crash, or None if never."""
@@ -161,13 +161,15 @@ class PairRecord:
             parts.append(Stretch(at, self.end_us, after))
         return parts
 
-    def first_time_of_output(self, suspected: bool, from_us: int, to_us: int) -> Change | None:
+    def find_first_suspicion_state(
+        self, suspected: bool, from_us: int, to_us: int
+    ) -> Change | None:
         """Find when the monitor's output first equals the boolean ``suspected``.
 
         Only the interval ``[from_us, to_us]`` is searched. The result carries the event id of the
         transition that set this output, even if that transition happened before ``from_us``.
         """
-        changes = self.changes()
+        changes = self.suspicion_changes()
         at = bisect_right(changes, from_us, key=_change_time)
         if at and changes[at - 1].suspected == suspected:
             return Change(from_us, suspected, changes[at - 1].event_id)
@@ -182,11 +184,11 @@ def _change_time(change: Change) -> int:
     return change.time_us
 
 
-def count_before(changes: Sequence[Change], time_us: int) -> int:
+def count_changes_before(changes: Sequence[Change], time_us: int) -> int:
     """Return how many of the ``changes`` are earlier than ``time_us``."""
     return bisect_left(changes, time_us, key=_change_time)
 
 
-def _last_crash(downs: Sequence[Span], end_us: int) -> int | None:
+def _permanent_crash_time(downs: Sequence[Span], end_us: int) -> int | None:
     begun = [down for down in downs if down[0] <= end_us]
     return begun[-1][0] if begun and begun[-1][1] >= end_us else None

@@ -21,38 +21,38 @@ class _Ledger:
         self.down: set[str] = set()
         self.now_us = self.progress_us = self.longest_step_us = self.interruptions = 0
 
-    def reclassify(self, category: str, max_us: int) -> None:
+    def reclassify_unsaved_time(self, category: str, max_us: int) -> None:
         """Reclassify up to ``max_us`` of unsaved time."""
         amount_us = min(max_us, self.spent_us["training"])
         self.spent_us["training"] -= amount_us
         self.spent_us[category] += amount_us
 
-    def advance(self, at_us: int) -> None:
+    def advance_time_to(self, at_us: int) -> None:
         self.spent_us[self.phase] += at_us - self.now_us
         self.now_us = at_us
         if self.phase == "training" and self.schedule_us:
             work_us, save_us = self.schedule_us
             checkpoints = self.spent_us["training"] // (work_us + save_us)
-            self.reclassify("productive", checkpoints * work_us)
-            self.reclassify("checkpoints", checkpoints * save_us)
+            self.reclassify_unsaved_time("productive", checkpoints * work_us)
+            self.reclassify_unsaved_time("checkpoints", checkpoints * save_us)
 
     def record_interruption(self) -> None:
         self.interruptions += self.phase == "training"
         self.phase = "detection"
 
-    def stop_if_stalled(self) -> None:
+    def detect_stall(self) -> None:
         """Recognize a hang without a crash, as after a partition, by the absence of results."""
         idle_us = self.now_us - self.progress_us
         if self.phase == "training" and self.ranks and idle_us > 2 * self.longest_step_us:
-            self.reclassify("detection", idle_us)
+            self.reclassify_unsaved_time("detection", idle_us)
             self.record_interruption()
 
     def enter_phase(self, seen: Any) -> None:
         if seen.phase == self.phase == "training":
             return
-        self.stop_if_stalled()
+        self.detect_stall()
         self.record_interruption()
-        self.reclassify("recomputation", self.now_us)
+        self.reclassify_unsaved_time("recomputation", self.now_us)
         self.ranks, self.schedule_us = (
             getattr(seen, "ranks", ()),
             getattr(seen, "schedule_us", None),
@@ -60,12 +60,12 @@ class _Ledger:
         self.phase = seen.phase if self.down.isdisjoint(self.ranks) else "detection"
         self.progress_us = self.now_us
 
-    def apply(self, node: str, kind: str, seen: Any) -> None:
+    def apply_event(self, node: str, kind: str, seen: Any) -> None:
         if kind == "JobPhase":
             self.enter_phase(seen)
         elif kind == "Checkpointed":
-            self.reclassify("checkpoints", seen.save_us)
-            self.reclassify("productive", self.now_us)
+            self.reclassify_unsaved_time("checkpoints", seen.save_us)
+            self.reclassify_unsaved_time("productive", self.now_us)
         elif kind == "Reduced":
             self.longest_step_us = max(self.longest_step_us, self.now_us - self.progress_us)
             self.progress_us = self.now_us
@@ -75,11 +75,11 @@ class _Ledger:
             self.down.add(node)
             # A coarse model's own node stands for all ranks.
             if node in self.ranks or self.schedule_us:
-                self.stop_if_stalled()
+                self.detect_stall()
                 self.record_interruption()
 
 
-def training_time(
+def training_time_breakdown(
     records: Sequence[tuple[int, str, Any, int]],
     lifecycle: Iterable[tuple[int, str, str]],
     end_us: int,
@@ -94,11 +94,13 @@ def training_time(
     ledger = _Ledger()
     changes = [(at_us, node, kind, None) for at_us, node, kind in lifecycle]
     for at_us, node, kind, seen in sorted(changes + events, key=itemgetter(0)):
-        ledger.advance(at_us)
-        ledger.apply(node, kind, seen)
-    ledger.advance(end_us)
-    ledger.stop_if_stalled()
-    ledger.reclassify("productive" if ledger.phase == "training" else "recomputation", end_us)
+        ledger.advance_time_to(at_us)
+        ledger.apply_event(node, kind, seen)
+    ledger.advance_time_to(end_us)
+    ledger.detect_stall()
+    ledger.reclassify_unsaved_time(
+        "productive" if ledger.phase == "training" else "recomputation", end_us
+    )
     spent_us = ledger.spent_us
     running_us = spent_us["productive"] + spent_us["checkpoints"] + spent_us["recomputation"]
     return {

@@ -99,29 +99,29 @@ class Cluster:
         added = self.nodes[node] = Node(self, node, process)
         added.ctx = DirectContext(added)
         if self.recorder is not None:
-            self.instrument(node)
+            self.instrument_node(node)
         return added
 
-    def instrument(self, node: NodeId) -> InstrumentedContext:
+    def instrument_node(self, node: NodeId) -> InstrumentedContext:
         """Switch a node from the fast path to instrumented execution.
 
         Trace recording, disk faults and crashes in the middle of a step require this.
         """
-        target = self._node(node)
+        target = self._require_node(node)
         if not isinstance(target.stepping, InstrumentedContext):
             target.stepping = InstrumentedContext(target, self.recorder)
-            target.refresh_flags()
+            target.refresh_fast_path_flags()
         return target.stepping
 
-    def record(self, recorder: Recorder) -> None:
+    def attach_recorder(self, recorder: Recorder) -> None:
         """Attach a trace recorder. Call this before :meth:`start` to get a complete trace."""
         self.recorder = recorder
         for node in (*self.nodes.values(), *self.twins.copies.values()):
-            self.instrument(node.id).record(recorder)
+            self.instrument_node(node.id).attach_recorder(recorder)
 
     def start(self) -> None:
         """Boot all nodes, in the order in which they were added."""
-        with self.attributing_errors():
+        with self.converting_to_run_errors():
             for node in list(self.nodes.values()):
                 if not node.up:
                     node.start()
@@ -134,13 +134,13 @@ class Cluster:
 
     def leave(self, node: NodeId) -> None:
         """Remove a node from the cluster; messages to it are dropped."""
-        gone = self._node(node)
+        gone = self._require_node(node)
         gone.crash()
         self.trace_event(node, "leave")
         del self.nodes[node]
         self.departed[node] = None
 
-    def shared_state(self, create: Callable[[Cluster], T]) -> T:
+    def get_or_create_shared(self, create: Callable[[Cluster], T]) -> T:
         """Return this run's one result of ``create``, for state that several guests share."""
         if create not in self._shared:
             self._shared[create] = create(self)
@@ -159,7 +159,7 @@ class Cluster:
 
     def run_until(self, until_us: int) -> None:
         """Process all events up to and including ``until_us``, and advance the clock to it."""
-        with self.attributing_errors():
+        with self.converting_to_run_errors():
             self.engine.run_until_us(until_us)
 
     def validate_final_states(self) -> None:
@@ -170,13 +170,13 @@ class Cluster:
         program has an exception that it has not handled.
         """
         for node in self.nodes.values():
-            node.check_final_values()
+            node.validate_final_fields()
         for node in (*self.nodes.values(), *self.twins.copies.values()):
             if node.guest is not None and (pending := node.guest.pending_error()) is not None:
                 node.raise_run_error(pending, None)
 
     @contextmanager
-    def attributing_errors(self) -> Iterator[None]:
+    def converting_to_run_errors(self) -> Iterator[None]:
         """Within this context, convert a timeout or SystemExit to RunError.
 
         This covers user code that runs outside a protocol handler, such as a custom check.
@@ -191,19 +191,19 @@ class Cluster:
             raise found from error
 
     @property
-    def delivered(self) -> int:
+    def delivered_count(self) -> int:
         """Messages handled so far by all nodes."""
         nodes = (*self.nodes.values(), *self.twins.copies.values())
         return sum(node.delivered for node in nodes)
 
     @property
-    def correct(self) -> dict[NodeId, Node]:
+    def non_byzantine_nodes(self) -> dict[NodeId, Node]:
         """The non-Byzantine nodes, meaning those that no ``twin`` fault in the plan targets."""
         return {name: node for name, node in self.nodes.items() if name not in self.byzantine}
 
     # -- node faults ----------------------------------------------------------------------
 
-    def _node(self, node: NodeId) -> Node:
+    def _require_node(self, node: NodeId) -> Node:
         target = self.nodes.get(node) or self.twins.find(node)
         if target is None:
             known = ", ".join(list(self.nodes)[:8])
@@ -212,7 +212,7 @@ class Cluster:
 
     def crash(self, node: NodeId, *, why: str = "fault", cause: int = -1) -> bool:
         """Crash a node. Return False if it is already down."""
-        target = self._node(node)
+        target = self._require_node(node)
         if not target.up:
             return False
         lost = target.crash()
@@ -221,7 +221,7 @@ class Cluster:
 
     def recover(self, node: NodeId, *, cause: int = -1) -> bool:
         """Restart a crashed node from disk. Return False if it is up or its disk is corrupt."""
-        target = self._node(node)
+        target = self._require_node(node)
         if target.up:
             return False
         if target.disk is not None and target.disk.damaged:
@@ -234,12 +234,12 @@ class Cluster:
 
     def pause(self, node: NodeId, *, cause: int = -1) -> None:
         """Pause a node; its events queue up until it resumes."""
-        self._node(node).pause()
+        self._require_node(node).pause()
         self.trace_event(node, "pause", cause)
 
     def resume(self, node: NodeId, *, cause: int = -1) -> bool:
         """Resume a paused node. Return False if it was not paused."""
-        target = self._node(node)
+        target = self._require_node(node)
         if not target.paused or not target.up:
             return False
         self.trace_event(node, "resume", cause)
@@ -250,13 +250,13 @@ class Cluster:
 
     def invoke(self, node: NodeId, call: object, *, cause: int = -1) -> int:
         """Invoke a client operation at ``node`` and return its id, an index into ``history``."""
-        target = self._node(node)
+        target = self._require_node(node)
         number = len(self.history)
         self.history.append(OperationRecord(number, node, call, self.engine.now))
         target.invoke(number, call, cause)
         return number
 
-    def complete(self, operation: int, outcome: Outcome) -> None:
+    def complete_operation(self, operation: int, outcome: Outcome) -> None:
         """Record the outcome of an operation. Only the first reply counts.
 
         The ``on_complete`` callbacks run in the middle of a step, so they must use
@@ -282,7 +282,7 @@ class Cluster:
             self.lifecycle.append((self.engine.now, node, kind))
         if self.recorder is None:
             return -1
-        return self.recorder.event(self.engine.now, node, kind, cause, **more)
+        return self.recorder.record_event(self.engine.now, node, kind, cause, **more)
 
     def trace_message(self, kind: str, envelope: Envelope, **more: Any) -> None:
         """Record a network event, such as a drop or delay, for a message in flight."""
@@ -290,4 +290,4 @@ class Cluster:
             if envelope.whole is not None:  # one hop of a routed message
                 more = {**more, "hop": (envelope.src, envelope.dst)}
                 envelope = envelope.whole
-            self.recorder.message_event(self.engine.now, kind, envelope, more)
+            self.recorder.record_message_event(self.engine.now, kind, envelope, more)

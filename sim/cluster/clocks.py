@@ -15,12 +15,12 @@ class NodeClock:
         self._local = offset_us
         self.ppm = ppm
 
-    def local(self, true_us: int) -> int:
+    def to_local_time(self, true_us: int) -> int:
         """Return the local time at global time ``true_us``."""
         elapsed = true_us - self._true
         return self._local + elapsed + elapsed * self._clamped_drift_ppm() // _MILLION
 
-    def global_delay(self, local_us: int) -> int:
+    def to_global_delay(self, local_us: int) -> int:
         """Convert a duration from local to global time, rounding up."""
         if not self.ppm:
             return local_us
@@ -30,16 +30,16 @@ class NodeClock:
         """Return the drift in ppm, clamped so that the clock always moves forward."""
         return max(self.ppm, 1 - _MILLION)
 
-    def step(self, true_us: int, by_us: int) -> None:
+    def jump_by(self, true_us: int, by_us: int) -> None:
         """Make the clock jump by ``by_us`` at global time ``true_us``."""
-        self._rebase(true_us)
+        self._reset_reference_point(true_us)
         self._local += by_us
 
-    def drift(self, true_us: int, ppm: int) -> None:
+    def add_drift(self, true_us: int, ppm: int) -> None:
         """Add ``ppm`` to the drift rate. Timers that are already set keep their deadlines."""
-        self._rebase(true_us)
+        self._reset_reference_point(true_us)
         self.ppm += ppm
 
-    def _rebase(self, true_us: int) -> None:
-        self._local = self.local(true_us)
+    def _reset_reference_point(self, true_us: int) -> None:
+        self._local = self.to_local_time(true_us)
         self._true = true_us

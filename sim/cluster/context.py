@@ -14,7 +14,7 @@ from typing import TypeVar
 from splitbrain.protocols.api import Context, Delay, ProtocolError
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.step import check_delay, check_outcome, validate_message
-from splitbrain.protocols.values import NodeId, Signed, signed
+from splitbrain.protocols.values import NodeId, Signed, make_signed
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.links.link_state import Wire
@@ -45,14 +45,14 @@ class SimContext(Context):
         return options[int(self.node.rng.random() * len(options))]
 
     def sign(self, value: T, /) -> Signed[T]:
-        return signed(getattr(self.node.process, "me", None), value)
+        return make_signed(getattr(self.node.process, "me", None), value)
 
     def now(self) -> int:
         node = self.node
         if not node.spec.clock:
             raise ProtocolError("ctx.now() requires a process declared with @process(clock=True)")
         clock, now = node.clock, self._network.engine.now
-        return now if clock is None else clock.local(now)
+        return now if clock is None else clock.to_local_time(now)
 
     def draw_delay(self, after: Delay) -> int:
         """Return a fixed delay unchanged, or draw uniformly from an inclusive range."""
@@ -77,13 +77,13 @@ class DirectContext(SimContext):
             network.checked = validate_message(message)
         target = network.nodes.get(dst)
         if target is None:
-            return network.send_to_departed(self.node, dst, message)
+            return network.drop_for_departed_node(self.node, dst, message)
         wire = network.uniform
         if wire is None or dst == me:
             wires = self.node.wires
-            wire = (wires and wires.get(dst)) or network.wire(self.node, dst)
+            wire = (wires and wires.get(dst)) or network.get_or_create_wire(self.node, dst)
         if wire is None or network.rules or not wire.plain:
-            return self._send_impaired(wire, target, message)
+            return self._send_over_faulty_link(wire, target, message)
         network.sent += 1
         if wire.loss and network.chance() < wire.loss:
             network.lost_plain += 1
@@ -102,11 +102,12 @@ class DirectContext(SimContext):
             later.slices[due // later.width][0].append((due, key, _deliver, (target, me, message)))
             later.count += 1
 
-    def _send_impaired(self, wire: Wire | None, target: Node, message: object) -> None:
+    def _send_over_faulty_link(self, wire: Wire | None, target: Node, message: object) -> None:
         network = self._network
         if wire is None or network.rules or not wire.plain_per_copy or wire.path:
             return network.transmit(self.node, Envelope(self._me, target.id, message))
-        # Duplication needs no envelope. The order of random draws is that of `Network._send_over`.
+        # Duplication needs no envelope. The order of random draws is that of
+        # `Network._send_over_link`.
         network.sent += 1
         copy_after = wire.sample() if network.chance() < wire.spec.duplicate else None
         if wire.loss and network.chance() < wire.loss:
@@ -119,7 +120,7 @@ class DirectContext(SimContext):
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
         check_outcome(outcome)
-        self.node.cluster.complete(operation, outcome)
+        self.node.cluster.complete_operation(operation, outcome)
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
         if after is self._range:  # as in `draw_delay`

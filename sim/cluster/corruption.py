@@ -10,7 +10,7 @@ from typing import Any, cast
 from splitbrain.protocols.api import Inner, Signed
 
 
-def corrupted(message: object, rng: Random) -> object:
+def corrupt_random_field(message: object, rng: Random) -> object:
     """Return a copy of ``message`` with one randomly chosen field corrupted.
 
     An int has one of its low 16 bits flipped, a bool is negated, a string or tuple loses its last
@@ -18,7 +18,7 @@ def corrupted(message: object, rng: Random) -> object:
     returned unchanged.
     """
     if isinstance(message, Inner):  # keep the routing to the inner process intact
-        return Inner(message.part, corrupted(message.value, rng))
+        return Inner(message.part, corrupt_random_field(message.value, rng))
     if isinstance(message, Signed):
         return message
     fields = [f.name for f in dataclasses.fields(cast(Any, message))]

@@ -31,7 +31,7 @@ class Disk:
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""
 
-    def count_fault_hits(self, kind: str, count: int = 1) -> None:
+    def add_fault_hits(self, kind: str, count: int = 1) -> None:
         """Add ``count`` to the hit counter of each active disk fault of this ``kind``.
 
         The counters are used to report planned faults that had no effect.
@@ -40,11 +40,11 @@ class Disk:
             if fault == kind:
                 usage.touched += count
 
-    def latency_us(self) -> int:
+    def draw_fsync_latency_us(self) -> int:
         """Draw the latency of the next fsync."""
         base = self.sync_us() if self.sync_us is not None else 0
         if self.extra_us:
-            self.count_fault_hits("slow")
+            self.add_fault_hits("slow")
         return base + self.extra_us
 
     def write(self, changes: Changes) -> None:
@@ -63,7 +63,7 @@ class Disk:
         for changes in done:
             self.stored.update(changes)
 
-    def persist_unsynced(self) -> None:
+    def persist_falsely_synced(self) -> None:
         """Persist the writes that a faulty disk reported as synced without storing them.
 
         Such writes accumulate during a ``lose-unsynced`` fault.
@@ -79,7 +79,7 @@ class Disk:
         """
         lost = len(self.unsynced) + len(self.acknowledged)
         if self.acknowledged:
-            self.count_fault_hits("lose-unsynced", len(self.acknowledged))
+            self.add_fault_hits("lose-unsynced", len(self.acknowledged))
         if self.torn and self.unsynced:
             self.tear_last_write()
         self.unsynced.clear()
@@ -90,7 +90,7 @@ class Disk:
         """Simulate a torn write: persist only the first half of the last write's fields."""
         for changes in self.unsynced[:-1]:
             self.stored.update(changes)
-        self.count_fault_hits("torn")
+        self.add_fault_hits("torn")
         last = self.unsynced[-1]
         names = list(last)
         self.stored.update({name: last[name] for name in names[: len(names) // 2]})
@@ -106,8 +106,8 @@ class Disk:
         """Corrupt one random stored field.
 
         Return False if nothing is stored. If ``fault`` is the index of a fault in the plan, the
-        node detects the corruption on recovery until ``repair`` is called. If ``fault`` is None,
-        the node silently recovers with the field's default value.
+        node detects the corruption on recovery until ``clear_corruption`` is called. If ``fault``
+        is None, the node silently recovers with the field's default value.
         """
         if not self.stored:
             return False
@@ -118,6 +118,6 @@ class Disk:
             self.damaged[fault] = name
         return True
 
-    def repair(self, fault: int) -> None:
+    def clear_corruption(self, fault: int) -> None:
         """Clear the corruption caused by the fault with index ``fault``."""
         self.damaged.pop(fault, None)

@@ -6,24 +6,24 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from splitbrain.protocols.canonical import LEAVES, shallow_immutable, why_mutable
+from splitbrain.protocols.canonical import LEAVES, describe_mutability, is_shallowly_immutable
 from splitbrain.protocols.spec import ProtocolError, Spec, spec_of
 
 _IMMUTABLE = set(LEAVES)  # cache of field types known to be immutable
 
 
 @cache
-def field_type_checker(spec: Spec) -> Callable[[Any], object]:
+def compile_immutability_check(spec: Spec) -> Callable[[Any], object]:
     """Generate a function that raises ProtocolError if a process's field has a mutable type.
 
     Most fields keep the type of their default. Testing for that first, without a loop, takes half
     the time of looking up every type.
     """
-    scope: dict[str, Any] = {"immutable": _IMMUTABLE, "check_each": _check_each}
+    scope: dict[str, Any] = {"immutable": _IMMUTABLE, "check_each": _check_fields_immutable}
     tests = []
     for name in spec.fields:
         default = spec.defaults[name]
-        if default is not None and shallow_immutable(type(default)):
+        if default is not None and is_shallowly_immutable(type(default)):
             scope[f"type_of_{name}"] = type(default)
             usual = f"type(p.{name}) is type_of_{name}"
         else:
@@ -34,9 +34,11 @@ def field_type_checker(spec: Spec) -> Callable[[Any], object]:
     return check
 
 
-def _check_each(process: Any) -> None:
+def _check_fields_immutable(process: Any) -> None:
     for name in spec_of(type(process)).fields:
         value = getattr(process, name)
-        if not shallow_immutable(type(value)):
-            raise ProtocolError.of_field(type(process), name, f" = {value!r}: {why_mutable(value)}")
+        if not is_shallowly_immutable(type(value)):
+            raise ProtocolError.for_field(
+                type(process), name, f" = {value!r}: {describe_mutability(value)}"
+            )
         _IMMUTABLE.add(type(value))

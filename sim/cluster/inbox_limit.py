@@ -22,7 +22,7 @@ class InboxLimit:
     limit: int
     shed: Literal["newest", "oldest"] = "newest"
 
-    def take_excess(self, inbox: deque[Any]) -> tuple[Receive, int, int, None] | None:
+    def pop_overflow_message(self, inbox: deque[Any]) -> tuple[Receive, int, int, None] | None:
         """Remove and return one pending message if the one just appended exceeds the limit."""
         if len(inbox) <= self.limit or type(inbox[-1][0]) is not Receive:
             return None

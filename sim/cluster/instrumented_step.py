@@ -20,7 +20,7 @@ from splitbrain.protocols.step import (
     Fire,
     Receive,
     Reply,
-    check_declared,
+    check_attributes_declared,
     check_outcome,
     dispatch,
     durable_state,
@@ -32,14 +32,14 @@ from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node, Sent, Timer
 from splitbrain.sim.cluster.outbox import Outbox
 from splitbrain.sim.cluster.recorder import BLOCK, Recorder, SendEffect, SetTimerEffect, Step
-from splitbrain.sim.cluster.state_diff import changed
+from splitbrain.sim.cluster.state_diff import has_changed
 from splitbrain.sim.cluster.step_events import (
     Change,
-    change_detectors,
+    build_step_event,
     check_immutable,
-    deltas,
-    effect_data,
-    step_event,
+    compile_change_detectors,
+    effect_to_trace_dict,
+    field_deltas,
 )
 from splitbrain.sim.cluster.trace_encoding import MESSAGE_CONVERTERS, VALUE_CONVERTERS
 
@@ -56,19 +56,21 @@ class InstrumentedContext(SimContext):
     def __init__(self, node: Node, recorder: Recorder | None = None) -> None:
         super().__init__(node)
         self.escapes: list[tuple[int, Any]] = []
-        self.listener: Callable[[Node, str, object], None] | None = None  # see `_notify_listener`
+        self.listener: Callable[[Node, str, object], None] | None = (
+            None  # see `_notify_fault_triggers`
+        )
         self._outbox = Outbox(node)
         self.deliver = self.handle_message  # looked up once, not for every message
         self._durable = frozenset(durable_state(node.process))
-        self._changed, self._compare = change_detectors(node.spec)
+        self._changed, self._compare = compile_change_detectors(node.spec)
         self._number = -1  # trace event id of the current step
         self._effects: list[Any] = []  # the step's effects, in trace format
         self._held: list[Envelope | Reply] | None = None  # output deferred until the step ends
         self._callbacks: list[Callable[[], None]] = []  # called once the step is durable
         self._changes: Sequence[Change] = ()  # the step's changed fields, if output is deferred
-        self.record(recorder)
+        self.attach_recorder(recorder)
 
-    def record(self, recorder: Recorder | None) -> None:
+    def attach_recorder(self, recorder: Recorder | None) -> None:
         """Attach a trace recorder to this node.
 
         While the recorder's ``silent`` flag is set, steps get event ids but are not written to the
@@ -88,7 +90,7 @@ class InstrumentedContext(SimContext):
 
     def resume_sending(self) -> None:
         """Resume sending after a pause: send the messages whose fsync finished in the meantime."""
-        self._outbox.send_durable()
+        self._outbox.release_synced_messages()
 
     def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` once the current step's writes are durable.
@@ -100,9 +102,9 @@ class InstrumentedContext(SimContext):
         else:
             self._callbacks.append(hear)
 
-    def speed_up_disk(self) -> None:
+    def shorten_current_fsync(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
-        self._outbox.shorten_sync()
+        self._outbox.shorten_current_fsync()
 
     # -- a step ---------------------------------------------------------------------------
 
@@ -145,7 +147,7 @@ class InstrumentedContext(SimContext):
         try:
             handler(process, self, src, message)
             if node.spec.validate_every_step:
-                check_declared(process)
+                check_attributes_declared(process)
             compare = self._compare
             self._values = None if line is None else compare(process, before, line)
         except BaseException as error:
@@ -163,7 +165,7 @@ class InstrumentedContext(SimContext):
         node, value, recorder = self.node, timer.value, self._recorder
         handler = node.spec.timers.get(type(value))
         if handler is None or recorder is None or not self._writes or self.escapes or self.listener:
-            node.arrive(Fire(value), timer.cause, timer=timer)
+            node.deliver_or_queue(Fire(value), timer.cause, timer=timer)
             return
         timer.due = -1
         del node.timers[value]
@@ -183,7 +185,7 @@ class InstrumentedContext(SimContext):
         try:
             handler(process, self, value)
             if node.spec.validate_every_step:
-                check_declared(process)
+                check_attributes_declared(process)
             compare = self._compare
             self._values = compare(process, before, line)
         except BaseException as error:
@@ -206,20 +208,20 @@ class InstrumentedContext(SimContext):
         if recorder is not None and self._writes:
             if len(recorder.pending) >= BLOCK:
                 recorder.flush()
-            line = step_event(event, number, self._network.engine.now, node.id, cause, index)
+            line = build_step_event(event, number, self._network.engine.now, node.id, cause, index)
             line.effects = self._effects
             recorder.pending.append(line)
         try:
             if self.listener is not None and type(event) is Receive:
-                self._notify_listener("receives", event.message)
+                self._notify_fault_triggers("receives", event.message)
             dispatch(process, event, self)
-            check_declared(process)
+            check_attributes_declared(process)
             if holds or recorder is None:
                 self._values, self._changes = self._changed(process, before)
                 if line is None:
                     check_immutable(process, self._changes)
                 else:
-                    line.delta = deltas(process, self._changes)
+                    line.delta = field_deltas(process, self._changes)
             else:  # a silent recorder repeats a run that was already validated
                 self._values = None if line is None else self._compare(process, before, line)
         except BaseException:
@@ -234,15 +236,17 @@ class InstrumentedContext(SimContext):
         if held is None:
             return
         durable = self._durable
-        written = {n: now for n, was, now in self._changes if n in durable and changed(was, now)}
+        written = {
+            n: now for n, was, now in self._changes if n in durable and has_changed(was, now)
+        }
         if self.escapes:
             escape, usage = self.escapes.pop(0)
             usage.touched += 1
-            self._outbox.crash(written, held, self._number, escape, callbacks)
+            self._outbox.crash_mid_step(written, held, self._number, escape, callbacks)
         else:
-            self._outbox.add(written, held, self._number, callbacks)
+            self._outbox.persist_then_send(written, held, self._number, callbacks)
 
-    def _notify_listener(self, event: str, value: object) -> None:
+    def _notify_fault_triggers(self, event: str, value: object) -> None:
         """Report an event in the current step to the listener that triggers faults.
 
         The listener may schedule a crash that interrupts this step. The number of messages that the
@@ -260,7 +264,7 @@ class InstrumentedContext(SimContext):
 
     def send(self, dst: NodeId, message: object, /) -> None:
         if self.listener is not None:
-            self._notify_listener("sends", message)
+            self._notify_fault_triggers("sends", message)
         network, me = self._network, self._me
         target = network.nodes.get(dst)
         if message is not self._last:
@@ -284,7 +288,7 @@ class InstrumentedContext(SimContext):
         wire = network.uniform
         if wire is None or dst == me:
             wires = self.node.wires
-            wire = (wires and wires.get(dst)) or network.wire(self.node, dst)
+            wire = (wires and wires.get(dst)) or network.get_or_create_wire(self.node, dst)
         if wire is None or network.rules or not wire.plain or number < 0:
             network.transmit(self.node, Envelope(me, dst, message, number, index, value))
             return
@@ -304,9 +308,11 @@ class InstrumentedContext(SimContext):
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
         check_outcome(outcome)
-        self._effects.append(effect_data(Reply(operation, outcome)) if self._writes else None)
+        self._effects.append(
+            effect_to_trace_dict(Reply(operation, outcome)) if self._writes else None
+        )
         if self._held is None:
-            self.node.cluster.complete(operation, outcome)
+            self.node.cluster.complete_operation(operation, outcome)
         else:
             self._held.append(Reply(operation, outcome))
 
@@ -332,7 +338,7 @@ class InstrumentedContext(SimContext):
         )
         self.node.cluster.notify_observers(self.node.id, observation)
         if self.listener is not None:
-            self._notify_listener("observes", observation)
+            self._notify_fault_triggers("observes", observation)
 
 
 Traced = InstrumentedContext

@@ -16,7 +16,7 @@ from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.units import format_duration
 
 
-def position_of_error(error: BaseException) -> str:
+def describe_error_location(error: BaseException) -> str:
     """Describe where ``error`` interrupted a run, or return "" if it was raised outside one.
 
     Example: ``t = 1.5s, node n2, at raft.py:10, in vote``.
@@ -24,7 +24,7 @@ def position_of_error(error: BaseException) -> str:
     return _describe_frames(traceback.walk_tb(error.__traceback__))
 
 
-def position_of_frame(frame: FrameType | None) -> str:
+def describe_frame_location(frame: FrameType | None) -> str:
     """Describe the simulated time, node and handler of a thread, given its innermost frame."""
     return _describe_frames(reversed(list(traceback.walk_stack(frame))))
 

@@ -53,14 +53,14 @@ class LivelockDetector:
                 counts.clear()
             counts[node.id] += 1
             if counts[node.id] > self._limit:
-                raise self._error(node)
+                raise self._livelock_error(node)
             if before is not None:
                 before(node)
 
         node.watch = after_step
 
-    def _error(self, node: Node) -> RunHung:
+    def _livelock_error(self, node: Node) -> RunHung:
         event = event_of(sys._getframe(2), node, node.stepping)
         what = f"simulated time stands still: {self._limit:,} events of one node at one instant"
         place = definition(handler_of(node.process, event) or type(node.process))
-        return node.run_error(RunHung, what, event, place)  # type: ignore[return-value]
+        return node.build_run_error(RunHung, what, event, place)  # type: ignore[return-value]

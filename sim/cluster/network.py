@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, TypeVar
 from splitbrain.protocols import canonical
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.cluster.corruption import corrupted
+from splitbrain.sim.cluster.corruption import corrupt_random_field
 from splitbrain.sim.cluster.network_rules import (
     PASS,
     Deliver,
@@ -78,9 +78,13 @@ class Network:
         self._shared: dict[LinkSpec, Wire] = {}
         self._placed = frozenset(topology.nodes)
         everywhere = topology.uniform_link
-        self.uniform = self._create_wire(everywhere) if everywhere and everywhere.is_plain else None
+        self.uniform = (
+            self._create_wire(everywhere)
+            if everywhere and everywhere.has_only_latency_and_loss
+            else None
+        )
 
-    def _sampler(self, latency: Latency) -> Callable[[], int]:
+    def _latency_sampler(self, latency: Latency) -> Callable[[], int]:
         if latency not in self._samplers:
             self._samplers[latency] = latency.sampler(self.rng)
         return self._samplers[latency]
@@ -92,12 +96,12 @@ class Network:
         """
         wire = self._shared.get(spec)
         if wire is None:
-            wire = Wire(spec, self._sampler(spec.latency), self.rng)
-            if spec.is_plain:
+            wire = Wire(spec, self._latency_sampler(spec.latency), self.rng)
+            if spec.has_only_latency_and_loss:
                 self._shared[spec] = wire
         return wire
 
-    def wire(self, src: Node, dst: NodeId) -> Wire | None:
+    def get_or_create_wire(self, src: Node, dst: NodeId) -> Wire | None:
         """Return the link from ``src`` to ``dst``, created lazily; None if there is no route."""
         if src.wires is None:
             src.wires = {}
@@ -115,11 +119,11 @@ class Network:
             wire = src.wires[dst] = self._create_wire(
                 self.topology.client_link(src.id, dst) or default
             )
-        elif (route := self.topology.route(src.id, dst)) is not None:
+        elif (route := self.topology.links_on_route(src.id, dst)) is not None:
             if len(route) == 1:
                 wire = self._create_wire(route[0])
             else:
-                wire = Wire(route[0], self._sampler(route[0].latency), self.rng)
+                wire = Wire(route[0], self._latency_sampler(route[0].latency), self.rng)
                 wire.plain, wire.path = False, self.topology.path(src.id, dst) or (src.id, dst)
             src.wires[dst] = wire
         return wire
@@ -132,7 +136,7 @@ class Network:
                 src.wires = src.wires or {}
                 src.wires[dst] = self._create_wire(self.topology.client_link(src.id, dst) or spec)
 
-    def send_to_departed(
+    def drop_for_departed_node(
         self, src: Node, dst: NodeId, message: object, cause: int = -1, index: int = 0
     ) -> None:
         """Drop a message addressed to a node that has left the cluster.
@@ -147,7 +151,7 @@ class Network:
         listed = ", ".join(known[:8]) + (", …" if len(known) > 8 else "")
         raise ProtocolError(f"{src.id} sends to the unknown node {dst!r}; the nodes are {listed}")
 
-    def drops(self) -> dict[str, int]:
+    def drop_counts_by_reason(self) -> dict[str, int]:
         """Return the number of dropped messages for each reason."""
         reasons = dict(self.dropped)
         if self.lost_plain:
@@ -160,12 +164,12 @@ class Network:
         """Send a message, applying the active fault rules and then link loss and latency."""
         if envelope.dst not in self.cluster.nodes:
             e = envelope
-            return self.send_to_departed(src, e.dst, e.message, e.cause, e.index)
+            return self.drop_for_departed_node(src, e.dst, e.message, e.cause, e.index)
         self.sent += 1
         envelope.number = self.sent
         if src.alias:  # a twin sends over the links of its node
             envelope.by_twin, src = True, self.cluster.nodes[src.alias]
-        wire = self.wire(src, envelope.dst)
+        wire = self.get_or_create_wire(src, envelope.dst)
         if wire is None:
             return self.drop(envelope, "no link")
         if wire.plain and not self.rules:  # shortcut for the common case
@@ -175,9 +179,9 @@ class Network:
         if wire.path:
             self._forward_one_hop((envelope, wire.path, 0))
         else:
-            self._send_over(wire, envelope, self.try_deliver, envelope)
+            self._send_over_link(wire, envelope, self.try_deliver, envelope)
 
-    def _send_over(
+    def _send_over_link(
         self, wire: Wire, envelope: Envelope, arrive: Callable[[A], None], what: A
     ) -> None:
         """Send a message over one link, which may drop or duplicate it.
@@ -190,7 +194,7 @@ class Network:
             return
         if wire.spec.duplicate and self.rng.random() < wire.spec.duplicate:
             copies.append(wire.sample())
-        delay = self._apply_link(wire, envelope, delay)
+        delay = self._draw_link_delay_or_drop(wire, envelope, delay)
         if delay < 0:
             return
         later = self.cluster.engine.call_later
@@ -200,7 +204,7 @@ class Network:
             self.cluster.trace_message("duplicate", envelope, by=after)
             behind = delay + after
             if wire.fifo is not None:
-                behind = wire.fifo.ordered_delay(self.cluster.engine.now, behind)
+                behind = wire.fifo.extend_delay_for_fifo(self.cluster.engine.now, behind)
             later(behind, arrive, what)
 
     def _forward_one_hop(self, progress: tuple[Envelope, tuple[NodeId, ...], int]) -> None:
@@ -214,13 +218,13 @@ class Network:
         hop.number, hop.whole = whole.number, whole
         hop.then = (self._arrive_at_hop, (whole, hop, path, at + 1))
         assert relay is not None
-        wire = self.wire(relay, there)
+        wire = self.get_or_create_wire(relay, there)
         assert wire is not None
-        self._send_over(wire, hop, self._arrive_at_hop, (whole, hop, path, at + 1))
+        self._send_over_link(wire, hop, self._arrive_at_hop, (whole, hop, path, at + 1))
 
     def _arrive_at_hop(self, progress: tuple[Envelope, Envelope, tuple[NodeId, ...], int]) -> None:
         whole, hop, path, at = progress
-        if self.rules and not self.may_arrive(hop):
+        if self.rules and not self.apply_arrival_rules(hop):
             return
         whole.message, whole.shown = hop.message, hop.shown
         if at + 1 < len(path):
@@ -228,7 +232,7 @@ class Network:
         elif (node := self.cluster.nodes.get(whole.dst)) is None:
             self.drop(whole, "destination has left")
         else:
-            self.arrive(node, whole)
+            self.deliver_to_node(node, whole)
 
     def _apply_send_rules(self, envelope: Envelope) -> tuple[int, list[int]]:
         """Apply the network fault rules to a message that is being sent.
@@ -252,45 +256,47 @@ class Network:
                 kind = "delay" if verdict.message is None else "corrupt"
                 self.cluster.trace_message(kind, envelope, by=verdict.after_us, why=verdict.why)
             elif isinstance(verdict, Drop):
-                return self._lose(envelope, verdict.reason), copies
+                return self._drop_on_link(envelope, verdict.reason), copies
             elif isinstance(verdict, Held):
                 self.cluster.trace_message("hold", envelope)
                 return -1, copies
         return delay, copies
 
-    def _apply_link(self, wire: Wire, envelope: Envelope, delay: int) -> int:
+    def _draw_link_delay_or_drop(self, wire: Wire, envelope: Envelope, delay: int) -> int:
         """Apply link loss, corruption, queueing and latency. Return the delay, or -1 if lost."""
         rng = self.rng
         if wire.loss and rng.random() < wire.loss:
-            return self._lose(envelope, "loss")
+            return self._drop_on_link(envelope, "loss")
         if wire.plain_per_copy:
             return delay + wire.sample()
         now, recording = self.cluster.engine.now, wire.spec.recording
-        latency = wire.sample() if recording is None else recording.delay_us(now)
+        latency = wire.sample() if recording is None else recording.one_way_delay_us(now)
         if latency is None:
-            return self._lose(envelope, "recorded loss")
+            return self._drop_on_link(envelope, "recorded loss")
         delay += latency
         if wire.burst is not None and wire.burst.draw_loss():
-            return self._lose(envelope, "burst loss")
+            return self._drop_on_link(envelope, "burst loss")
         if wire.queue is not None:
             queued = wire.queue.enqueue(now, message_size(envelope.message))
             if queued is None:
-                return self._lose(envelope, "queue full")
+                return self._drop_on_link(envelope, "queue full")
             delay += queued
         delay = self._corrupt_or_reorder(wire.spec, envelope, delay)
         return (
-            wire.fifo.ordered_delay(now, delay) if wire.fifo is not None and delay >= 0 else delay
+            wire.fifo.extend_delay_for_fifo(now, delay)
+            if wire.fifo is not None and delay >= 0
+            else delay
         )
 
     def _corrupt_or_reorder(self, spec: LinkSpec, envelope: Envelope, delay: int) -> int:
         rng = self.rng
         if spec.corrupt and rng.random() < spec.corrupt:
             if spec.corrupt_mode == "drop":
-                return self._lose(envelope, "corrupt")
-            envelope.message, envelope.shown = corrupted(envelope.message, rng), None
+                return self._drop_on_link(envelope, "corrupt")
+            envelope.message, envelope.shown = corrupt_random_field(envelope.message, rng), None
             self.cluster.trace_message("corrupt", envelope)
         if spec.reorder and rng.random() < spec.reorder:
-            delay += self._sampler(spec.reorder_extra or spec.latency)()
+            delay += self._latency_sampler(spec.reorder_extra or spec.latency)()
         return delay
 
     def release_held(self, envelope: Envelope) -> None:
@@ -302,9 +308,9 @@ class Network:
         arrive, what = envelope.then or (self.try_deliver, envelope)
         src, delay = self.cluster.nodes.get(envelope.src), 0
         if envelope.number and src is not None:  # else it was held when it was due
-            wire = self.wire(src, envelope.dst)
+            wire = self.get_or_create_wire(src, envelope.dst)
             if wire is not None and wire.fifo is not None:
-                delay = wire.fifo.ordered_delay(self.cluster.engine.now, 0)
+                delay = wire.fifo.extend_delay_for_fifo(self.cluster.engine.now, 0)
         self.cluster.engine.call_later(delay, arrive, what)
 
     def try_deliver(self, envelope: Envelope) -> None:
@@ -313,24 +319,24 @@ class Network:
         if node is None:
             return self.drop(envelope, "destination has left")
         if self.rules:
-            if not self.may_arrive(envelope):
+            if not self.apply_arrival_rules(envelope):
                 return
             if self.cluster.twins.copies:
-                return self.cluster.twins.arrive(envelope)
-        node.receive(envelope)
+                return self.cluster.twins.deliver_to_copies(envelope)
+        node.receive_unless_down(envelope)
 
-    def arrive(self, node: Node, envelope: Envelope) -> None:
+    def deliver_to_node(self, node: Node, envelope: Envelope) -> None:
         """Hand a message to its destination node.
 
         If the node has a Byzantine twin (a second copy), either copy or both may receive the
         message.
         """
         if self.cluster.twins.copies:
-            self.cluster.twins.arrive(envelope)
+            self.cluster.twins.deliver_to_copies(envelope)
         else:
-            node.receive(envelope)
+            node.receive_unless_down(envelope)
 
-    def may_arrive(self, envelope: Envelope) -> bool:
+    def apply_arrival_rules(self, envelope: Envelope) -> bool:
         """Apply the network fault rules to an arriving message; return whether to deliver it."""
         for rule in self.rules:
             verdict = rule.decide(envelope, "due")
@@ -344,7 +350,7 @@ class Network:
                 return False
         return True
 
-    def _lose(self, envelope: Envelope, reason: str) -> int:
+    def _drop_on_link(self, envelope: Envelope, reason: str) -> int:
         self.drop(envelope, reason)
         return -1
 

@@ -6,8 +6,8 @@ A message or timer reaches its handler by one of three paths, which all give the
   `Node.on_timer_due` call the handler directly, without allocating an event object.
 * Instrumented path: the node is `Node.ready` and has a :class:`StepRunner`, which calls the handler
   and records the step (:mod:`splitbrain.sim.cluster.instrumented_step`).
-* General path (`Node.arrive`): everything else. The event waits in the inbox while the node is busy
-  or paused, and the step may take service time and wait for an fsync.
+* General path (`Node.deliver_or_queue`): everything else. The event waits in the inbox while the
+  node is busy or paused, and the step may take service time and wait for an fsync.
 
 Messages to a node that is down are dropped.
 """
@@ -37,7 +37,7 @@ from splitbrain.protocols.step import (
     Invoke,
     Receive,
     Start,
-    check_declared,
+    check_attributes_declared,
     dispatch,
     durable_state,
     recovered,
@@ -45,10 +45,10 @@ from splitbrain.protocols.step import (
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.disk import Disk
-from splitbrain.sim.cluster.field_types import field_type_checker
+from splitbrain.sim.cluster.field_types import compile_immutability_check
 from splitbrain.sim.cluster.inbox_limit import INBOX_FULL, InboxLimit
 from splitbrain.sim.cluster.network_rules import Envelope, Rule
-from splitbrain.sim.cluster.state_diff import changed, delta
+from splitbrain.sim.cluster.state_diff import compute_delta, has_changed
 from splitbrain.sim.links.link_state import Wire
 from splitbrain.sim.time_buckets import Alarm
 
@@ -91,7 +91,7 @@ class StepRunner(Protocol):
     def when_durable(self, hear: Callable[[], None], /) -> None:
         """Run the callback ``hear`` once the current step's writes are durable."""
 
-    def speed_up_disk(self) -> None:
+    def shorten_current_fsync(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
 
     def discard_pending(self) -> None:
@@ -137,11 +137,11 @@ class Node:
     delivered: int = 0  # messages handled
     fired: int = 0  # timers handled on the fast path
     ready: bool = False
-    """Whether a step can start and finish right now. Cached by :meth:`refresh_flags`."""
+    """Whether a step can start and finish right now. Cached by :meth:`refresh_fast_path_flags`."""
     on_fast_path: bool = False
-    """Whether the node is ready and not instrumented. Cached by :meth:`refresh_flags`."""
+    """Whether the node is ready and not instrumented. Cached by :meth:`refresh_fast_path_flags`."""
     validation_interval: int = 1
-    """The fast path calls :meth:`check_values` once per this many messages or timers."""
+    """The fast path calls :meth:`validate_process_fields` once per this many messages or timers."""
     rules: Sequence[Rule] = field(init=False)  # the network's live list of rules
     spec: Spec = field(init=False)
     inbox_limit: InboxLimit | None = field(default=None, init=False)
@@ -159,7 +159,7 @@ class Node:
     def __post_init__(self) -> None:
         self.rules = self.cluster.network.rules
         self.spec = spec_of(type(self.process))
-        self._check_types = field_type_checker(self.spec)
+        self._check_types = compile_immutability_check(self.spec)
 
     # -- time and randomness --------------------------------------------------------------
 
@@ -167,13 +167,13 @@ class Node:
     def rng(self) -> Random:
         """The node's own RNG stream, created on first use."""
         if self._rng is None:
-            self._rng = self.cluster.streams.node(self.id)
+            self._rng = self.cluster.streams.for_node(self.id)
         return self._rng
 
     def local_time(self) -> int:
         """Return the node's local clock time in µs."""
         now = self.cluster.engine.now
-        return now if self.clock is None else self.clock.local(now)
+        return now if self.clock is None else self.clock.to_local_time(now)
 
     def ensure_clock(self) -> NodeClock:
         """Return the node's adjustable clock, creating it on first use."""
@@ -183,7 +183,7 @@ class Node:
 
     # -- state of the node ----------------------------------------------------------------
 
-    def refresh_flags(self) -> None:
+    def refresh_fast_path_flags(self) -> None:
         """Recompute the cached flags `ready` and `on_fast_path`, which decide how events are run.
 
         Call this after any change to the node's status, such as a crash or a pause.
@@ -196,12 +196,12 @@ class Node:
     def start(self, cause: int = -1) -> None:
         """Boot the node and run the process's ``on_start``."""
         self.up = True
-        self.refresh_flags()
-        self.arrive(Start(), cause)
+        self.refresh_fast_path_flags()
+        self.deliver_or_queue(Start(), cause)
 
     def crash(self) -> int:
         """Crash, losing timers, inbox and volatile state. Return the number of writes lost."""
-        self.check_final_values()
+        self.validate_final_fields()
         lost = 0
         self.up = False
         if self.guest is not None:
@@ -225,7 +225,7 @@ class Node:
         if self.stepping is not None:
             self.stepping.discard_pending()
         self.process = recovered(self.process, stored)
-        self.refresh_flags()
+        self.refresh_fast_path_flags()
         return lost
 
     def replace_process(self, process: Any) -> None:
@@ -244,13 +244,17 @@ class Node:
         if self.cluster.recorder is None or self.held is None:
             return {}
         now = durable_state(self.process)
-        lost = {k: delta(was, now[k]) for k, was in self.held.items() if changed(was, now[k])}
+        lost = {
+            k: compute_delta(was, now[k])
+            for k, was in self.held.items()
+            if has_changed(was, now[k])
+        }
         return {"delta": lost} if lost else {}
 
     def pause(self) -> None:
         """Pause the node; incoming events queue up in its inbox."""
         self.paused += 1
-        self.refresh_flags()
+        self.refresh_fast_path_flags()
 
     def resume(self) -> None:
         """End one of the node's possibly overlapping pauses.
@@ -258,7 +262,7 @@ class Node:
         If no pause remains, handle the queued events in order.
         """
         self.paused = max(0, self.paused - 1)
-        self.refresh_flags()
+        self.refresh_fast_path_flags()
         if self.stepping is not None and not self.paused:
             self.stepping.resume_sending()
         self._drain_inbox()
@@ -270,7 +274,7 @@ class Node:
         """
         self._set_slowdown(self.slowdown * factor)
 
-    def speed_up(self, factor: int) -> None:
+    def end_slowdown(self, factor: int) -> None:
         """End a slowdown started by :meth:`slow_down`, so that the node's steps take less time."""
         self._set_slowdown(self.slowdown // factor)
 
@@ -280,15 +284,15 @@ class Node:
             left_us = self._done_us - self.cluster.engine.now
             instant = self.service is None and slowdown == 1
             self._start_service_time(0 if instant else left_us * slowdown // before, self._work)
-        self.refresh_flags()
+        self.refresh_fast_path_flags()
 
     def ensure_disk(self) -> Disk:
         """Return the node's simulated disk, creating it on first use."""
         if self.disk is None:
             self.disk = Disk()
             self.disk.stored.update(durable_state(self.process))
-            self.cluster.instrument(self.id)
-            self.refresh_flags()
+            self.cluster.instrument_node(self.id)
+            self.refresh_fast_path_flags()
         return self.disk
 
     # -- events ---------------------------------------------------------------------------
@@ -313,7 +317,7 @@ class Node:
         self, src, message = sent
         if not self.on_fast_path or (self.rules and not judged):
             if self.up and not self.rules:
-                self.arrive(Receive(src, message))
+                self.deliver_or_queue(Receive(src, message))
             else:
                 self.cluster.network.try_deliver(Envelope(src, self.id, message))
             return
@@ -325,13 +329,13 @@ class Node:
             else:
                 handler(self.process, self.ctx, src, message)
             if self.delivered % self.validation_interval == 0:
-                self.check_values()
+                self.validate_process_fields()
         except BaseException as error:
             self.raise_run_error(error, Receive(src, message))
         if self.watch is not None:
             self.watch(self)
 
-    def receive(self, envelope: Envelope) -> None:
+    def receive_unless_down(self, envelope: Envelope) -> None:
         """Accept a message that has passed the network rules, or drop it if the node is down."""
         if self.on_fast_path:
             self.deliver((self, envelope.src, envelope.message), True)
@@ -339,9 +343,11 @@ class Node:
         if not self.up:
             self.cluster.network.drop(envelope, "destination down")
             return
-        self.arrive(Receive(envelope.src, envelope.message), envelope.cause, envelope.index)
+        self.deliver_or_queue(
+            Receive(envelope.src, envelope.message), envelope.cause, envelope.index
+        )
 
-    def arrive(
+    def deliver_or_queue(
         self, event: Event, cause: int = -1, index: int = 0, timer: Timer | None = None
     ) -> None:
         """Start the step for an event, or queue the event if the node is paused or busy."""
@@ -351,13 +357,13 @@ class Node:
             if timer is not None:
                 timer.queued = True
             self.inbox.append((event, cause, index, timer))
-            if self.inbox_limit and (excess := self.inbox_limit.take_excess(self.inbox)):
+            if self.inbox_limit and (excess := self.inbox_limit.pop_overflow_message(self.inbox)):
                 shed, cause, index, _ = excess
                 envelope = Envelope(shed.src, self.id, shed.message, cause, index)
                 self.cluster.network.drop(envelope, INBOX_FULL)
-            self.refresh_flags()
+            self.refresh_fast_path_flags()
         elif self.service is None and self.slowdown == 1:
-            self._handle(event, cause, index, timer)
+            self._run_handler(event, cause, index, timer)
         else:
             self._begin_step(event, cause, index, timer)
 
@@ -368,9 +374,9 @@ class Node:
             takes = 0 if self.slowdown == 1 else DEFAULT_SERVICE_US * self.slowdown
         if takes:
             self._start_service_time(takes, (event, cause, index, timer))
-            self.refresh_flags()
+            self.refresh_fast_path_flags()
         else:
-            self._handle(event, cause, index, timer)
+            self._run_handler(event, cause, index, timer)
 
     def _start_service_time(self, takes_us: int, work: PendingStep) -> None:
         """Simulate processing time: keep the node busy for ``takes_us``, then handle the event."""
@@ -386,7 +392,7 @@ class Node:
                 self.inbox = deque()
             self.inbox.appendleft(work)
             return
-        self._handle(*work)
+        self._run_handler(*work)
         self._drain_inbox()
 
     def _drain_inbox(self) -> None:
@@ -394,10 +400,10 @@ class Node:
             self._begin_step(*self.inbox.popleft())
         if not self.inbox:
             self.inbox = None
-        self.refresh_flags()
+        self.refresh_fast_path_flags()
 
     @one_step
-    def _handle(self, event: Event, cause: int, index: int, timer: Timer | None) -> None:
+    def _run_handler(self, event: Event, cause: int, index: int, timer: Timer | None) -> None:
         if timer is not None:
             if timer.due < 0:  # cancelled or replaced while it waited
                 return
@@ -411,7 +417,7 @@ class Node:
                 self.stepping.run(event, cause, index)
             else:
                 dispatch(self.process, event, self.ctx)
-                self.check_values()
+                self.validate_process_fields()
         except BaseException as error:
             self.raise_run_error(error, event)
         if self.watch is not None:
@@ -431,7 +437,7 @@ class Node:
         else:
             self.stepping.when_durable(hear)
 
-    def check_values(self) -> None:
+    def validate_process_fields(self) -> None:
         """Raise ProtocolError if the process has an undeclared attribute or a mutable field value.
 
         Normally this runs after every step. On the optimized fast path, it runs for the node's
@@ -443,14 +449,14 @@ class Node:
             events_scheduled = self.cluster.engine._key
             if events_scheduled >= _WARM_UP_EVENTS:
                 self.validation_interval = _VALIDATION_INTERVAL
-        if spec.inner or not spec.as_declared(self.process):
-            check_declared(self.process)
+        if spec.inner or not spec.has_declared_attribute_count(self.process):
+            check_attributes_declared(self.process)
         check_types(self.process)
 
-    def check_final_values(self) -> None:
+    def validate_final_fields(self) -> None:
         """Validate state that is about to be discarded, since its last steps may be unsampled."""
         try:
-            self.check_values()
+            self.validate_process_fields()
         except ProtocolError as error:
             self.raise_run_error(error, None)
 
@@ -464,11 +470,11 @@ class Node:
             raise error
         kind = RunHung if isinstance(error, Overrun) else RunError
         what = str(error) if kind is RunHung else describe_error(error)
-        raise self.run_error(
+        raise self.build_run_error(
             kind, what, event, error_location(error, self.process, event)
         ) from error
 
-    def run_error(
+    def build_run_error(
         self, kind: type[RunError], what: str, event: Event | None, place: str
     ) -> RunError:
         """Build a run error with the message ``what``, the node, time, seed and source location."""
@@ -489,14 +495,18 @@ class Node:
         """
         engine = self.cluster.engine
         if self.clock is not None:
-            after_us = self.clock.global_delay(after_us)
+            after_us = self.clock.to_global_delay(after_us)
         due = engine.now + after_us
         timer = self.timers.get(value)
         if timer is not None and timer.due != _FIRING:
             if due > timer.entry_at and not timer.queued:
                 # Postponed: reuse the queue entry, which `on_timer_due` reschedules when it comes
                 # up.
-                timer.due, timer.key, timer.cause = due, engine.next_key(), self.step_cause
+                timer.due, timer.key, timer.cause = (
+                    due,
+                    engine.reserve_ordering_key(),
+                    self.step_cause,
+                )
                 timer.moved = True
                 return
             timer.due, timer = -1, None
@@ -511,7 +521,7 @@ class Node:
         if timer is not None:
             timer.due = -1
 
-    def next_timers(self, kind: str = "") -> list[Timer]:
+    def timers_by_deadline(self, kind: str = "") -> list[Timer]:
         """List pending timers by deadline, optionally only those whose class name is ``kind``."""
         kinds = (t for t in self.timers.values() if kind in ("", type(t.value).__name__))
         waiting = (t for t in kinds if t.due >= 0 and not t.queued)
@@ -523,7 +533,7 @@ class Node:
         The pending timers are sorted by deadline and, if ``kind`` is given, filtered by class name.
         The first ``skip`` timers are passed over, and the next one fires.
         """
-        timers = self.next_timers(kind)[skip : skip + 1]
+        timers = self.timers_by_deadline(kind)[skip : skip + 1]
         for timer in timers:
             timer.due, engine = -1, self.cluster.engine
             again = self.timers[timer.value] = Timer(self, timer.value)
@@ -540,13 +550,13 @@ class Node:
         self = timer.node
         if timer.moved:
             timer.entry_at, timer.moved = timer.due, False
-            self.cluster.engine.call_at_key(timer.due, timer.key, timer.ring, timer)
+            self.cluster.engine.call_at_with_key(timer.due, timer.key, timer.ring, timer)
             return
         if not self.on_fast_path:
             if self.ready and self.stepping is not None:
                 self.stepping.handle_timer(timer)
             else:
-                self.arrive(Fire(timer.value), timer.cause, timer=timer)
+                self.deliver_or_queue(Fire(timer.value), timer.cause, timer=timer)
             return
         timer.due = _FIRING  # stays registered, so that a periodic timer reuses this object
         value = timer.value
@@ -561,7 +571,7 @@ class Node:
                 timer.due = -1
                 del self.timers[value]
             if self.fired % self.validation_interval == 0:
-                self.check_values()
+                self.validate_process_fields()
         except BaseException as error:
             self.raise_run_error(error, Fire(value))
         if self.watch is not None:
@@ -570,11 +580,11 @@ class Node:
     def invoke(self, operation: int, call: object, cause: int = -1) -> None:
         """Invoke a client operation on this node. It fails immediately if the node is down."""
         if self.on_fast_path:
-            self._handle(Invoke(operation, call), cause, 0, None)
+            self._run_handler(Invoke(operation, call), cause, 0, None)
         elif self.up:
-            self.arrive(Invoke(operation, call), cause)
+            self.deliver_or_queue(Invoke(operation, call), cause)
         else:
-            self.cluster.complete(operation, Outcome("fail", f"{self.id} is down"))
+            self.cluster.complete_operation(operation, Outcome("fail", f"{self.id} is down"))
 
 
 class Timer(Alarm):

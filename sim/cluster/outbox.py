@@ -43,7 +43,7 @@ class Outbox:
         self._written = self._synced = self._syncing = 0
         self._job = None
 
-    def add(
+    def persist_then_send(
         self,
         written: Mapping[str, Any],
         leaving: StepOutput,
@@ -53,16 +53,16 @@ class Outbox:
         """Write a step's durable changes to disk, and send its messages after the fsync."""
         disk = self._node.ensure_disk()
         if not (written or self._waiting or self._syncing or disk.unsynced):
-            return self._send(leaving, hearers)
+            return self._send_outputs(leaving, hearers)
         if written:
-            if not self._write(disk, written, step):
+            if not self._write_or_crash_if_full(disk, written, step):
                 return
             self._written += 1
         self._waiting.append((self._written, leaving, hearers))
         if not self._syncing:
-            self._sync(disk)
+            self._start_fsync(disk)
 
-    def send_durable(self) -> None:
+    def release_synced_messages(self) -> None:
         """Send the messages and replies of steps whose writes are now durable.
 
         Start another fsync if other steps are still waiting.
@@ -70,11 +70,11 @@ class Outbox:
         disk = self._node.disk
         if disk is None:
             return
-        self._release_synced(self._synced)
+        self._release_outputs_up_to(self._synced)
         if self._waiting and not self._syncing:
-            self._sync(disk)
+            self._start_fsync(disk)
 
-    def crash(
+    def crash_mid_step(
         self,
         written: Mapping[str, Any],
         leaving: StepOutput,
@@ -89,7 +89,7 @@ class Outbox:
         writes are now durable too.
         """
         node, disk = self._node, self._node.disk
-        if disk is not None and written and not self._write(disk, written, step):
+        if disk is not None and written and not self._write_or_crash_if_full(disk, written, step):
             return
         if disk is not None and disk.torn and written:
             escape = 0  # a torn write never completed, so nothing can have been sent
@@ -97,39 +97,39 @@ class Outbox:
             if disk is not None:
                 disk.sync(len(disk.unsynced))
             for _, earlier, callbacks in self._waiting:
-                self._send(earlier, callbacks)
-            self._send(leaving[:escape], hearers)
+                self._send_outputs(earlier, callbacks)
+            self._send_outputs(leaving[:escape], hearers)
         node.cluster.crash(node.id, why=f"inside a step, {escape} messages out", cause=step)
 
-    def _write(self, disk: Disk, written: Mapping[str, Any], step: int) -> bool:
+    def _write_or_crash_if_full(self, disk: Disk, written: Mapping[str, Any], step: int) -> bool:
         """Start a write. If the disk is full, crash the node and return False."""
         if disk.full:
-            disk.count_fault_hits("full")
+            disk.add_fault_hits("full")
             self._node.cluster.crash(self._node.id, why="disk full", cause=step)
             return False
         disk.write(written)
         return True
 
-    def _sync(self, disk: Disk) -> None:
+    def _start_fsync(self, disk: Disk) -> None:
         """Start an fsync of all pending writes.
 
         If the fsync has zero latency, the messages waiting for it are sent immediately.
         """
         writes = len(disk.unsynced)
-        takes = disk.latency_us() if writes else 0
+        takes = disk.draw_fsync_latency_us() if writes else 0
         if takes:
             self._syncing, self._extra_us = self._written, disk.extra_us
             self._schedule_sync_end(takes, (disk, writes, self._written))
             return
         if writes:
             disk.sync(writes)
-        self._release_synced(self._written)
+        self._release_outputs_up_to(self._written)
 
     def _schedule_sync_end(self, takes_us: int, job: SyncJob) -> None:
         self._job, self._ends_us = job, self._node.cluster.engine.now + takes_us
-        self._node.cluster.engine.call_later(takes_us, self._sync_ended, job)
+        self._node.cluster.engine.call_later(takes_us, self._on_fsync_done, job)
 
-    def shorten_sync(self) -> None:
+    def shorten_current_fsync(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
         if self._job is None or (less_us := self._extra_us - self._job[0].extra_us) <= 0:
             return
@@ -137,7 +137,7 @@ class Outbox:
         left_us = self._ends_us - self._node.cluster.engine.now
         self._schedule_sync_end(max(0, left_us - less_us), self._job)
 
-    def _sync_ended(self, job: SyncJob) -> None:
+    def _on_fsync_done(self, job: SyncJob) -> None:
         if job is not self._job or self._ends_us != self._node.cluster.engine.now:
             return  # stale callback: the node crashed or the fsync was rescheduled
         disk, writes, upto = job
@@ -145,13 +145,13 @@ class Outbox:
         self._job, self._syncing = None, 0
         self._synced = upto
         if not self._node.paused:  # a paused node sends the output when it resumes
-            self.send_durable()
+            self.release_synced_messages()
 
-    def _release_synced(self, upto: int) -> None:
+    def _release_outputs_up_to(self, upto: int) -> None:
         while self._waiting and self._waiting[0][0] <= upto:
-            self._send(*self._waiting.popleft()[1:])
+            self._send_outputs(*self._waiting.popleft()[1:])
 
-    def _send(self, outputs: StepOutput, callbacks: DurabilityCallbacks) -> None:
+    def _send_outputs(self, outputs: StepOutput, callbacks: DurabilityCallbacks) -> None:
         cluster = self._node.cluster
         for callback in callbacks:
             callback()
@@ -159,4 +159,4 @@ class Outbox:
             if isinstance(output, Envelope):
                 cluster.network.transmit(self._node, output)
             else:
-                cluster.complete(output.id, output.outcome)
+                cluster.complete_operation(output.id, output.outcome)

@@ -17,7 +17,7 @@ from typing import Any
 import msgspec
 from msgspec import UNSET, UnsetType
 
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.trace_buffer import TraceBuffer
 
@@ -59,7 +59,7 @@ class SetTimerEffect(msgspec.Struct, gc=False):
     after: int
 
 
-def as_json(data: Any) -> bytes:
+def encode_json(data: Any) -> bytes:
     r"""Encode data as JSON, escaping lone surrogates (invalid in UTF-8) as in ``\\ud800``."""
     try:
         return _ENCODER.encode(data)
@@ -88,7 +88,7 @@ class Recorder:
     def __init__(self, header: Mapping[str, Any] | None = None, *, keep: bool = True) -> None:
         self.header: dict[str, Any] = {"splitbrain_trace": FORMAT, **(header or {})}
         self.next_id = 0
-        self.pending: list[Any] = [msgspec.Raw(as_json(self.header))]
+        self.pending: list[Any] = [msgspec.Raw(encode_json(self.header))]
         self._header_line = self.pending[0]
         self._keep = keep
         self._kept = TraceBuffer()
@@ -99,7 +99,7 @@ class Recorder:
         if not self.pending or self.pending[0] is not self._header_line:
             return False
         self.header.update(more)
-        self.pending[0] = self._header_line = msgspec.Raw(as_json(self.header))
+        self.pending[0] = self._header_line = msgspec.Raw(encode_json(self.header))
         return True
 
     def flush(self) -> None:
@@ -107,11 +107,11 @@ class Recorder:
         try:
             data = _ENCODER.encode_lines(self.pending)
         except UnicodeEncodeError:
-            data = b"".join(as_json(line) + b"\n" for line in self.pending)
+            data = b"".join(encode_json(line) + b"\n" for line in self.pending)
         self.pending.clear()
         self._hash.update(data)
         if self._keep:
-            self._kept.add(data)
+            self._kept.append_lines(data)
 
     def allocate_id(self) -> int:
         """Allocate the next event id. The caller appends the event to ``pending``."""
@@ -128,21 +128,23 @@ class Recorder:
             self.pending.pop()
             self.next_id -= 1
 
-    def event(self, t: int, node: str | None, kind: str, cause: int, **more: Any) -> int:
+    def record_event(self, t: int, node: str | None, kind: str, cause: int, **more: Any) -> int:
         """Record an event and return its id. A negative ``cause`` means that it has none."""
         number = self.allocate_id()
         because = cause if cause >= 0 else None
         line = {"id": number, "t": t, "node": node, "kind": kind, "cause": because, **more}
-        self.pending.append(msgspec.Raw(as_json(line)))
+        self.pending.append(msgspec.Raw(encode_json(line)))
         return number
 
-    def message_event(self, t: int, kind: str, envelope: Envelope, more: Mapping[str, Any]) -> int:
+    def record_message_event(
+        self, t: int, kind: str, envelope: Envelope, more: Mapping[str, Any]
+    ) -> int:
         """Record a network event, such as a drop or delay, and return its id."""
         e = envelope
-        value = plain(e.message) if e.shown is None else e.shown
-        more = {name: plain(value) for name, value in more.items()}
+        value = to_json_data(e.message) if e.shown is None else e.shown
+        more = {name: to_json_data(value) for name, value in more.items()}
         where = {"src": e.src, "index": e.index, "value": value}
-        return self.event(t, e.dst, kind, e.cause, **where, **more)
+        return self.record_event(t, e.dst, kind, e.cause, **where, **more)
 
     @property
     def digest(self) -> str:
@@ -150,7 +152,7 @@ class Recorder:
         self.flush()
         return self._hash.hexdigest()
 
-    def end_line(self, t: int) -> bytes:
+    def footer_line(self, t: int) -> bytes:
         """Return the trace's last line, with the end time, event count and digest."""
         end = {"end": {"t": t, "events": self.next_id, "digest": self.digest}}
         return _ENCODER.encode_lines([end])
@@ -160,9 +162,9 @@ class Recorder:
         self.flush()
         return self._kept.lines()
 
-    def chunks(self, t: int) -> Iterator[bytes]:
+    def iter_trace_chunks(self, t: int) -> Iterator[bytes]:
         """Yield the complete uncompressed trace in chunks."""
-        end = self.end_line(t)
+        end = self.footer_line(t)
         yield from self._kept
         yield end
 
@@ -172,16 +174,18 @@ class Recorder:
 
     def write(self, path: Path, t: int) -> None:
         """Write the trace atomically to ``path``, gzipped if the name ends in .gz."""
-        end = self.end_line(t)
-        write_parts(path, self._kept.gzip_chunks(end) if path.suffix == ".gz" else self.chunks(t))
+        end = self.footer_line(t)
+        write_chunks_atomically(
+            path, self._kept.gzip_chunks(end) if path.suffix == ".gz" else self.iter_trace_chunks(t)
+        )
 
 
-def write_bytes(path: Path, data: bytes) -> None:
+def write_bytes_atomically(path: Path, data: bytes) -> None:
     """Write a file atomically, by renaming a temporary file."""
-    write_parts(path, [data])
+    write_chunks_atomically(path, [data])
 
 
-def write_parts(path: Path, parts: Iterable[bytes]) -> None:
+def write_chunks_atomically(path: Path, parts: Iterable[bytes]) -> None:
     """Write chunks to a file atomically, by renaming a temporary file."""
     path.parent.mkdir(parents=True, exist_ok=True)
     temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")

@@ -40,7 +40,7 @@ from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.cluster.recorder import Recorder
-from splitbrain.sim.cluster.step_events import effect_data
+from splitbrain.sim.cluster.step_events import effect_to_trace_dict
 
 T = TypeVar("T")
 
@@ -127,18 +127,18 @@ class _ReplayContext(InstrumentedContext):
         self._chosen, self._drawn = iter(step.chosen), iter(step.drawn)
         node.clock = NodeClock(step.now_us - self._network.engine.now)
         self._taken = []
-        self.run(step.event, self._cause(step), step.index)
+        self.run(step.event, self._resolve_step_cause(step), step.index)
         if node.watch is not None:
             node.watch(node)
         for index, effect in enumerate(self._taken):
-            self._account_for_effect(effect, index, step.lost.get(index))
+            self._track_replayed_effect(effect, index, step.lost.get(index))
         return tuple(self._taken)
 
     def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` now, since a replayed step need not wait for an fsync."""
         hear()
 
-    def _cause(self, step: RecordedStep) -> int:
+    def _resolve_step_cause(self, step: RecordedStep) -> int:
         if isinstance(step.event, Fire):
             return self._timers.pop(step.event.timer, -1)
         if isinstance(step.event, Start):
@@ -147,7 +147,7 @@ class _ReplayContext(InstrumentedContext):
         self.node.delivered += isinstance(step.event, Receive)
         return step.cause
 
-    def _account_for_effect(self, effect: Effect, index: int, lost: str | None) -> None:
+    def _track_replayed_effect(self, effect: Effect, index: int, lost: str | None) -> None:
         """Do the bookkeeping for one effect of a replayed step.
 
         This counts sent messages, records which step set a timer, and passes observations to the
@@ -194,4 +194,4 @@ class _ReplayContext(InstrumentedContext):
 
     def _record_effect(self, effect: Effect) -> None:
         self._taken.append(effect)
-        self._effects.append(effect_data(effect) if self._writes else None)
+        self._effects.append(effect_to_trace_dict(effect) if self._writes else None)

@@ -13,31 +13,37 @@ from typing import Any
 
 from msgspec import UNSET
 
-from splitbrain.protocols.canonical import PerType, is_value_class, plain, plain_key, plain_list
+from splitbrain.protocols.canonical import (
+    PerType,
+    is_value_class,
+    to_json_data,
+    to_json_key,
+    to_json_list,
+)
 from splitbrain.protocols.values import Log, Map
 
 
-def changed(old: object, new: object) -> bool:
+def has_changed(old: object, new: object) -> bool:
     """Return whether two values are unequal or have different types."""
     return old is not new and (type(old) is not type(new) or old != new)
 
 
-def delta(old: object, new: object) -> Any:
+def compute_delta(old: object, new: object) -> Any:
     """Return a JSON-compatible patch that turns ``old`` into ``new``."""
-    change = difference(old, new)
-    return plain(new) if change is UNSET else change
+    change = delta_if_changed(old, new)
+    return to_json_data(new) if change is UNSET else change
 
 
-def difference(old: object, new: object) -> Any:
+def delta_if_changed(old: object, new: object) -> Any:
     """Compute the delta from ``old`` to ``new`` in one pass, or UNSET if they are equal."""
     if old is new:
         return UNSET
     cls = type(new)
-    return DIFFERS[cls](old, new) if cls is type(old) else plain(new)
+    return DIFFERS[cls](old, new) if cls is type(old) else to_json_data(new)
 
 
 def _diff_atomic(old: object, new: object) -> Any:
-    return plain(new) if old != new else UNSET
+    return to_json_data(new) if old != new else UNSET
 
 
 def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
@@ -53,10 +59,10 @@ def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
         if now is _NOTHING:
             gone.append(key)
         elif was is _NOTHING:
-            altered[key] = {"=": plain(now)}
+            altered[key] = {"=": to_json_data(now)}
         elif type(now) is int is type(was) and now != was:
             altered[key] = {"~": now}
-        elif (change := difference(was, now)) is not UNSET:
+        elif (change := delta_if_changed(was, now)) is not UNSET:
             altered[key] = {"~": change}
             # Maps are equal if their values are, and 1 == True: that alone is no change.
             equal = equal and type(was) is not type(now) and was == now
@@ -67,10 +73,10 @@ def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
     if equal:
         return UNSET
     if len(keys) == 1 and altered:  # the usual case, with nothing to sort
-        return {"~set": {plain_key(key): altered[key]}}
-    parts: dict[str, Any] = {"~set": {plain_key(key): altered[key] for key in sorted(altered)}}
+        return {"~set": {to_json_key(key): altered[key]}}
+    parts: dict[str, Any] = {"~set": {to_json_key(key): altered[key] for key in sorted(altered)}}
     if gone:
-        parts["~del"] = [plain_key(key) for key in sorted(gone)]
+        parts["~del"] = [to_json_key(key) for key in sorted(gone)]
     return parts
 
 
@@ -85,7 +91,7 @@ def _diff_logs(old: Log[Any], new: Log[Any]) -> Any:
     else:
         start = new.shared_prefix(old) + 1
         fresh = new[start:]
-    return {"~first": new.first, "~from": start, "~entries": plain_list(fresh)}
+    return {"~first": new.first, "~from": start, "~entries": to_json_list(fresh)}
 
 
 _DIFF_FIELDS = """
@@ -109,7 +115,7 @@ def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
     if not is_value_class(cls):
         return _diff_atomic
     fields = "".join(_DIFF_FIELD.format(field.name) for field in dataclasses.fields(cls))
-    scope: dict[str, Any] = {"UNSET": UNSET, "difference": difference}
+    scope: dict[str, Any] = {"UNSET": UNSET, "difference": delta_if_changed}
     exec(_DIFF_FIELDS.format(fields=fields), scope)
     compare: Callable[[Any, Any], Any] = scope["compare"]
     return compare
@@ -117,7 +123,7 @@ def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
 
 _NOTHING = object()
 DIFFERS = PerType(_diff_function_for, {Map: _diff_maps, Log: _diff_logs})
-"""`difference` for two distinct objects of the same type, by type."""
+"""`delta_if_changed` for two distinct objects of the same type, by type."""
 
 
 def apply_delta(old: Any, change: Any) -> Any:
@@ -127,7 +133,7 @@ def apply_delta(old: Any, change: Any) -> Any:
     if "~fields" in change:
         return {**old, **{k: apply_delta(old[k], c) for k, c in change["~fields"].items()}}
     if "~set" in change:
-        return _apply_map(old, change)
+        return _apply_map_delta(old, change)
     if "~from" in change:
         first, start = change["~first"], change["~from"]
         kept = old["entries"][max(0, first - old["first"]) : max(0, start - old["first"])]
@@ -135,7 +141,7 @@ def apply_delta(old: Any, change: Any) -> Any:
     return change
 
 
-def _apply_map(old: Any, change: Any) -> Any:
+def _apply_map_delta(old: Any, change: Any) -> Any:
     result = {k: v for k, v in old.items() if k not in change.get("~del", ())}
     for key, part in change["~set"].items():
         result[key] = part["="] if "=" in part else apply_delta(old[key], part["~"])

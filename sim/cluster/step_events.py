@@ -12,7 +12,12 @@ from typing import Any
 from msgspec import UNSET
 
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.protocols.canonical import LEAVES, MUTABILITY_CHECKS, plain, why_mutable
+from splitbrain.protocols.canonical import (
+    LEAVES,
+    MUTABILITY_CHECKS,
+    describe_mutability,
+    to_json_data,
+)
 from splitbrain.protocols.spec import Spec
 from splitbrain.protocols.step import (
     CancelTimer,
@@ -26,7 +31,7 @@ from splitbrain.protocols.step import (
     Send,
     SetTimer,
     field_names,
-    flat,
+    flatten_snapshot,
     snapshot,
 )
 from splitbrain.sim.cluster.recorder import Step
@@ -39,37 +44,37 @@ Changes = Callable[[Any, Values | None], tuple[Values, Sequence[Change]]]
 DeltaWriter = Callable[[Any, Values, Step], Values]
 
 
-def step_event(event: Event, number: int, t: int, node: str, cause: int, index: int) -> Step:
+def build_step_event(event: Event, number: int, t: int, node: str, cause: int, index: int) -> Step:
     """Create the trace event for a step, without its effects and state changes."""
     because = cause if cause >= 0 else None
     if type(event) is Fire:
         value = VALUE_CONVERTERS[type(event.timer)](event.timer)
         return Step(number, t, node, "timer", because, value=value)
     if type(event) is Receive:
-        value = plain(event.message)
+        value = to_json_data(event.message)
         return Step(number, t, node, "message", because, event.src, index, value=value)
     if type(event) is Invoke:
-        value = plain(event.operation)
+        value = to_json_data(event.operation)
         return Step(number, t, node, "operation", because, operation=event.id, value=value)
     return Step(number, t, node, "start", because)
 
 
-def effect_data(effect: Effect) -> dict[str, Any]:
+def effect_to_trace_dict(effect: Effect) -> dict[str, Any]:
     """Convert an effect to its trace representation."""
     if type(effect) is Send:
-        return {"send": effect.dst, "value": plain(effect.message)}
+        return {"send": effect.dst, "value": to_json_data(effect.message)}
     if type(effect) is SetTimer:
-        return {"set": plain(effect.timer), "after": effect.after}
+        return {"set": to_json_data(effect.timer), "after": effect.after}
     if type(effect) is CancelTimer:
-        return {"cancel": plain(effect.timer)}
+        return {"cancel": to_json_data(effect.timer)}
     if type(effect) is Observe:
-        return {"observe": plain(effect.observation)}
+        return {"observe": to_json_data(effect.observation)}
     assert isinstance(effect, Reply)
     outcome = effect.outcome
-    return {"reply": effect.id, "outcome": outcome.kind, "value": plain(outcome.value)}
+    return {"reply": effect.id, "outcome": outcome.kind, "value": to_json_data(outcome.value)}
 
 
-def deltas(process: Any, changes: Sequence[Change]) -> Any:
+def field_deltas(process: Any, changes: Sequence[Change]) -> Any:
     """Return a diff for each process field that a step changed.
 
     Raises ProtocolError if a field was assigned a mutable value.
@@ -83,8 +88,8 @@ def deltas(process: Any, changes: Sequence[Change]) -> Any:
 def check_immutable(process: Any, changes: Sequence[Change]) -> None:
     """Raise ProtocolError if a field was assigned a mutable value."""
     for name, _, now in changes:
-        if type(now) not in LEAVES and (problem := why_mutable(now)):
-            raise ProtocolError.of_field(type(process), name, f" = {now!r}: {problem}")
+        if type(now) not in LEAVES and (problem := describe_mutability(now)):
+            raise ProtocolError.for_field(type(process), name, f" = {now!r}: {problem}")
 
 
 def add_change(data: dict[str, Any], process: Any, name: str, was: object, now: object) -> None:
@@ -92,13 +97,13 @@ def add_change(data: dict[str, Any], process: Any, name: str, was: object, now: 
     cls = type(now)
     if cls not in LEAVES and MUTABILITY_CHECKS[cls](now):
         check_immutable(process, ((name, was, now),))
-    change = DIFFERS[cls](was, now) if cls is type(was) else plain(now)
+    change = DIFFERS[cls](was, now) if cls is type(was) else to_json_data(now)
     if change is not UNSET:
         data[name] = change
 
 
 @cache
-def change_detectors(spec: Spec) -> tuple[Changes, DeltaWriter]:
+def compile_change_detectors(spec: Spec) -> tuple[Changes, DeltaWriter]:
     """Generate two functions that detect which fields of a process a step has changed.
 
     Both functions take the process and its previous field values, and return the current field
@@ -107,7 +112,7 @@ def change_detectors(spec: Spec) -> tuple[Changes, DeltaWriter]:
     event. They are compiled per process class for speed, since one of them runs on every step.
     """
     if spec.inner:
-        return _nested_changes, _record_nested_changes
+        return _find_subprocess_changes, _record_subprocess_changes
     return (
         _compile_detector(spec.fields, _AS_LIST, _TO_LIST),
         _compile_detector(spec.fields, _AS_DELTA, _TO_DELTA),
@@ -158,19 +163,21 @@ def _compile_detector(names: tuple[str, ...], code: str, test: str) -> Any:
     return scope["watch"]
 
 
-def _nested_changes(process: Any, before: Values | None) -> tuple[Values, Sequence[Change]]:
+def _find_subprocess_changes(
+    process: Any, before: Values | None
+) -> tuple[Values, Sequence[Change]]:
     """Find the changed fields of a process that is composed of subprocesses.
 
     A subprocess's fields are reported under dotted names such as ``part.field``.
     """
-    after = flat(process, snapshot(process))
+    after = flatten_snapshot(process, snapshot(process))
     if before is None:
         return after, ()
     rows = zip(field_names(process), before, after, strict=True)
     return after, [(name, was, now) for name, was, now in rows if was is not now]
 
 
-def _record_nested_changes(process: Any, before: Values, line: Step) -> Values:
-    after, changes = _nested_changes(process, before)
-    line.delta = deltas(process, changes)
+def _record_subprocess_changes(process: Any, before: Values, line: Step) -> Values:
+    after, changes = _find_subprocess_changes(process, before)
+    line.delta = field_deltas(process, changes)
     return after

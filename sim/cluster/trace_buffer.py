@@ -28,7 +28,7 @@ class TraceBuffer:
         self._thread: Thread | None = None
         self._error: BaseException | None = None  # raised in the compression thread
 
-    def add(self, block: bytes) -> None:
+    def append_lines(self, block: bytes) -> None:
         """Append a block of complete lines."""
         self._bytes += len(block)
         self._blocks.append(block)

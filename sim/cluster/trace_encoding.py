@@ -13,7 +13,7 @@ from typing import Any
 
 from msgspec import defstruct
 
-from splitbrain.protocols.canonical import JSON_SCALARS, is_value_class, plain
+from splitbrain.protocols.canonical import JSON_SCALARS, is_value_class, to_json_data
 from splitbrain.protocols.step import validate_message
 
 
@@ -35,7 +35,7 @@ class ConverterCache(dict[type, Callable[[Any], Any]]):
 
     def _convert_generic(self, value: object) -> Any:
         self._check(value)
-        return plain(value)
+        return to_json_data(value)
 
     def _compile_converter(self, cls: Any) -> Callable[[Any], Any]:
         names = [field.name for field in dataclasses.fields(cls)]
@@ -50,7 +50,7 @@ class ConverterCache(dict[type, Callable[[Any], Any]]):
             "leaves": JSON_SCALARS,
             "finite": isfinite,
             "check": self._check,
-            "plain": plain,
+            "plain": to_json_data,
         }
         code = f"lambda v: made({quick}) if {simple} else (check(v), made({parts}))[1]"
         function: Callable[[Any], Any] = eval(code, scope)

@@ -73,7 +73,7 @@ class PrefixRecorder(Recorder):
         self.silent, self._earlier = False, ()
         self.pending[:] = [head, *([msgspec.Raw(b"".join(lines)[:-1])] if lines else [])]
         self.flush()
-        cluster.record(self)
+        cluster.attach_recorder(self)
 
 
 def _without_description(line: bytes) -> dict[str, Any]:

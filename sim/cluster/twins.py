@@ -21,7 +21,7 @@ from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 from splitbrain.sim.cluster.network_rules import Envelope, Rule
 from splitbrain.sim.cluster.node import Node
-from splitbrain.sim.cluster.state_diff import changed, delta
+from splitbrain.sim.cluster.state_diff import compute_delta, has_changed
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -59,7 +59,7 @@ class Twins:
         """Look up a twin by its own name, such as ``n1.twin``."""
         return next((twin for twin in self.copies.values() if twin.id == name), None)
 
-    def begin(self, sides: TwinRouting, cause: int = -1) -> None:
+    def begin_twin_fault(self, sides: TwinRouting, cause: int = -1) -> None:
         """Start a twin fault: split a node's peers between its two copies as ``sides`` specifies.
 
         The second copy is started if it is not running yet.
@@ -70,12 +70,12 @@ class Twins:
         if name not in self.copies:
             twin = self.copies[name] = _create_twin(self.cluster.nodes[name])
             number = self.cluster.trace_event(
-                twin.id, "join", cause, twin_of=name, **_initial_delta(twin)
+                twin.id, "join", cause, twin_of=name, **_initial_state_trace_fields(twin)
             )
             # Together with the first copy, if the cluster has yet to start.
             self.cluster.engine.call_later(0, twin.start, number if number >= 0 else cause)
 
-    def end(self, sides: TwinRouting, cause: int = -1) -> None:
+    def end_twin_fault(self, sides: TwinRouting, cause: int = -1) -> None:
         """End a twin fault.
 
         If another twin fault on the node is still active, restore that fault's split of the peers.
@@ -90,7 +90,7 @@ class Twins:
             twin.crash()
             self.cluster.trace_event(twin.id, "leave", cause)
 
-    def arrive(self, envelope: Envelope) -> None:
+    def deliver_to_copies(self, envelope: Envelope) -> None:
         """Deliver a message when a Byzantine node is running as two copies (twins).
 
         Each copy of the destination receives the message only if it is connected to the sender.
@@ -98,7 +98,7 @@ class Twins:
         src, dst = (envelope.src, envelope.by_twin), envelope.dst
         deliveries = 0
         for node, second in ((self.cluster.nodes[dst], False), (self.copies.get(dst), True)):
-            if node is None or not self._connected((dst, second), src):
+            if node is None or not self._can_communicate((dst, second), src):
                 continue
             deliveries += 1
             if deliveries > 1:
@@ -107,22 +107,22 @@ class Twins:
             for name, is_second in (src, (dst, second)):
                 if is_second and self._sides.get(name):
                     self._sides[name][-1].touched += 1
-            node.receive(replace(envelope, dst=node.id))
+            node.receive_unless_down(replace(envelope, dst=node.id))
         if not deliveries:
             in_force = self._sides.get(dst) or self._sides[envelope.src]
             self.cluster.network.drop(envelope, in_force[-1].reason)
 
-    def talks_to_both(self, peer: NodeId, name: NodeId) -> bool:
+    def reaches_both_copies(self, peer: NodeId, name: NodeId) -> bool:
         """Return whether ``peer`` reaches both copies of ``name``, which must have a twin."""
         return peer in self._sides[name][-1].both
 
-    def _connected(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
+    def _can_communicate(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
         """Return whether two node copies, each given as (id, is_twin), can communicate."""
         if one[0] == other[0]:
             return one[1] == other[1]
-        return self._talks_to(one, other) and self._talks_to(other, one)
+        return self._is_peer_on_same_side(one, other) and self._is_peer_on_same_side(other, one)
 
-    def _talks_to(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
+    def _is_peer_on_same_side(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
         (name, second), (peer, peer_second) = one, other
         if not (in_force := self._sides.get(name)):
             return True
@@ -135,13 +135,15 @@ class Twins:
         return second == peer_second
 
 
-def _initial_delta(twin: Node) -> dict[str, object]:
+def _initial_state_trace_fields(twin: Node) -> dict[str, object]:
     """Describe the initial durable state of a node's Byzantine twin, as trace event fields."""
     if twin.cluster.recorder is None:
         return {}
     before = durable_state(recovered(twin.process, {}))
     now = durable_state(twin.process)
-    brought = {k: delta(was, now[k]) for k, was in before.items() if changed(was, now[k])}
+    brought = {
+        k: compute_delta(was, now[k]) for k, was in before.items() if has_changed(was, now[k])
+    }
     return {"delta": brought} if brought else {}
 
 
@@ -157,8 +159,8 @@ def _create_twin(first: Node) -> Node:
     twin.service = first.service
     if first.clock is not None:
         now = cluster.engine.now
-        twin.clock = NodeClock(first.clock.local(now) - now)
-        twin.clock.drift(now, first.clock.ppm)
+        twin.clock = NodeClock(first.clock.to_local_time(now) - now)
+        twin.clock.add_drift(now, first.clock.ppm)
     if first.stepping is not None:
         twin.stepping = InstrumentedContext(twin, cluster.recorder)
     if first.disk is not None:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any
 
-from splitbrain.protocols.step import field_names, flat, snapshot
+from splitbrain.protocols.step import field_names, flatten_snapshot, snapshot
 from splitbrain.sim.check.result import Counterexample
 from splitbrain.sim.explore.result import Change, Path, PathStep
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
@@ -25,7 +25,7 @@ class UnsoundView(Exception):
     """
 
 
-def fingerprint_path(parents: Mapping[int, int], fingerprint: int) -> list[int]:
+def fingerprints_on_path_to(parents: Mapping[int, int], fingerprint: int) -> list[int]:
     """Return the state fingerprints on the path from an initial state to the given state.
 
     The path follows parent links; a negative parent marks an initial state.
@@ -41,11 +41,11 @@ def recompute_path(
 ) -> list[tuple[int | None, EncodedState]]:
     """Recompute the step and state for each fingerprint along a path."""
     of = canonical or (lambda code: code[0])
-    start = next(code for code in space.initial() if of(code) == fingerprints[0])
+    start = next(code for code in space.initial_states() if of(code) == fingerprints[0])
     trail: list[tuple[int | None, EncodedState]] = [(None, start)]
     for wanted in fingerprints[1:]:
         here = trail[-1][1]
-        for step, after in space.moves(here):
+        for step, after in space.steps_and_successors(here):
             if of(after) == wanted:
                 trail.append((step, after))
                 break
@@ -58,24 +58,24 @@ def recompute_path(
     return trail
 
 
-def path_of_codes(
+def path_from_encoded_states(
     space: StateSpace, states: Sequence[tuple[int | None, EncodedState]], loop: int | None = None
 ) -> Path:
     """Build a printable, replayable path through the given states."""
     first = states[0][1]
-    start, here = next((n, c) for n, c in enumerate(space.initial()) if c[0] == first[0])
+    start, here = next((n, c) for n, c in enumerate(space.initial_states()) if c[0] == first[0])
     shown, moves = [], []
     for number, (step, after) in enumerate(states[1:], 1):
         assert step is not None
         taken = space.steps[step]
         shown.append(PathStep(number, taken, tuple(_changed_fields(taken))))
-        possible = enumerate(space.moves(here))
+        possible = enumerate(space.steps_and_successors(here))
         move, here = next((n, c) for n, (s, c) in possible if s == step and c[0] == after[0])
         moves.append(move)
     return Path(tuple(shown), loop, start, tuple(moves))
 
 
-def follow_path(
+def replay_in_state_space(
     space: StateSpace, path: Path, *, strict: bool = True
 ) -> list[tuple[Step | None, EncodedState]]:
     """Replay a path in a fresh state space of the same model; return its steps and states.
@@ -83,7 +83,7 @@ def follow_path(
     If the path no longer exists because the model or protocol has changed, return the prefix that
     does, or raise ValueError if ``strict``.
     """
-    starts = space.initial()
+    starts = space.initial_states()
     if path.start >= len(starts):
         if not strict:
             return [(None, starts[0])]
@@ -93,7 +93,7 @@ def follow_path(
         )
     trail: list[tuple[Step | None, EncodedState]] = [(None, starts[path.start])]
     for number, move in enumerate(path.moves, 1):
-        found = next(islice(space.moves(trail[-1][1]), move, None), None)
+        found = next(islice(space.steps_and_successors(trail[-1][1]), move, None), None)
         if found is None:
             if not strict:
                 break
@@ -119,10 +119,10 @@ def _changed_fields(step: Step) -> Iterator[Change]:
 
 
 def _field_values(process: Any) -> tuple[object, ...]:
-    return flat(process, snapshot(process))
+    return flatten_snapshot(process, snapshot(process))
 
 
-def counterexample(path: Path, why: str) -> Counterexample:
+def path_to_counterexample(path: Path, why: str) -> Counterexample:
     """Convert a model-checker path to a ``Counterexample``.
 
     The model checker has no clock or trace, so the time is 0 and ``event_ids`` holds step numbers.

@@ -10,26 +10,26 @@ from typing import Literal, get_args
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.explore.counterexample_paths import (
-    counterexample,
-    fingerprint_path,
-    path_of_codes,
+    fingerprints_on_path_to,
+    path_from_encoded_states,
+    path_to_counterexample,
     recompute_path,
 )
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted, Progress
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Discovery, PropertyChecker
-from splitbrain.sim.explore.random_walks import Walks, pct, random_walks
+from splitbrain.sim.explore.random_walks import Walks, run_pct_search, run_random_walks
 from splitbrain.sim.explore.result import Exploration, Path
 from splitbrain.sim.explore.search import (
     SearchState,
-    breadth_first,
-    depth_first,
-    iterative_deepening,
+    breadth_first_search,
+    depth_first_search,
+    iterative_deepening_search,
 )
 from splitbrain.sim.explore.state_space import StateSpace
-from splitbrain.sim.explore.verdicts import reached_verdict, verdict_without_discovery
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.explore.verdicts import verdict_for_reached_goal, verdict_when_nothing_found
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 Strategy = Literal["bfs", "dfs", "iddfs", "walk", "pct"]
 
@@ -98,7 +98,7 @@ def _validate_options(
     workers: int,
 ) -> None:
     if strategy not in get_args(Strategy):
-        raise unknown_name(strategy, get_args(Strategy), "a strategy", ("strategy",))
+        raise unknown_name_error(strategy, get_args(Strategy), "a strategy", ("strategy",))
     if strategy == "dfs" and depth is not None:
         hint = "for a depth-first search with a depth limit, use the strategy iddfs"
         raise FieldError(
@@ -116,9 +116,9 @@ def _validate_options(
         allowed = "1 worker, or bfs without reduction and symmetry"
         raise FieldError(workers, allowed, path=("workers",))
     if reduction:
-        from splitbrain.sim.explore.partial_order import check_reducible
+        from splitbrain.sim.explore.partial_order import check_reduction_supported
 
-        check_reducible(model, strategy)
+        check_reduction_supported(model, strategy)
 
 
 class _Run:
@@ -159,13 +159,15 @@ class _Run:
 
             self.notes += search_with_reduction(self.search)
         elif self.strategy == "walk":
-            random_walks(self.search, self.walks)
+            run_random_walks(self.search, self.walks)
         elif self.strategy == "pct":
-            pct(self.search, self.walks)
+            run_pct_search(self.search, self.walks)
         else:
-            {"bfs": breadth_first, "dfs": depth_first, "iddfs": iterative_deepening}[self.strategy](
-                self.search
-            )
+            {
+                "bfs": breadth_first_search,
+                "dfs": depth_first_search,
+                "iddfs": iterative_deepening_search,
+            }[self.strategy](self.search)
 
     def _statistics(self) -> Exploration:
         """Return the search statistics as an `Exploration` without verdicts."""
@@ -189,11 +191,11 @@ class _Run:
             results={},
             paths={},
             bounds=self.model.bounds(),
-            time_s=self.budget.elapsed(),
+            time_s=self.budget.elapsed_seconds(),
             bytes_per_state=search.bytes_per_state(),
             local_states=len(space.locals.known),
             handler_runs=space.locals.runs,
-            messages=len(space.envelopes),
+            messages=len(space.known_envelopes),
             refused=space.refused,
             timers_left=space.outcomes.timers_left,
             why_not_exhausted=search.why_not,
@@ -210,30 +212,32 @@ class _Run:
         if one.kind == "eventually":
             return self._check_liveness(one, paths)
         if found is not None:
-            paths[one.name] = self._path_to_discovery(one.name, found)
+            paths[one.name] = self._example_or_violation_path(one.name, found)
             steps = len(paths[one.name].steps)
             if one.kind in ("sometimes", "witness"):
-                return reached_verdict(steps)
+                return verdict_for_reached_goal(steps)
             why = f"{one.name}: {found.why}, after {steps} steps"
-            return Violated(why, counterexample(paths[one.name], why))
+            return Violated(why, path_to_counterexample(paths[one.name], why))
         if self.reduction and not one.stable and not self.search.why_not:
             return Unknown(
                 "partial-order reduction checks only stable and per-node properties (a "
                 "stable property stays violated once it is violated); turn the reduction "
                 "off to check this property"
             )
-        return verdict_without_discovery(
+        return verdict_when_nothing_found(
             one, self.checker.counts[one.name], search, self.checker.gaps
         )
 
-    def _path_to_discovery(self, name: str, found: Discovery) -> Path:
+    def _example_or_violation_path(self, name: str, found: Discovery) -> Path:
         if name in self.walks.trails:
-            return path_of_codes(self.space, self.walks.trails[name])
-        fingerprints = fingerprint_path(self.search.parents, self.search.fingerprint(found.code))
+            return path_from_encoded_states(self.space, self.walks.trails[name])
+        fingerprints = fingerprints_on_path_to(
+            self.search.parents, self.search.fingerprint(found.code)
+        )
         states = recompute_path(self.space, fingerprints, self.search.canonical)
         if found.step is not None and found.after is not None:
             states.append((found.step, found.after))
-        return path_of_codes(self.space, states)
+        return path_from_encoded_states(self.space, states)
 
     def _check_liveness(self, one: Property, paths: dict[str, Path]) -> Result:
         from splitbrain.sim.explore.liveness import check_liveness

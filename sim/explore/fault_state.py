@@ -77,7 +77,7 @@ class EnvironmentTable:
             self.side.append(world.side)
         return found
 
-    def after(self, number: int, step: int) -> int:
+    def id_after_step(self, number: int, step: int) -> int:
         """Return the id of the fault budgets, partition and history (`Environment`) after a step.
 
         Return -1 if the step is a fault that would exceed the model's fault budget.
@@ -98,7 +98,7 @@ class EnvironmentTable:
 
     # -- histories ----------------------------------------------------------------------------
 
-    def after_startup(self, world: Environment, step: Step) -> Environment:
+    def record_startup_step(self, world: Environment, step: Step) -> Environment:
         """Record a node's startup step in the history variables, and return the new environment."""
         return self._record_step(world, step, self._read_history_entries(step))
 
@@ -108,12 +108,12 @@ class EnvironmentTable:
         if recorded:
             new = zip(self.remembered, world.history_ids, recorded, strict=True)
             world = world._replace(
-                history_ids=tuple(one.after(n, entries) for one, n, entries in new)
+                history_ids=tuple(one.id_after_append(n, entries) for one, n, entries in new)
             )
         return world
 
     def _read_history_entries(self, step: Step) -> StepEntries:
-        found = tuple(one.read(step) for one in self.remembered)
+        found = tuple(one.entry_ids_for_step(step) for one in self.remembered)
         if step.node in self._byzantine:
             both = zip(self.remembered, found, strict=True)
             found = tuple(
@@ -135,10 +135,10 @@ class EnvironmentTable:
             found = self._entries[step] = self._read_history_entries(self.steps[step])
         return found
 
-    def order_matters(self, a: int, b: int) -> bool:
+    def step_order_affects_history(self, a: int, b: int) -> bool:
         """Return whether any history variable depends on the order of two steps."""
         return bool(self.remembered) and any(
-            one.order_matters(x, y)
+            one.entry_order_matters(x, y)
             for one, xs, ys in zip(
                 self.remembered, self.history_entries(a), self.history_entries(b), strict=False
             )
@@ -148,26 +148,26 @@ class EnvironmentTable:
 
     # -- partitions ---------------------------------------------------------------------------
 
-    def partition_moves(self, number: int) -> list[tuple[int, int]]:
+    def partition_transitions(self, number: int) -> list[tuple[int, int]]:
         """List the enabled steps that create or heal a network partition.
 
         Each item pairs the step's id with the id of the resulting `Environment`.
         """
         found = self._moves.get(number)
         if found is None:
-            found = self._moves[number] = self._new_partition_moves(number)
+            found = self._moves[number] = self._build_partition_transitions(number)
         return found
 
-    def _new_partition_moves(self, number: int) -> list[tuple[int, int]]:
+    def _build_partition_transitions(self, number: int) -> list[tuple[int, int]]:
         world = self.known[number]
         if world.side:
-            return [self._partition_move(world._replace(side=0), "heal", ())]
+            return [self._add_partition_transition(world._replace(side=0), "heal", ())]
         left = world.left[PARTITION]
         if not left:
             return []
         spent = (*world.left[:PARTITION], left - 1)
         return [
-            self._partition_move(
+            self._add_partition_transition(
                 world._replace(left=spent, side=side), "partition", self._nodes_on_side(side)
             )
             for side in range(1, len(self.sides))
@@ -176,7 +176,7 @@ class EnvironmentTable:
     def _nodes_on_side(self, side: int) -> tuple[NodeId, ...]:
         return tuple(self.names[slot] for slot in sorted(self.sides[side]))
 
-    def _partition_move(
+    def _add_partition_transition(
         self, world: Environment, kind: str, group: tuple[NodeId, ...]
     ) -> tuple[int, int]:
         self.steps.append(Step(kind, "", None, side=group))

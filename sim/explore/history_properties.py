@@ -13,10 +13,10 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.agreement import agreement
-from splitbrain.sim.check.commit import atomic_commit, parse_vote, transactions
-from splitbrain.sim.check.commit_evidence import NO_COUNTED, missing_evidence
+from splitbrain.sim.check.commit import check_commit_properties, collect_transactions, parse_vote
+from splitbrain.sim.check.commit_evidence import NO_COUNTED, find_missing_evidence
 from splitbrain.sim.check.result import Result, Unknown, Violated
-from splitbrain.sim.check.snapshots import snapshots
+from splitbrain.sim.check.snapshots import check_snapshot_totals
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
 from splitbrain.sim.explore.properties import Property, always
 from splitbrain.sim.explore.steps import Step
@@ -42,7 +42,7 @@ def linearizable(
         read: Extracts invocations and responses from a step. Override it if they are not the
             model's operations but, for example, messages of a client process.
     """
-    from splitbrain.sim.check.linearizable import analyse
+    from splitbrain.sim.check.linearizable import analyse_history
 
     memory = HistoryVariable(
         _without_observations(read),
@@ -51,7 +51,7 @@ def linearizable(
         "no client operation completed successfully",
     )
     return _history_property(
-        name, memory, lambda entries: analyse(history_of(entries), model).result
+        name, memory, lambda entries: analyse_history(build_client_history(entries), model).result
     )
 
 
@@ -65,20 +65,24 @@ def consistent(
     """
     from splitbrain.sim.check.consistency import check_consistency
 
-    def has_response(entries: Entries) -> bool:
+    def all_replied_and_any_ok(entries: Entries) -> bool:
         return sum(entry.kind == "reply" for entry in entries) == calls and _any_succeeded(entries)
 
     missing = f"no execution completed all {calls} operations, at least one successfully,"
-    memory = HistoryVariable(_without_observations(read), _same_node, has_response, missing)
+    memory = HistoryVariable(
+        _without_observations(read), _is_same_node, all_replied_and_any_ok, missing
+    )
     return _history_property(
-        name, memory, lambda entries: check_consistency(history_of(entries), model, [name])[name]
+        name,
+        memory,
+        lambda entries: check_consistency(build_client_history(entries), model, [name])[name],
     )
 
 
-def history_of(entries: Entries) -> History:
+def build_client_history(entries: Entries) -> History:
     """Build a client history from recorded entries, using their positions as timestamps."""
     from splitbrain.sim.cluster import OperationRecord
-    from splitbrain.sim.history.from_simulation import from_records
+    from splitbrain.sim.history.from_simulation import history_from_records
 
     records: dict[tuple[str, int], OperationRecord] = {}
     for place, entry in enumerate(entries):
@@ -88,14 +92,14 @@ def history_of(entries: Entries) -> History:
         elif entry.kind == "reply":
             record = records[entry.node, entry.id]
             record.completed_us, record.outcome = place, entry.what
-    return from_records(records.values())
+    return history_from_records(records.values())
 
 
 def _without_observations(read: Read) -> Read:
     return lambda step: (entry for entry in read(step) if entry.kind != "observation")
 
 
-def _same_node(a: Entry, b: Entry) -> bool:
+def _is_same_node(a: Entry, b: Entry) -> bool:
     return a.node == b.node
 
 
@@ -126,27 +130,27 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
         return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
 
     def check(entries: Entries) -> Result:
-        found = transactions(_observation_records(entries))
-        return atomic_commit(found, end_us=len(entries), failure_free=failure_free)
+        found = collect_transactions(_observation_records(entries))
+        return check_commit_properties(found, end_us=len(entries), failure_free=failure_free)
 
-    def read(step: Step) -> Iterator[Entry]:
+    def read_observations(step: Step) -> Iterator[Entry]:
         # A step's observations are simultaneous, so its votes count towards its decisions.
         for entry in sorted(_observation_reader(*kinds)(step), key=_is_decision):
-            _validate_answer(entry.what)
+            _validate_vote_or_decision(entry.what)
             yield entry
 
-    def conclusive(entries: Entries) -> bool:
-        if not _any_observed("Decided")(entries):
+    def has_enough_evidence(entries: Entries) -> bool:
+        if not _any_observed_predicate("Decided")(entries):
             return False
         if bundled:
             return True
         records = _observation_records(entries)
-        lacking = missing_evidence(records, transactions(records), failure_free)
+        lacking = find_missing_evidence(records, collect_transactions(records), failure_free)
         return not any(lacking) or isinstance(check(entries), Violated)
 
     missing = "no transaction was decided with the observations that docs/contracts.md requires"
-    gaps = None if bundled else partial(_commit_evidence, failure_free=failure_free)
-    memory = HistoryVariable(read, order_matters, conclusive, missing, gaps)
+    gaps = None if bundled else partial(_commit_evidence_checklist, failure_free=failure_free)
+    memory = HistoryVariable(read_observations, order_matters, has_enough_evidence, missing, gaps)
     return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, check)
 
 
@@ -154,7 +158,9 @@ def _is_decision(entry: Entry) -> bool:
     return type(entry.what).__name__ == "Decided"
 
 
-def _commit_evidence(entries: Entries, *, failure_free: bool) -> Iterator[tuple[str, bool]]:
+def _commit_evidence_checklist(
+    entries: Entries, *, failure_free: bool
+) -> Iterator[tuple[str, bool]]:
     """Yield a description of each observation that the check needs, and whether it was emitted.
 
     A correct protocol may stop before Began or time out before Counted in some executions. An
@@ -162,7 +168,7 @@ def _commit_evidence(entries: Entries, *, failure_free: bool) -> Iterator[tuple[
     exception: its own execution must name the participants whose votes it needs.
     """
     records = _observation_records(entries)
-    found = transactions(records)
+    found = collect_transactions(records)
     decided = [(getattr(e.what, "tx", None), e.what) for e in entries if _is_decision(e)]
     for tx in (*found, *(tx for tx, _ in decided)):
         yield f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx", tx in found
@@ -170,12 +176,12 @@ def _commit_evidence(entries: Entries, *, failure_free: bool) -> Iterator[tuple[
         if tx not in found and parse_vote(decision.commit):
             yield f"tx={tx!r} committed without Began(tx, participants)", False
     has_counted = any(one.counted for one in found.values())
-    missing = (gap for _, gap in missing_evidence(records, found, failure_free))
+    missing = (gap for _, gap in find_missing_evidence(records, found, failure_free))
     if has_counted or NO_COUNTED in missing:
         yield f"after an abort without a no vote, AC4 needs {NO_COUNTED.needs}", has_counted
 
 
-def _validate_answer(observation: object) -> None:
+def _validate_vote_or_decision(observation: object) -> None:
     """Reject a vote or decision that is neither yes nor no, since it would be read as no."""
     kind = type(observation).__name__
     field = {"Voted": "yes", "Decided": "commit"}.get(kind)
@@ -191,12 +197,14 @@ def agreement_property() -> Property:
     def order_matters(a: Entry, b: Entry) -> bool:
         return type(a.what) is not type(b.what) and bool(a.what.value == b.what.value)
 
-    def read(step: Step) -> Iterator[Entry]:
+    def read_observations(step: Step) -> Iterator[Entry]:
         entries = _observation_reader("Proposed", "Chosen", "Decided")(step)
         return (e for e in entries if hasattr(e.what, "value"))  # not atomic commit's Decided
 
     missing = "no value was chosen"
-    memory = HistoryVariable(read, order_matters, _any_observed("Chosen", "Decided"), missing)
+    memory = HistoryVariable(
+        read_observations, order_matters, _any_observed_predicate("Chosen", "Decided"), missing
+    )
     return _history_property(
         "agreement", memory, lambda entries: agreement(_observation_records(entries))
     )
@@ -209,7 +217,7 @@ def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
     """
 
     def check(entries: Entries) -> Result:
-        return snapshots(_observation_records(entries), nodes, total)
+        return check_snapshot_totals(_observation_records(entries), nodes, total)
 
     def is_complete(entries: Entries) -> bool:
         return not isinstance(check(entries), Unknown)
@@ -230,7 +238,7 @@ def _observation_reader(*kinds: str) -> Read:
     return read
 
 
-def _any_observed(*kinds: str) -> Callable[[Entries], bool]:
+def _any_observed_predicate(*kinds: str) -> Callable[[Entries], bool]:
     return lambda entries: any(type(entry.what).__name__ in kinds for entry in entries)
 
 

@@ -103,7 +103,7 @@ class HistoryTable:
         self._ordered: dict[tuple[int, int], bool] = {}
         self.intern(())
 
-    def read(self, step: Step) -> tuple[int, ...]:
+    def entry_ids_for_step(self, step: Step) -> tuple[int, ...]:
         """Return the ids of the entries that this history variable records for a step."""
         return tuple(map(self._intern_entry, self.memory.read(step)))
 
@@ -116,13 +116,13 @@ class HistoryTable:
             self._digests.append(digest)
         return found
 
-    def history(self, number: int) -> Entries:
+    def entries_of(self, number: int) -> Entries:
         """Return the events of the history with the given id, in canonical order."""
         return tuple(self.entries[n] for n in self._histories[number])
 
     def hash_of(self, entries: Iterable[Entry]) -> int:
         """Return the hash of the history formed by appending these entries in order."""
-        return self.hashes[self.after(0, tuple(map(self._intern_entry, entries)))]
+        return self.hashes[self.id_after_append(0, tuple(map(self._intern_entry, entries)))]
 
     def intern(self, history: tuple[int, ...]) -> int:
         """Return the id of a history, which is given as its entry ids in canonical order."""
@@ -133,7 +133,7 @@ class HistoryTable:
             self.hashes.append(hash128("told", *(self._digests[n] for n in history)))
         return found
 
-    def after(self, number: int, new: tuple[int, ...]) -> int:
+    def id_after_append(self, number: int, new: tuple[int, ...]) -> int:
         """Return the id of the history that results from appending the ``new`` entries.
 
         As in a simulation, only the first response to a call counts. Responses to unrecorded calls
@@ -166,14 +166,14 @@ class HistoryTable:
         the first remaining event that has a greater hash.
         """
         start = len(history)
-        while start and not self.order_matters(history[start - 1], new):
+        while start and not self.entry_order_matters(history[start - 1], new):
             start -= 1
         greater = (
             n for n in range(start, len(history)) if self._digests[history[n]] > self._digests[new]
         )
         return next(greater, len(history))
 
-    def order_matters(self, a: int, b: int) -> bool:
+    def entry_order_matters(self, a: int, b: int) -> bool:
         """Return whether swapping two history entries could affect the property being checked."""
         found = self._ordered.get((a, b))
         if found is None:

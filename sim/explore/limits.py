@@ -28,7 +28,7 @@ class Budget:
         """Start the timer for the time limit."""
         self.began = time.monotonic()
 
-    def elapsed(self) -> float:
+    def elapsed_seconds(self) -> float:
         """Return the seconds since the search started."""
         return time.monotonic() - self.began
 
@@ -42,5 +42,5 @@ class Budget:
 
     def check_time(self) -> None:
         """Raise `BudgetExhausted` at the time limit."""
-        if self.time_s is not None and self.elapsed() > self.time_s:
+        if self.time_s is not None and self.elapsed_seconds() > self.time_s:
             raise BudgetExhausted(f"search budget of {self.time_s:g} s exhausted")

@@ -16,12 +16,12 @@ from itertools import pairwise
 from typing import Any
 
 from splitbrain.protocols.step import Fire
-from splitbrain.sim.check.invariants import failure_message
+from splitbrain.sim.check.invariants import to_failure_message
 from splitbrain.sim.check.result import Ok, Result, Violated
 from splitbrain.sim.explore.counterexample_paths import (
-    counterexample,
-    fingerprint_path,
-    path_of_codes,
+    fingerprints_on_path_to,
+    path_from_encoded_states,
+    path_to_counterexample,
 )
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.result import Path
@@ -46,53 +46,55 @@ class _Graph:
 
 def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | None]:
     """Check an ``eventually`` property; return the verdict and a counterexample, if any."""
-    graph = _unsatisfied_graph(space, one)
+    graph = _graph_of_unsatisfied_states(space, one)
     if graph.ends is not None:
-        path = path_of_codes(space, _path_to(graph, graph.ends))
+        path = path_from_encoded_states(space, _path_to(graph, graph.ends))
         why = f"{one.name}: an execution ends after {len(path.steps)} steps without satisfying it"
-        return Violated(why, counterexample(path, why)), path
+        return Violated(why, path_to_counterexample(path, why)), path
     for component in _strongly_connected_components(graph):
         if _has_cycle(graph, component, fair=one.fair):
-            start = min(component, key=lambda fp: (len(fingerprint_path(graph.parents, fp)), fp))
+            start = min(
+                component, key=lambda fp: (len(fingerprints_on_path_to(graph.parents, fp)), fp)
+            )
             states = _path_to(graph, start)
             loop = len(states) - 1
             states += _shortest_cycle(graph, component, start)
-            path = path_of_codes(space, states, loop)
+            path = path_from_encoded_states(space, states, loop)
             why = (
                 f"{one.name}: an execution loops forever from step {loop + 1} without satisfying it"
             )
-            return Violated(why, counterexample(path, why)), path
+            return Violated(why, path_to_counterexample(path, why)), path
     facts = {"states without it": len(graph.codes), "fair": one.fair}
     return Ok("every execution eventually satisfies the property", facts), None
 
 
-def _unsatisfied_graph(space: StateSpace, one: Property) -> _Graph:
+def _graph_of_unsatisfied_states(space: StateSpace, one: Property) -> _Graph:
     graph = _Graph()
     level = []
-    for code in space.initial():
+    for code in space.initial_states():
         if _is_unsatisfied(space, one, code):
             graph.parents[code[0]] = -1
             level.append(code)
     while level:
         following: list[EncodedState] = []
         for code in level:
-            following += _expand(space, one, graph, code)
+            following += _expand_state(space, one, graph, code)
         level = following
     return graph
 
 
 def _is_unsatisfied(space: StateSpace, one: Property, code: EncodedState) -> bool:
-    return failure_message(one.predicate(State(space, code))) is not None
+    return to_failure_message(one.predicate(State(space, code))) is not None
 
 
-def _expand(
+def _expand_state(
     space: StateSpace, one: Property, graph: _Graph, code: EncodedState
 ) -> list[EncodedState]:
     here = code[0]
     graph.codes[here] = code
     fresh, edges, enabled = [], [], []
-    for step, after in space.moves(code):
-        name = _action_of(space.steps[step])
+    for step, after in space.steps_and_successors(code):
+        name = _fairness_action_of(space.steps[step])
         if name is not None:
             enabled.append(name)
         if after[0] not in graph.parents:
@@ -108,7 +110,7 @@ def _expand(
     return fresh
 
 
-def _action_of(step: Step) -> Any:
+def _fairness_action_of(step: Step) -> Any:
     """Identify the message delivery, timer or call that a step performs, for fairness checking.
 
     The identifier is the same in every state. Return None for steps that inject or end a fault,
@@ -124,7 +126,7 @@ def _action_of(step: Step) -> Any:
 
 
 def _path_to(graph: _Graph, fingerprint: int) -> list[tuple[int | None, EncodedState]]:
-    fingerprints = fingerprint_path(graph.parents, fingerprint)
+    fingerprints = fingerprints_on_path_to(graph.parents, fingerprint)
     path: list[tuple[int | None, EncodedState]] = [(None, graph.codes[fingerprints[0]])]
     for before, after in pairwise(fingerprints):
         step = next(step for _, step, then in graph.edges[before] if then == after)

@@ -84,7 +84,7 @@ class LocalTransition(NamedTuple):
     chosen: tuple[int, ...] = ()
 
     @property
-    def sends(self) -> list[Send]:
+    def sent_messages(self) -> list[Send]:
         """The messages sent by the step, in order."""
         return [effect for effect in self.effects if type(effect) is Send]
 
@@ -144,13 +144,15 @@ class LocalStateTable:
         restore(process, local.state)
         return process
 
-    def initial(self, slot: int) -> Iterator[LocalTransition]:
+    def startup_transitions(self, slot: int) -> Iterator[LocalTransition]:
         """Return the possible outcomes of a node's ``on_start`` handler."""
-        return self.run(LocalState(slot, snapshot(self.new_process(self.names[slot]))), Start())
+        return self.handler_transitions(
+            LocalState(slot, snapshot(self.new_process(self.names[slot]))), Start()
+        )
 
     # -- steps --------------------------------------------------------------------------------
 
-    def run(self, before: LocalState, event: Event) -> Iterator[LocalTransition]:
+    def handler_transitions(self, before: LocalState, event: Event) -> Iterator[LocalTransition]:
         """Run a node's handler for an event, yielding one outcome per sequence of random choices.
 
         Outcomes in which a process field exceeds its maximum in ``Model.limits`` are skipped.
@@ -172,7 +174,7 @@ class LocalStateTable:
                 raise _protocol_error(error, self.names[before.slot], event) from error
             finally:
                 STRICT_PARAMETERS.reset(strict)
-            if self._within_limits(process):
+            if self._is_within_field_limits(process):
                 done = self._build_transition(before, process, effects, tuple(taken.chosen))
                 yield done._replace(chosen=tuple(index for index, _ in taken.taken))
             script = taken.next_choice_sequence()
@@ -180,7 +182,7 @@ class LocalStateTable:
                 return
             self.budget.check_time()
 
-    def _within_limits(self, process: Any) -> bool:
+    def _is_within_field_limits(self, process: Any) -> bool:
         return all(getattr(process, n, 0) <= limit for n, limit in self.model.limits.items())
 
     def _build_transition(
@@ -208,7 +210,7 @@ class LocalStateTable:
             return before.images
         return (*before.images, then)[-self.model.lose_unsynced :]
 
-    def after_timer_fires(self, local: LocalState, armed: PendingTimer) -> LocalState:
+    def state_after_timer_fires(self, local: LocalState, armed: PendingTimer) -> LocalState:
         """Return the local state just after a timer fires and before its handler runs."""
         return local._replace(
             timers=_cancel_timer(local.timers, armed.timer),
@@ -227,10 +229,10 @@ class LocalStateTable:
             outcomes.append((lost, down))
         return outcomes
 
-    def recover(self, local: LocalState) -> Iterator[LocalTransition]:
+    def recovery_transitions(self, local: LocalState) -> Iterator[LocalTransition]:
         """Restart a node from its disk contents and return the possible outcomes."""
         process = recovered(self._work[local.slot], dict(local.images[0]))
-        return self.run(local._replace(state=snapshot(process), images=()), Start())
+        return self.handler_transitions(local._replace(state=snapshot(process), images=()), Start())
 
 
 class _Choices:

@@ -56,7 +56,7 @@ class Chosen:
     value: Any
 
 
-def has_log(process: Any) -> bool:
+def has_replicated_log(process: Any) -> bool:
     """Return whether a process has the fields of a Raft-style replicated log."""
     return all(hasattr(process, name) for name in FIELDS)
 
@@ -69,11 +69,11 @@ def _raft_state(process: Any) -> Any:
     cls: type = type(process)
     if process is None or not _needs_adapter(cls):
         return process
-    if not has_log(process):
+    if not has_replicated_log(process):
         return None
     adapter = RaftAdapter(process)
     try:
-        state = adapter.read(process)
+        state = adapter.read_state(process)
     except UnreadableStateError as error:
         raise _unreadable_state_error(process, str(error)) from error
     applied = 0 if "applied ≤ committed" in adapter.skipped else state.applied
@@ -89,35 +89,37 @@ def _raft_servers(state: State) -> list[tuple[NodeId, Any]]:
     return [(n, raft) for n, process in state.items() if (raft := _raft_state(process)) is not None]
 
 
-def with_replicated_log(model: Model) -> Model:
+def with_log_invariants(model: Model) -> Model:
     """Return the model with the replicated-log invariants and their history variable added."""
-    others = [p for p in model.nodes.values() if not has_log(p)]
+    others = [p for p in model.nodes.values() if not has_replicated_log(p)]
     raft = len(others) < len(model.nodes)
     if any(is_learner(process, beside_raft=raft) for process in others):
         chosen = (
-            always("one value a place", _chosen_values_agree),
-            _choices_are_final(),
-            witness("something is chosen", lambda state: any(map(len, _chosen_logs(state)))),
+            always("one value a place", _check_chosen_values_agree),
+            _chosen_is_final_property(),
+            witness(
+                "something is chosen", lambda state: any(map(len, _logs_of_chosen_values(state)))
+            ),
         )
         model = model.but(properties=(*model.properties, *chosen))
         if not raft:
             return model
     properties: tuple[Property, ...] = (
         always("one leader a term, one entry an index", _recorded_violation, stable=True),
-        always("leader completeness", _leader_completeness),
-        always("log matching", _log_matching),
+        always("leader completeness", _check_leader_completeness),
+        always("log matching", _check_log_matching),
         each("bounds of the log", _check_index_bounds),
         witness("somebody leads", lambda state: bool(state.history.leaders)),
     )
     return model.but(
         history=LogHistory(),
-        record=_record_step,
+        record=_update_log_history,
         history_commutes=True,
         properties=(*model.properties, *properties),
     )
 
 
-def _chosen_logs(state: State) -> list[Any]:
+def _logs_of_chosen_values(state: State) -> list[Any]:
     learners: list[Any] = [process for process in state.processes if hasattr(process, "chosen")]
     for process in learners:
         if not isinstance(process.chosen, Log):
@@ -128,18 +130,18 @@ def _chosen_logs(state: State) -> list[Any]:
     return [process.chosen for process in learners]
 
 
-def _chosen_values_agree(state: State) -> str | None:
-    for one, other in combinations(_chosen_logs(state), 2):
+def _check_chosen_values_agree(state: State) -> str | None:
+    for one, other in combinations(_logs_of_chosen_values(state), 2):
         place = one.shared_prefix(other) + 1
         if place <= min(one.last_index, other.last_index):
             return f"{one[place]} and {other[place]} were chosen for slot {place}"
     return None
 
 
-def _choices_are_final() -> Property:
+def _chosen_is_final_property() -> Property:
     """Compare slots across time, since a crash hides or erases the values that a node learned."""
 
-    def learned(step: Step) -> Iterator[Entry]:
+    def newly_chosen_entries(step: Step) -> Iterator[Entry]:
         old, new = (getattr(process, "chosen", None) for process in (step.before, step.after))
         if isinstance(new, Log) and new is not old:
             kept = new.shared_prefix(old) if isinstance(old, Log) else 0
@@ -154,11 +156,11 @@ def _choices_are_final() -> Property:
                 return f"{first[slot]} and {value} were chosen for slot {slot}"
         return None
 
-    memory = HistoryVariable(learned, lambda a, b: False, bool, "no value was chosen")
+    memory = HistoryVariable(newly_chosen_entries, lambda a, b: False, bool, "no value was chosen")
     return always("chosen values are final", find_violation, stable=True, memory=memory)
 
 
-def _record_step(history: LogHistory, step: Step) -> LogHistory:
+def _update_log_history(history: LogHistory, step: Step) -> LogHistory:
     after = _raft_state(step.after)
     if after is None:
         return history
@@ -198,7 +200,7 @@ def _recorded_violation(state: State) -> str | None:
     return state.history.problem or None
 
 
-def _leader_completeness(state: State) -> str | None:
+def _check_leader_completeness(state: State) -> str | None:
     """Check that each leader has every entry committed in an earlier term (Raft §5.4)."""
     for node, process in _raft_servers(state):
         if process.role.name != "LEADER":
@@ -219,18 +221,18 @@ def _term_at(log: Any, index: int) -> int | None:
     return int(log[index].term) if index <= log.last_index else 0
 
 
-def _log_matching(state: State) -> str | None:
+def _check_log_matching(state: State) -> str | None:
     """Check that logs with the same term at an index are identical up to it (Raft §5.3)."""
     logs = [(n, p.log) for n, p in _raft_servers(state)]
     for place, (a, one) in enumerate(logs):
         for b, other in logs[place + 1 :]:
-            index = _first_difference(one, other)
+            index = _find_log_matching_conflict(one, other)
             if index is not None:
                 return f"the logs of {a} and {b} agree at {index + 1} but not at {index}"
     return None
 
 
-def _first_difference(one: Any, other: Any) -> int | None:
+def _find_log_matching_conflict(one: Any, other: Any) -> int | None:
     agreed = False
     for index in range(min(one.last_index, other.last_index), max(one.first, other.first) - 1, -1):
         a, b = one[index], other[index]

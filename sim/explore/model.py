@@ -25,7 +25,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.explore.history_variables import HistoryVariable
 from splitbrain.sim.explore.properties import Property
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 Network = Literal["multiset", "set", "fifo"]
 View = Callable[[Any], Any]
@@ -102,34 +102,36 @@ class Model:
         if not self.nodes:
             raise FieldError({}, "at least one node", path=("nodes",))
         for name in ("operations", "start"):
-            _check_nodes(name, getattr(self, name), self.nodes)
-        _check_nodes("symmetric", self.symmetric, self.nodes)
-        _check_nodes("twins", (*self.twins, *self.twins.values()), self.nodes)
-        _check_nodes("crashable", self.crashable or (), self.nodes)
+            _check_nodes_exist(name, getattr(self, name), self.nodes)
+        _check_nodes_exist("symmetric", self.symmetric, self.nodes)
+        _check_nodes_exist("twins", (*self.twins, *self.twins.values()), self.nodes)
+        _check_nodes_exist("crashable", self.crashable or (), self.nodes)
         for name in ("crashes", "drops", "duplicates", "partitions", "lose_unsynced"):
-            _check_count(name, getattr(self, name))
+            _check_non_negative_int(name, getattr(self, name))
         if self.messages is not None:
-            _check_count("messages", self.messages)
+            _check_non_negative_int("messages", self.messages)
         for node in self.nodes:
-            limit = self.timeouts_of(node)
+            limit = self.max_timeouts_of(node)
             if limit is not None:
-                _check_count("timeouts", limit)
+                _check_non_negative_int("timeouts", limit)
         if isinstance(self.timeouts, Mapping):
-            _check_nodes("timeouts", self.timeouts, self.nodes)
+            _check_nodes_exist("timeouts", self.timeouts, self.nodes)
         if self.network not in ("multiset", "set", "fifo"):
-            raise unknown_name(self.network, ("multiset", "set", "fifo"), "a network", ("network",))
-        self._check_limits()
+            raise unknown_name_error(
+                self.network, ("multiset", "set", "fifo"), "a network", ("network",)
+            )
+        self._validate_limit_names()
         names = [one.name for one in self.properties]
         if len(set(names)) != len(names):
             raise FieldError(names, "properties with different names", path=("properties",))
 
-    def _check_limits(self) -> None:
+    def _validate_limit_names(self) -> None:
         fields = {name: True for p in self.nodes.values() for name in spec_of(type(p)).fields}
         for name in self.limits:
             if name not in fields:
-                raise unknown_name(name, fields, "a field of the processes", ("limits",))
+                raise unknown_name_error(name, fields, "a field of the processes", ("limits",))
 
-    def timeouts_of(self, node: NodeId) -> int | None:
+    def max_timeouts_of(self, node: NodeId) -> int | None:
         """Return how many timers may fire on this node, or None if there is no limit."""
         if isinstance(self.timeouts, Mapping):
             return self.timeouts.get(node, 0)
@@ -173,13 +175,13 @@ class Model:
         return dataclasses.replace(self, **changes)
 
 
-def _check_nodes(what: str, given: Any, nodes: Mapping[NodeId, Any]) -> None:
+def _check_nodes_exist(what: str, given: Any, nodes: Mapping[NodeId, Any]) -> None:
     for node in given:
         if node not in nodes:
-            raise unknown_name(node, nodes, "a node", (what,))
+            raise unknown_name_error(node, nodes, "a node", (what,))
 
 
-def _check_count(name: str, value: object) -> None:
+def _check_non_negative_int(name: str, value: object) -> None:
     if type(value) is not int or value < 0:
         raise FieldError(value, "an integer, at least 0", path=(name,))
 

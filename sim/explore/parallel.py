@@ -26,7 +26,7 @@ from splitbrain.sim.explore.property_checker import PropertyChecker
 from splitbrain.sim.explore.result import Exploration
 from splitbrain.sim.explore.search import SearchState
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
-from splitbrain.sim.explore.verdicts import reached_verdict, verdict_without_discovery
+from splitbrain.sim.explore.verdicts import verdict_for_reached_goal, verdict_when_nothing_found
 from splitbrain.sim.explore.worker import Report, ReportBuilder, run_worker
 
 MIN_STATES_PER_WORKER = 500
@@ -68,17 +68,20 @@ class _Coordinator:
         try:
             self.frontier = self.tally.search.visit_initial_states()
         except BudgetExhausted as spent:
-            return self._exploration([self._own_report()], str(spent))
-        reports, why = [self._own_report()], ""
+            return self._build_exploration_result([self._build_coordinator_report()], str(spent))
+        reports, why = [self._build_coordinator_report()], ""
         while any(r.fresh for r in reports) and not any(r.broken for r in reports):
-            why = self._limit_reached(reports)
+            why = self._describe_reached_limit(reports)
             if why:
                 break
             self.level += 1
             try:
-                reports = self._next_level(reports[0])
+                reports = self._expand_next_level(reports[0])
             except BudgetExhausted as spent:
-                why, reports = str(spent), reports if self.pipes else [self._own_report()]
+                why, reports = (
+                    str(spent),
+                    reports if self.pipes else [self._build_coordinator_report()],
+                )
                 break
             except KeyboardInterrupt:
                 why = "interrupted"
@@ -86,9 +89,9 @@ class _Coordinator:
             self.depth += any(r.fresh for r in reports)
         if any(r.broken for r in reports):
             return None
-        return self._exploration(reports, why)
+        return self._build_exploration_result(reports, why)
 
-    def _next_level(self, before: Report) -> list[Report]:
+    def _expand_next_level(self, before: Report) -> list[Report]:
         """Expand one level of the breadth-first search, and return each process's statistics.
 
         Worker processes are forked once the frontier is large enough.
@@ -96,7 +99,7 @@ class _Coordinator:
         if not self.pipes and len(self.frontier) < MIN_STATES_PER_WORKER * self.count:
             expand = self.tally.search.expand
             self.frontier = [new for code in self.frontier for new in expand(code)]
-            return [self._own_report()]
+            return [self._build_coordinator_report()]
         if not self.pipes:
             self._fork_workers()
         for pipe in self.pipes:
@@ -116,10 +119,10 @@ class _Coordinator:
             self.processes.append(process)
         self.frontier = []
 
-    def _own_report(self) -> Report:
+    def _build_coordinator_report(self) -> Report:
         """Return the coordinator's own search statistics."""
         self.tally.unique = len(self.tally.search.parents)
-        return self._merge_report(self.tally.report(len(self.frontier)))
+        return self._merge_report(self.tally.build_report(len(self.frontier)))
 
     def _collect_reports(self) -> list[Report]:
         """Collect a report from every worker, in order of arrival.
@@ -148,7 +151,7 @@ class _Coordinator:
         self.messages.update(report.messages)
         return report
 
-    def _limit_reached(self, reports: list[Report]) -> str:
+    def _describe_reached_limit(self, reports: list[Report]) -> str:
         unique = sum(r.unique for r in reports)
         try:
             self.budget.check(unique, sum(r.generated for r in reports), self.depth)
@@ -172,7 +175,7 @@ class _Coordinator:
                 process.terminate()
                 process.join()
 
-    def _exploration(self, reports: list[Report], why: str) -> Exploration:
+    def _build_exploration_result(self, reports: list[Report], why: str) -> Exploration:
         unique = sum(r.unique for r in reports)
         search = Exploration(
             strategy="bfs",
@@ -183,7 +186,7 @@ class _Coordinator:
             results={},
             paths={},
             bounds=self.model.bounds(),
-            time_s=self.budget.elapsed(),
+            time_s=self.budget.elapsed_seconds(),
             bytes_per_state=round(sum(r.bytes for r in reports) / max(unique, 1)),
             local_states=len(self.locals),
             handler_runs=sum(r.runs for r in reports),
@@ -197,11 +200,11 @@ class _Coordinator:
 
     def _property_result(self, one: Property, reports: list[Report], search: Exploration) -> Result:
         if one.name in self.reached:
-            return reached_verdict(self.reached[one.name])
+            return verdict_for_reached_goal(self.reached[one.name])
         if one.kind == "eventually" and search.exhausted:
             return Unknown("liveness can only be checked with one worker")
         checked = sum(r.counts[one.name] for r in reports)
         if one.kind == "each":  # two processes may have met the same local state
             checked = len(self.held)
         gaps = {gap for report in reports for gap in report.gaps}
-        return verdict_without_discovery(one, checked, search, gaps)
+        return verdict_when_nothing_found(one, checked, search, gaps)

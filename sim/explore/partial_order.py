@@ -35,7 +35,7 @@ _MAX_LOOKAHEAD_STATES = 400
 """Maximum local states in a lookahead before a node is conservatively assumed to interfere."""
 
 
-def check_reducible(model: Model, strategy: str) -> None:
+def check_reduction_supported(model: Model, strategy: str) -> None:
     """Raise FieldError if the model or strategy does not support partial-order reduction."""
     if strategy != "bfs":
         raise FieldError(
@@ -131,21 +131,23 @@ class _ReducedSearch:
     def _visit(self, code: EncodedState, asleep: frozenset[int], depth: int) -> None:
         visit = self.visits.get(code[0])
         if visit is None:
-            self._expand(code, self._enabled_moves(code), asleep, depth)
+            self._expand(code, self._enabled_transitions(code), asleep, depth)
             return
         awake = visit.asleep - asleep
         if not awake:
             return
-        again = [m for m in self._enabled_moves(code) if m[2][4] in awake and m[0] in visit.nodes]
+        again = [
+            m for m in self._enabled_transitions(code) if m[2][4] in awake and m[0] in visit.nodes
+        ]
         visit.asleep &= asleep
         self._take_transitions(code, again, asleep, depth)
 
-    def _enabled_moves(self, code: EncodedState) -> list[Move]:
+    def _enabled_transitions(self, code: EncodedState) -> list[Move]:
         moves = []
         for slot, place, outcomes in self.space.enabled_transitions(code):
             for outcome in outcomes:
                 self.slot_of[outcome[4]] = slot
-                if not outcome[5] or self.space.worlds.after(code[3], outcome[4]) >= 0:
+                if not outcome[5] or self.space.worlds.id_after_step(code[3], outcome[4]) >= 0:
                     moves.append((slot, place, outcome))
         return moves
 
@@ -154,7 +156,7 @@ class _ReducedSearch:
     ) -> None:
         self.expanded += 1
         every = frozenset(range(len(self.space.names)))
-        nodes = self.persistent.smallest(code, moves)
+        nodes = self.persistent.find_smallest(code, moves)
         chosen = [m for m in moves if m[0] in nodes]
         self.visits[code[0]] = _Visit(asleep, nodes)
         self.narrowed += len(chosen) < len(moves)
@@ -176,11 +178,11 @@ class _ReducedSearch:
         search, space, fresh = self.search, self.space, False
         before = set(asleep)
         for move in moves:
-            after = space.apply(code, move)
+            after = space.apply_transition(code, move)
             assert after is not None
             space.generated += 1
             step = move[2][4]
-            sleeping = frozenset(z for z in before if self._commute(z, step))
+            sleeping = frozenset(z for z in before if self._steps_commute(z, step))
             if after[0] not in search.parents:
                 fresh = True
                 search.parents[after[0]] = code[0]
@@ -193,13 +195,13 @@ class _ReducedSearch:
             before.add(step)
         return fresh
 
-    def _commute(self, a: int, b: int) -> bool:
+    def _steps_commute(self, a: int, b: int) -> bool:
         if self.slot_of[a] == self.slot_of[b]:
             return False
         cost = self.space.steps[a].cost
         if cost != FREE and cost == self.space.steps[b].cost:
             return False
-        return not self.space.worlds.order_matters(a, b)
+        return not self.space.worlds.step_order_affects_history(a, b)
 
 
 class _PersistentSets:
@@ -213,7 +215,7 @@ class _PersistentSets:
         self.space, self._check = space, check
         self._memo: dict[tuple[frozenset[int] | tuple[int, ...], ...], int] = {}
 
-    def smallest(self, code: EncodedState, moves: list[Move]) -> frozenset[int]:
+    def find_smallest(self, code: EncodedState, moves: list[Move]) -> frozenset[int]:
         """Return the indexes of the nodes whose steps form the smallest persistent set found."""
         every = frozenset(range(len(self.space.names)))
         if any(self.space.worlds.known[code[3]].left):
@@ -224,13 +226,15 @@ class _PersistentSets:
         visible = [(slot, o[4]) for slot, _, o in moves if self.space.worlds.history_entries(o[4])]
         best, least = every, len(moves)
         for slot in enabled:
-            nodes = self._closure(code, frozenset((slot,)), frozenset(enabled), visible)
+            nodes = self._interference_closure(
+                code, frozenset((slot,)), frozenset(enabled), visible
+            )
             weight = sum(count for s, count in enabled.items() if s in nodes)
             if weight < least:
                 best, least = nodes, weight
         return best
 
-    def _closure(
+    def _interference_closure(
         self,
         code: EncodedState,
         nodes: frozenset[int],
@@ -243,13 +247,13 @@ class _PersistentSets:
         """
         while not enabled <= nodes:
             recorded = tuple(sorted({step for slot, step in visible if slot in nodes}))
-            sender = self._interfering_node(code, nodes, recorded)
+            sender = self._find_interfering_node(code, nodes, recorded)
             if sender < 0:
                 return nodes
             nodes |= {sender}
         return nodes
 
-    def _interfering_node(
+    def _find_interfering_node(
         self, code: EncodedState, nodes: frozenset[int], recorded: tuple[int, ...]
     ) -> int:
         """Return the index of a node outside ``nodes`` that could interfere with them, or -1.
@@ -265,13 +269,13 @@ class _PersistentSets:
         found = self._memo.get(key)
         if found is None:
             try:
-                found = self._look_ahead(nodes, outside, pool, world, recorded)
+                found = self._find_future_interference(nodes, outside, pool, world, recorded)
             except ProtocolError:  # the event may be unreachable: assume interference
                 found = min(slot for slot, n in enumerate(outside) if n >= 0)
             self._memo[key] = found
         return found
 
-    def _look_ahead(
+    def _find_future_interference(
         self,
         nodes: frozenset[int],
         outside: tuple[int, ...],
@@ -297,7 +301,8 @@ class _PersistentSets:
                     if any(self.space.outcomes.dst[e] in nodes for e in sent):
                         return slot
                     if recorded and any(
-                        self.space.worlds.order_matters(step, other) for other in recorded
+                        self.space.worlds.step_order_affects_history(step, other)
+                        for other in recorded
                     ):
                         return slot
                     messages.update(dict.fromkeys(sent))
@@ -313,6 +318,6 @@ class _PersistentSets:
         space = self.space
         arriving = (e for e in messages if space.outcomes.dst[e] == slot)
         for e in (-1, *arriving):
-            for after, sent, _, _, step, _ in space.outcomes_of(side, number, e):
-                if space.steps[step].cost == FREE:  # no budget is left, see `smallest`
+            for after, sent, _, _, step, _ in space.delivery_outcomes(side, number, e):
+                if space.steps[step].cost == FREE:  # no budget is left, see `find_smallest`
                     yield after, sent, step

@@ -6,7 +6,7 @@ import warnings
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.invariants import failure_message
+from splitbrain.sim.check.invariants import to_failure_message
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.explore.history_variables import Entries, HistoryVariable
 from splitbrain.sim.explore.properties import Property
@@ -86,29 +86,29 @@ class PropertyChecker:
         self.found.setdefault(one.name, found)
 
     @property
-    def nothing_to_check(self) -> bool:
+    def has_nothing_to_check(self) -> bool:
         """Whether no state properties remain to be checked."""
         return not (self._always or self._each or self._sometimes or self._history_properties)
 
     def check_state(self, code: EncodedState) -> bool:
         """Evaluate the properties in a state; return whether any invariant has been violated."""
         if self._each:
-            self._check_nodes(code)
+            self._check_per_node_invariants(code)
         if self._history_properties and code[3] not in self._checked_worlds:
             self._checked_worlds.add(code[3])
             self._check_histories(code)
         if self._always or self._sometimes:
-            self._check_global(code)
+            self._check_global_invariants(code)
         return self._broken
 
-    def _check_nodes(self, code: EncodedState) -> None:
+    def _check_per_node_invariants(self, code: EncodedState) -> None:
         for number in code[1]:
             if number in self._held:
                 continue
             process = self.space.locals.ghosts[number]
             for one in self._each if process is not None else ():
                 self.counts[one.name] += 1
-                why = failure_message(one.predicate(process))
+                why = to_failure_message(one.predicate(process))
                 if why is not None:
                     node = self.space.names[self.space.locals.known[number].slot]
                     self._record_violation(one, Discovery(code, f"at {node}: {why}"))
@@ -124,7 +124,7 @@ class PropertyChecker:
             if (place, histories[place]) not in fresh:
                 continue
             table = worlds.remembered[place]
-            why = self._check_history(one, table.memory, table.history(histories[place]))
+            why = self._check_history(one, table.memory, table.entries_of(histories[place]))
             if why is not None:
                 self._record_violation(one, Discovery(code, why))
 
@@ -140,9 +140,9 @@ class PropertyChecker:
         if isinstance(answer, Unknown):
             self.gaps.add(Gap(one.name, answer.why, refuted=False))
             return None
-        return failure_message(answer)
+        return to_failure_message(answer)
 
-    def _check_global(self, code: EncodedState) -> None:
+    def _check_global_invariants(self, code: EncodedState) -> None:
         """Check the cluster-wide invariants in a state.
 
         The check is skipped if an earlier state passed and was identical in every part that the
@@ -158,12 +158,12 @@ class PropertyChecker:
             self.counts[one.name] += 1
             answer = one.predicate(state)
             if answer is not True:
-                why = failure_message(answer)
+                why = to_failure_message(answer)
                 if why is not None:
                     self._record_violation(one, Discovery(code, why))
         for one in tuple(self._sometimes):
             self.counts[one.name] += 1
-            if _is_reached(one, state):
+            if _satisfies_reachability(one, state):
                 self.found[one.name] = Discovery(code, "reached")
                 self._sometimes.remove(one)
         if state.read > self._read:
@@ -174,7 +174,7 @@ class PropertyChecker:
                 self._passed.clear()
             self._passed.add(key)
 
-    def check_steps(
+    def check_step_invariants(
         self, code: EncodedState, moves: Iterable[tuple[int, EncodedState]] | None = None
     ) -> bool:
         """Check the transition invariants, and return whether any is violated.
@@ -182,17 +182,17 @@ class PropertyChecker:
         ``moves`` lists the transitions to check; by default, all transitions out of the state.
         """
         before = State(self.space, code)
-        for step, after in self.space.moves(code) if moves is None else moves:
+        for step, after in self.space.steps_and_successors(code) if moves is None else moves:
             then = State(self.space, after)
             for one in self._steps:
                 self.counts[one.name] += 1
-                why = failure_message(one.predicate(before, then, self.space.steps[step]))
+                why = to_failure_message(one.predicate(before, then, self.space.steps[step]))
                 if why is not None:
                     self._record_violation(one, Discovery(code, why, step, after))
         return self._broken
 
 
-def _is_reached(one: Property, state: State) -> bool:
+def _satisfies_reachability(one: Property, state: State) -> bool:
     """Return whether a state satisfies a reachability (``sometimes`` or ``witness``) predicate.
 
     A predicate that returns a string causes a warning, because the string could be a failure
@@ -205,4 +205,4 @@ def _is_reached(one: Property, state: State) -> bool:
             "return a bool, and test a failure message with `is None`",
             stacklevel=1,
         )
-    return bool(answer) and (isinstance(answer, str) or failure_message(answer) is None)
+    return bool(answer) and (isinstance(answer, str) or to_failure_message(answer) is None)

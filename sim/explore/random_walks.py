@@ -51,13 +51,13 @@ class Walks:
         return float(1 / (self.sources * self.longest ** (self.bug_depth - 1)))
 
 
-def random_walks(search: SearchState, walks: Walks) -> None:
+def run_random_walks(search: SearchState, walks: Walks) -> None:
     """Run random walks, choosing uniformly among the enabled steps."""
     rng = Random(walks.seed)
     _run_walks(search, walks, lambda: lambda moves, place: moves[rng.randrange(len(moves))])
 
 
-def pct(search: SearchState, walks: Walks) -> None:
+def run_pct_search(search: SearchState, walks: Walks) -> None:
     """Search by probabilistic concurrency testing (PCT).
 
     Each execution schedules events by random priorities, which change at ``bug_depth - 1`` random
@@ -68,7 +68,7 @@ def pct(search: SearchState, walks: Walks) -> None:
 
     def new_scheduler() -> Any:
         schedule = _Priorities(rng, walks)
-        return lambda moves, place: schedule.choose(
+        return lambda moves, place: schedule.choose_transition(
             [(event_source(space.steps[step]), step, after) for step, after in moves], place
         )
 
@@ -78,7 +78,7 @@ def pct(search: SearchState, walks: Walks) -> None:
 def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:
     while walks.done < walks.count and not search.checker.has_violation():
         search.budget.check(len(search.parents), search.space.generated, search.depth)
-        _walk(search, walks, begin())
+        _run_one_walk(search, walks, begin())
         walks.done += 1
     if not search.checker.has_violation():
         raise BudgetExhausted(
@@ -86,37 +86,37 @@ def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:
         )
 
 
-def _walk(search: SearchState, walks: Walks, choose: Any) -> None:
+def _run_one_walk(search: SearchState, walks: Walks, choose: Any) -> None:
     space, checker = search.space, search.checker
-    starts = space.initial()
+    starts = space.initial_states()
     code = starts[walks.done % len(starts)]
     trail: Trail = [(None, code)]
     search.parents.setdefault(code[0], -1)
     _check_last_state(search, walks, trail)
     while len(trail) <= walks.steps and not checker.has_violation():
-        moves = list(space.moves(code))
+        moves = list(space.steps_and_successors(code))
         prune = space.model.prune
         if not moves or (prune is not None and prune(State(space, code))):
             break
         step, code = choose(moves, len(trail))
         space.generated += 1
-        checker.check_steps(trail[-1][1], [(step, code)])
+        checker.check_step_invariants(trail[-1][1], [(step, code)])
         trail.append((step, code))
         if code[0] not in search.parents:
             search.parents[code[0]] = trail[-2][1][0]
             _check_last_state(search, walks, trail)
         elif checker.has_violation():
-            _record_trails(search, walks, trail)
+            _record_paths_to_findings(search, walks, trail)
     search.depth = max(search.depth, len(trail) - 1)
     walks.longest = max(walks.longest, len(trail) - 1)
 
 
 def _check_last_state(search: SearchState, walks: Walks, trail: Trail) -> None:
     search.checker.check_state(trail[-1][1])
-    _record_trails(search, walks, trail)
+    _record_paths_to_findings(search, walks, trail)
 
 
-def _record_trails(search: SearchState, walks: Walks, trail: Trail) -> None:
+def _record_paths_to_findings(search: SearchState, walks: Walks, trail: Trail) -> None:
     for name in search.checker.found:
         walks.trails.setdefault(name, list(trail))
 
@@ -135,7 +135,7 @@ class _Priorities:
         points = [rng.randrange(1, length + 1) for _ in range(walks.bug_depth - 1)]
         self.points = {at: -1.0 - rank for rank, at in enumerate(points)}
 
-    def choose(
+    def choose_transition(
         self, moves: list[tuple[Any, int, EncodedState]], place: int
     ) -> tuple[int, EncodedState]:
         """Choose a transition of the enabled event source that has the highest priority."""

@@ -7,10 +7,10 @@ from dataclasses import asdict, dataclass, field, fields, is_dataclass
 from enum import Enum
 from typing import Any
 
-from splitbrain.protocols.canonical import encode, plain
+from splitbrain.protocols.canonical import encode, to_json_data
 from splitbrain.protocols.step import CancelTimer, Fire, Invoke, Observe, Reply, Send, SetTimer
 from splitbrain.protocols.values import Log, Map, NodeId
-from splitbrain.sim.check.result import Result, Unknown, combine
+from splitbrain.sim.check.result import Result, Unknown, combine_results
 from splitbrain.sim.explore.hashing import collision_odds
 from splitbrain.sim.explore.history_variables import executed_effects
 from splitbrain.sim.explore.steps import Step
@@ -30,7 +30,8 @@ class PathStep:
     def __str__(self) -> str:
         lines = [f"{self.number:3}. {format_step(self.step)}"]
         lines += [
-            f"       {n}.{name}: {_abridge(a)} → {_abridge(b)}" for n, name, a, b in self.changes
+            f"       {n}.{name}: {_format_truncated(a)} → {_format_truncated(b)}"
+            for n, name, a, b in self.changes
         ]
         lines += [f"       {text}" for text in map(_format_effect, executed_effects(self.step))]
         return "\n".join(lines)
@@ -44,9 +45,9 @@ class PathStep:
             "node": step.node,
             "told": format_step(step),
             "escaped": step.escaped,
-            "choices": [plain(choice) for choice in step.choices],
+            "choices": [to_json_data(choice) for choice in step.choices],
             "changes": [
-                {"node": n, "field": name, "old": plain(a), "new": plain(b)}
+                {"node": n, "field": name, "old": to_json_data(a), "new": to_json_data(b)}
                 for n, name, a, b in self.changes
             ],
             "effects": [{"effect": type(e).__name__, **_effect_fields(e)} for e in step.effects],
@@ -127,7 +128,7 @@ class Exploration:
         """The combined verdict of all properties."""
         if not self.results:
             return Unknown("the model has no properties: nothing was checked")
-        return combine(self.results.values())
+        return combine_results(self.results.values())
 
     @property
     def states_per_s(self) -> float:
@@ -170,11 +171,15 @@ class Exploration:
         """Render the verdicts and counterexample paths as HTML for notebooks."""
         from splitbrain.sim import notebook_html as html
 
-        rows = [[name, html.verdict(one.verdict), one.why] for name, one in self.results.items()]
+        rows = [
+            [name, html.format_verdict(one.verdict), one.why] for name, one in self.results.items()
+        ]
         seen = "every state" if self.exhausted else f"incomplete: {self.why_not_exhausted}"
-        shown = html.table(("property", "verdict", "why"), rows)
-        shown += html.facts({"states": f"{self.unique:,}", "depth": self.depth, "seen": seen})
-        return shown + "".join(html.preformatted(f"{n}\n{p}") for n, p in self.paths.items())
+        shown = html.render_table(("property", "verdict", "why"), rows)
+        shown += html.render_key_value_table(
+            {"states": f"{self.unique:,}", "depth": self.depth, "seen": seen}
+        )
+        return shown + "".join(html.render_preformatted(f"{n}\n{p}") for n, p in self.paths.items())
 
     def _path_json(self, name: str) -> list[dict[str, Any]] | None:
         path = self.paths.get(name)
@@ -185,7 +190,7 @@ def format_step(step: Step) -> str:
     """Describe a model-checker step in one line."""
     text = _format_event(step)
     if step.choices:
-        text += f", choosing {', '.join(map(_abridge, step.choices))}"
+        text += f", choosing {', '.join(map(_format_truncated, step.choices))}"
     if step.escaped is not None and step.kind != "crash":
         text += f"; the node crashes mid-step after sending {step.escaped} of its messages"
     if step.lost:
@@ -197,11 +202,11 @@ def _format_event(step: Step) -> str:
     if step.envelope is not None:
         verb = _VERBS[step.kind]
         src, dst, message = step.envelope
-        return f"{verb} {src} → {dst}: {_abridge(message)}"
+        return f"{verb} {src} → {dst}: {_format_truncated(message)}"
     if isinstance(step.event, Fire):
-        return f"timeout at {step.node}: {_abridge(step.event.timer)}"
+        return f"timeout at {step.node}: {_format_truncated(step.event.timer)}"
     if isinstance(step.event, Invoke):
-        return f"call {step.event.id} at {step.node}: {_abridge(step.event.operation)}"
+        return f"call {step.event.id} at {step.node}: {_format_truncated(step.event.operation)}"
     if step.kind == "partition":
         return f"partition: {', '.join(step.side)} | the others"
     return f"{step.kind} {step.node}".strip()
@@ -217,24 +222,23 @@ _VERBS = {
 
 def _format_effect(effect: Any) -> str:
     if isinstance(effect, Send):
-        return f"sends to {effect.dst}: {_abridge(effect.message)}"
+        return f"sends to {effect.dst}: {_format_truncated(effect.message)}"
     if isinstance(effect, SetTimer):
-        return f"sets {_abridge(effect.timer)}"
+        return f"sets {_format_truncated(effect.timer)}"
     if isinstance(effect, CancelTimer):
-        return f"cancels {_abridge(effect.timer)}"
+        return f"cancels {_format_truncated(effect.timer)}"
     if isinstance(effect, Reply):
-        return (
-            f"replies to call {effect.id}: {effect.outcome.kind} {_abridge(effect.outcome.value)}"
-        )
+        value = _format_truncated(effect.outcome.value)
+        return f"replies to call {effect.id}: {effect.outcome.kind} {value}"
     assert isinstance(effect, Observe)
-    return f"observes {_abridge(effect.observation)}"
+    return f"observes {_format_truncated(effect.observation)}"
 
 
 def _effect_fields(effect: Any) -> dict[str, Any]:
-    return {name: plain(getattr(effect, name)) for name in type(effect).__dataclass_fields__}
+    return {name: to_json_data(getattr(effect, name)) for name in type(effect).__dataclass_fields__}
 
 
-def _abridge(value: Any, max_length: int = 160) -> str:
+def _format_truncated(value: Any, max_length: int = 160) -> str:
     text = format_value(value)
     return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
 

@@ -50,7 +50,7 @@ class SearchState:
     def visit_initial_states(self) -> list[EncodedState]:
         """Visit, check and return the initial states."""
         initial = []
-        for code in self.space.initial():
+        for code in self.space.initial_states():
             fp = self.fingerprint(code)
             if fp not in self.parents:
                 self.parents[fp] = -1
@@ -63,7 +63,7 @@ class SearchState:
 
         It stops if the model prunes the state or a transition invariant is violated.
         """
-        if self.checker.whole_steps and self.checker.check_steps(code):
+        if self.checker.whole_steps and self.checker.check_step_invariants(code):
             return True
         prune = self.space.model.prune
         return prune is not None and bool(prune(State(self.space, code)))
@@ -73,10 +73,10 @@ class SearchState:
         if self.may_end and self.must_stop_at(code):
             return []
         if self.canonical is not None:
-            return self._expand_canonically(code)
+            return self._expand_with_symmetry(code)
         here, fresh = code[0], []
         checker, parents = self.checker, self.parents
-        idle = checker.nothing_to_check
+        idle = checker.has_nothing_to_check
         for new in self.space.successors(code, parents):
             if new[0] not in parents:
                 parents[new[0]] = here
@@ -85,7 +85,7 @@ class SearchState:
                     break
         return fresh
 
-    def _expand_canonically(self, code: EncodedState) -> list[EncodedState]:
+    def _expand_with_symmetry(self, code: EncodedState) -> list[EncodedState]:
         fresh = []
         here = self.fingerprint(code)
         for new in self.space.successors(code, _NEVER):
@@ -105,7 +105,7 @@ class SearchState:
         return round(sys.getsizeof(self.parents) / len(self.parents) + sum(some) / len(some))
 
 
-def breadth_first(search: SearchState) -> None:
+def breadth_first_search(search: SearchState) -> None:
     """Visit all reachable states in breadth-first order."""
     level = search.visit_initial_states()
     budget, space, checker = search.budget, search.space, search.checker
@@ -125,7 +125,7 @@ def breadth_first(search: SearchState) -> None:
         level = following
 
 
-def depth_first(search: SearchState) -> None:
+def depth_first_search(search: SearchState) -> None:
     """Visit all reachable states in depth-first order, without a depth limit."""
     stack = [(code, 0) for code in reversed(search.visit_initial_states())]
     budget, space, checker = search.budget, search.space, search.checker
@@ -141,19 +141,19 @@ def depth_first(search: SearchState) -> None:
             stack += [(new, depth + 1) for new in reversed(fresh)]
 
 
-def iterative_deepening(search: SearchState) -> None:
+def iterative_deepening_search(search: SearchState) -> None:
     """Search by iterative deepening, which finds shortest counterexamples with a small frontier."""
     bound = 0
     max_depth = search.budget.depth
     while not search.checker.has_violation():
         bound += 1
-        if not bounded_depth_first(search, bound):
+        if not depth_limited_search(search, bound):
             return
         if max_depth is not None and bound >= max_depth:
             raise BudgetExhausted(f"depth limit of {max_depth} steps reached")
 
 
-def bounded_depth_first(search: SearchState, bound: int) -> bool:
+def depth_limited_search(search: SearchState, bound: int) -> bool:
     """Visit all states within ``bound`` steps; return whether deeper states exist.
 
     A state is expanded again if it is reached by a shorter path.
@@ -171,7 +171,8 @@ def bounded_depth_first(search: SearchState, bound: int) -> bool:
         count += 1
         if depth < bound:
             stack += [
-                (new, depth + 1) for new in reversed(_relax_successors(search, code, depth, depths))
+                (new, depth + 1)
+                for new in reversed(_new_or_shallower_successors(search, code, depth, depths))
             ]
         elif not beyond:
             after = search.space.successors(code, _NEVER)
@@ -180,7 +181,7 @@ def bounded_depth_first(search: SearchState, bound: int) -> bool:
     return beyond
 
 
-def _relax_successors(
+def _new_or_shallower_successors(
     search: SearchState, code: EncodedState, depth: int, depths: dict[int, int]
 ) -> list[EncodedState]:
     """Return the successor states that are new, or are reached by a shorter path than before."""

@@ -24,7 +24,7 @@ def ddmin(items: Sequence[T], fails: Callable[[list[T]], bool]) -> list[T]:
         return []
     parts = 2
     while len(current) >= 2:
-        smaller = _reduce_once(current, parts, fails)
+        smaller = _run_ddmin_round(current, parts, fails)
         if smaller is not None:
             current, parts = smaller
         elif parts >= len(current):
@@ -34,7 +34,7 @@ def ddmin(items: Sequence[T], fails: Callable[[list[T]], bool]) -> list[T]:
     return current
 
 
-def _reduce_once(
+def _run_ddmin_round(
     items: list[T], parts: int, fails: Callable[[list[T]], bool]
 ) -> tuple[list[T], int] | None:
     """Run one round of delta debugging: try each chunk of the list, and the list without it.
@@ -42,7 +42,7 @@ def _reduce_once(
     Return a smaller list that still fails and the number of chunks for the next round, or None if
     all candidates pass.
     """
-    chunks = _split(items, parts)
+    chunks = _split_into_chunks(items, parts)
     if parts > 2:  # the two halves are each other's complements
         for chunk in chunks:
             if fails(chunk):
@@ -54,7 +54,7 @@ def _reduce_once(
     return None
 
 
-def _split(items: list[T], parts: int) -> list[list[T]]:
+def _split_into_chunks(items: list[T], parts: int) -> list[list[T]]:
     ends = [len(items) * part // parts for part in range(parts + 1)]
     return [items[a:b] for a, b in pairwise(ends)]
 

@@ -65,7 +65,7 @@ class State:
     def messages(self) -> list[Envelope]:
         """The messages in flight, in the order they were sent."""
         self.read = MESSAGES
-        return [self._space.envelopes[e] for e in self._code[2]]
+        return [self._space.known_envelopes[e] for e in self._code[2]]
 
     @property
     def history(self) -> Any:

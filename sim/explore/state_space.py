@@ -48,17 +48,17 @@ class StateSpace:
         self._queue_hashes: dict[tuple[int, ...], int] = {}
 
     @property
-    def envelopes(self) -> list[Envelope]:
+    def known_envelopes(self) -> list[Envelope]:
         """All distinct messages seen so far, indexed by id."""
         return self.outcomes.envelopes
 
     # -- states -------------------------------------------------------------------------------
 
-    def initial(self) -> list[EncodedState]:
+    def initial_states(self) -> list[EncodedState]:
         """Return the initial states, in which all nodes have started in order."""
         started: list[PartialStart] = [((), (), self.worlds.known[0])]
         for slot, node in enumerate(self.names):
-            first = list(self.locals.initial(slot))
+            first = list(self.locals.startup_transitions(slot))
             started = [
                 self._add_started_node(so_far, node, slot, done)
                 for so_far in started
@@ -80,10 +80,10 @@ class StateSpace:
         if done.choices:  # the nodes' outcomes multiply
             self.locals.budget.check_time()
         number = self.locals.intern(done.local)
-        sent = tuple(self.outcomes.sent_message_ids(slot, done.sends))
+        sent = tuple(self.outcomes.sent_message_ids(slot, done.sent_messages))
         after = self.locals.ghosts[number]
         step = Step("start", node, Start(), done.effects, choices=done.choices, after=after)
-        return (*numbers, number), net + sent, self.worlds.after_startup(world, step)
+        return (*numbers, number), net + sent, self.worlds.record_startup_step(world, step)
 
     def encode_state(
         self, numbers: tuple[int, ...], net: tuple[int, ...], world: int
@@ -125,7 +125,7 @@ class StateSpace:
             group = self._transitions_by_node(side, numbers)
         tables, moves = group[0], group[1].copy()
         dst = self.outcomes.dst
-        for place, e in enumerate(self._apply_fifo_mask(net) if self.fifo else net):
+        for place, e in enumerate(self._mask_fifo_blocked_messages(net) if self.fifo else net):
             if e < 0:
                 continue
             slot = dst[e]
@@ -146,7 +146,7 @@ class StateSpace:
         known = self.outcomes.tables[side]
         tables, own = [], []
         for slot, number in enumerate(numbers):
-            outcomes = self.outcomes_of(side, number, -1)
+            outcomes = self.delivery_outcomes(side, number, -1)
             tables.append(known[number])
             if outcomes:
                 own.append((slot, -1, outcomes))
@@ -156,7 +156,7 @@ class StateSpace:
         groups[numbers] = (tables, own)
         return tables, own
 
-    def outcomes_of(self, side: int, number: int, envelope: int) -> list[Outcome]:
+    def delivery_outcomes(self, side: int, number: int, envelope: int) -> list[Outcome]:
         """Return the possible outcomes when a message reaches a node.
 
         ``envelope`` is the id of the message and ``number`` the id of the node's state. If
@@ -172,7 +172,7 @@ class StateSpace:
             found = table[envelope] = self.outcomes.delivery_transitions(side, number, envelope)
         return found
 
-    def _apply_fifo_mask(self, net: tuple[int, ...]) -> list[int]:
+    def _mask_fifo_blocked_messages(self, net: tuple[int, ...]) -> list[int]:
         """Mask the in-flight messages that FIFO order does not allow to be delivered yet.
 
         Return the message ids in ``net``, with -1 in place of each message that is not first on its
@@ -189,11 +189,12 @@ class StateSpace:
     def successors(self, code: EncodedState, seen: Container[int]) -> list[EncodedState]:
         """Return the successor states that are not in ``seen``, possibly with duplicates.
 
-        This is the search's hot path; :meth:`moves` and :meth:`apply` are slower equivalents.
+        This is the search's hot path; :meth:`steps_and_successors` and :meth:`apply_transition` are
+        slower equivalents.
         """
         fp, numbers, net, world = code
         counts, max_messages, after, world_hashes = (
-            self.counts, self.model.messages, self.worlds.after, self.worlds.hashes
+            self.counts, self.model.messages, self.worlds.id_after_step, self.worlds.hashes
         )  # fmt: skip
         following: list[EncodedState] = []
         generated = 0
@@ -208,7 +209,7 @@ class StateSpace:
                         continue
                     delta += world_hashes[then] - world_hashes[world]
                 if not counts and (sent or consumed):
-                    sent, change = self._network_change(net, place, sent, consumed)
+                    sent, change = self._network_after_step(net, place, sent, consumed)
                     delta += change
                 new = (fp + delta) & MASK
                 if new in seen:
@@ -221,7 +222,7 @@ class StateSpace:
                 moved = numbers[:slot] + (number,) + numbers[slot + 1 :]  # noqa: RUF005 (quicker)
                 following.append((new, moved, net2, then))
         if self.worlds.moves_possible:
-            for _, then in self.worlds.partition_moves(world):
+            for _, then in self.worlds.partition_transitions(world):
                 generated += 1
                 new = (fp + world_hashes[then] - world_hashes[world]) & MASK
                 if new not in seen:
@@ -229,7 +230,7 @@ class StateSpace:
         self.generated += generated
         return following
 
-    def _network_change(
+    def _network_after_step(
         self, net: tuple[int, ...], place: int, sent: tuple[int, ...], consumed: bool
     ) -> tuple[tuple[int, ...], int]:
         """Compute how a step changes the messages in flight.
@@ -249,27 +250,27 @@ class StateSpace:
                 change += hashes[e]
         return tuple(added), change
 
-    def moves(self, code: EncodedState) -> Iterator[tuple[int, EncodedState]]:
+    def steps_and_successors(self, code: EncodedState) -> Iterator[tuple[int, EncodedState]]:
         """Yield ``(step id, successor)`` for every step enabled in a state."""
         for slot, place, outcomes in self.enabled_transitions(code):
             for outcome in outcomes:
-                after = self.apply(code, (slot, place, outcome))
+                after = self.apply_transition(code, (slot, place, outcome))
                 if after is not None:
                     yield outcome[4], after
         if self.worlds.moves_possible:
             _, numbers, net, world = code
-            for step, then in self.worlds.partition_moves(world):
+            for step, then in self.worlds.partition_transitions(world):
                 yield step, self.encode_state(numbers, net, then)
 
-    def apply(self, code: EncodedState, move: Move) -> EncodedState | None:
+    def apply_transition(self, code: EncodedState, move: Move) -> EncodedState | None:
         """Return the state after a transition, or None if it would exceed a bound."""
         _, numbers, net, world = code
         slot, place, (number, sent, _, consumed, step, changes) = move
-        then = self.worlds.after(world, step) if changes else world
+        then = self.worlds.id_after_step(world, step) if changes else world
         if then < 0:
             return None
         if not self.counts:
-            sent = self._network_change(net, place, sent, consumed)[0]
+            sent = self._network_after_step(net, place, sent, consumed)[0]
         net2 = net[:place] + net[place + 1 :] + sent if consumed else net + sent
         max_messages = self.model.messages
         if max_messages is not None and len(net2) > max_messages and len(net2) > len(net):

@@ -49,11 +49,11 @@ def rename_nodes(value: Any, names: Renaming) -> Any:
         fields = {
             f.name: rename_nodes(getattr(value, f.name), names) for f in dataclasses.fields(value)
         }
-        return _construct(cls, fields)
+        return _construct_without_init(cls, fields)
     return value
 
 
-def _construct(cls: type, fields: dict[str, Any]) -> Any:
+def _construct_without_init(cls: type, fields: dict[str, Any]) -> Any:
     result: Any = object.__new__(cls)
     for name, value in fields.items():
         object.__setattr__(result, name, value)
@@ -101,7 +101,7 @@ class Symmetry:
 
     def canonical_fingerprint(self, code: EncodedState) -> int:
         """Return the canonical fingerprint shared by all states symmetric to this one."""
-        signatures = self._signatures(code)
+        signatures = self._name_independent_hashes(code)
         order = sorted(self.nodes, key=signatures.__getitem__)
         classes: list[list[NodeId]] = []
         for node in order:
@@ -109,40 +109,44 @@ class Symmetry:
                 classes[-1].append(node)
             else:
                 classes.append([node])
-        orderings = [self._orderings(code, group) for group in classes]
+        orderings = [self._candidate_node_orderings(code, group) for group in classes]
         return min(
-            self._fingerprint(code, tuple(n for group in choice for n in group))
+            self._permuted_fingerprint(code, tuple(n for group in choice for n in group))
             for choice in product(*orderings)
         )
 
-    def _orderings(self, code: EncodedState, group: list[NodeId]) -> list[tuple[NodeId, ...]]:
+    def _candidate_node_orderings(
+        self, code: EncodedState, group: list[NodeId]
+    ) -> list[tuple[NodeId, ...]]:
         """Return the orderings of the nodes in ``group`` to try when canonicalizing a state.
 
         One ordering suffices if swapping these nodes leaves the state unchanged.
         """
         if len(group) == 1:
             return [tuple(group)]
-        same = self._fingerprint(code, self.nodes)
+        same = self._permuted_fingerprint(code, self.nodes)
         if all(
-            self._fingerprint(code, _swapped(self.nodes, a, b)) == same for a, b in pairwise(group)
+            self._permuted_fingerprint(code, _swap_nodes(self.nodes, a, b)) == same
+            for a, b in pairwise(group)
         ):
             return [tuple(group)]
         return list(permutations(group))
 
     # -- memoized hashes of state components ------------------------------------------------------
 
-    def _signatures(self, code: EncodedState) -> dict[NodeId, int]:
+    def _name_independent_hashes(self, code: EncodedState) -> dict[NodeId, int]:
         """Compute a hash for each symmetric node that does not depend on how the nodes are named.
 
         The hash covers the global state, with the ids of the other symmetric nodes made
         indistinguishable.
         """
         columns = zip(
-            *(self._part_signatures(part) for part in self._state_components(code)), strict=True
+            *(self._component_hashes_per_node(part) for part in self._state_components(code)),
+            strict=True,
         )
         return {node: sum(column) & MASK for node, column in zip(self.nodes, columns, strict=True)}
 
-    def _part_signatures(self, part: Part) -> tuple[int, ...]:
+    def _component_hashes_per_node(self, part: Part) -> tuple[int, ...]:
         found = self._signature_cache.get(part)
         if found is None:
             blind = dict.fromkeys(self.nodes, _OTHER)
@@ -150,7 +154,7 @@ class Symmetry:
             self._signature_cache[part] = found
         return found
 
-    def _fingerprint(self, code: EncodedState, order: tuple[NodeId, ...]) -> int:
+    def _permuted_fingerprint(self, code: EncodedState, order: tuple[NodeId, ...]) -> int:
         """Return the state's fingerprint after permuting the ids of the interchangeable nodes.
 
         Node ``order[i]`` takes the id of the i-th interchangeable node.
@@ -181,8 +185,10 @@ class Symmetry:
                 "world", world.left, world.side, history, *self._renamed_histories(world, names)
             )
         if part >= 0:
-            return hash128("node", *self._renamed_local(self.space.locals.known[part], part, names))
-        src, dst, message = self.space.envelopes[-1 - part]
+            return hash128(
+                "node", *self._renamed_local_state(self.space.locals.known[part], part, names)
+            )
+        src, dst, message = self.space.known_envelopes[-1 - part]
         view = self.space.model.view
         shown = message if view is None else view(message)
         return hash128("message", *rename_nodes((src, dst, shown), names))
@@ -194,10 +200,12 @@ class Symmetry:
         """
         exact = len({*names.values()}) == len(names)
         for one, number in zip(self.space.worlds.remembered, world.history_ids, strict=True):
-            entries = [rename_nodes(entry, names) for entry in one.history(number)]
+            entries = [rename_nodes(entry, names) for entry in one.entries_of(number)]
             yield one.hash_of(entries) if exact else tuple(sorted(entries, key=encode))
 
-    def _renamed_local(self, local: LocalState, number: int, names: Renaming) -> tuple[Any, ...]:
+    def _renamed_local_state(
+        self, local: LocalState, number: int, names: Renaming
+    ) -> tuple[Any, ...]:
         node = self.space.names[local.slot]
         view, ghost = self.space.model.view, self.space.locals.ghosts[number]
         state: Any = local.state if view is None or ghost is None else view(ghost)
@@ -206,7 +214,7 @@ class Symmetry:
         return (rename_nodes(node, names), rename_nodes((state, rest), names), tuple(timers))
 
 
-def _swapped(nodes: tuple[NodeId, ...], a: NodeId, b: NodeId) -> tuple[NodeId, ...]:
+def _swap_nodes(nodes: tuple[NodeId, ...], a: NodeId, b: NodeId) -> tuple[NodeId, ...]:
     names = {a: b, b: a}
     return tuple(names.get(node, node) for node in nodes)
 
@@ -214,10 +222,10 @@ def _swapped(nodes: tuple[NodeId, ...], a: NodeId, b: NodeId) -> tuple[NodeId, .
 def _class_and_parameters(process: Any, names: Renaming) -> tuple[Any, ...]:
     spec = spec_of(type(process))
     values = [rename_nodes(getattr(process, name), names) for name in spec.params]
-    return (type(process), *(_ignoring_order(value) for value in values))
+    return (type(process), *(_sort_if_string_tuple(value) for value in values))
 
 
-def _ignoring_order(value: Any) -> Any:
+def _sort_if_string_tuple(value: Any) -> Any:
     if isinstance(value, tuple) and all(isinstance(v, str) for v in value):
         return tuple(sorted(value))
     return value

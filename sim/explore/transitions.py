@@ -40,7 +40,7 @@ class TransitionCache:
         self.hashes: list[int] = []
         self._numbers: dict[bytes, int] = {}
         self._slots = {node: slot for slot, node in enumerate(locals_.names)}
-        self._calls = _number_calls(model, locals_)
+        self._calls = _assign_client_call_ids(model, locals_)
         self._counted = model.network == "multiset"
         self._set = model.network == "set"
         crashable = model.nodes if model.crashable is None else model.crashable
@@ -92,11 +92,11 @@ class TransitionCache:
         if local.state is None:
             if not self.model.recovery:
                 return []
-            done = self.locals.recover(local)
-            return list(self._outcomes(side, number, done, Step("recover", name, None), None))
+            done = self.locals.recovery_transitions(local)
+            return list(self._event_outcomes(side, number, done, Step("recover", name, None), None))
         outcomes: list[Outcome] = []
         for step, steps in self._local_events(local, name):
-            outcomes += self._outcomes(side, number, steps, step, None)
+            outcomes += self._event_outcomes(side, number, steps, step, None)
         if self._crashable[local.slot]:
             outcomes += self._crash_outcomes(number, local, Step("crash", name, None, cost=CRASH))
         return outcomes
@@ -104,19 +104,22 @@ class TransitionCache:
     def _local_events(
         self, local: LocalState, name: str
     ) -> Iterator[tuple[Step, Iterator[LocalTransition]]]:
-        max_timeouts = self.model.timeouts_of(name)
+        max_timeouts = self.model.max_timeouts_of(name)
         may_fire = max_timeouts is None or local.fired < max_timeouts
         self.timers_left |= bool(local.timers) and not may_fire
         for armed in local.timers if may_fire else ():
             if not armed.after:
                 event = Fire(armed.timer)
-                before_handler = self.locals.after_timer_fires(local, armed)
-                yield Step("timeout", name, event), self.locals.run(before_handler, event)
+                before_handler = self.locals.state_after_timer_fires(local, armed)
+                yield (
+                    Step("timeout", name, event),
+                    self.locals.handler_transitions(before_handler, event),
+                )
         calls = self._calls[local.slot]
         if local.called < len(calls) and local.waiting < 0:
             call = calls[local.called]
             before_handler = local._replace(called=local.called + 1, waiting=call.id)
-            yield Step("call", name, call), self.locals.run(before_handler, call)
+            yield Step("call", name, call), self.locals.handler_transitions(before_handler, call)
 
     def delivery_transitions(self, side: int, number: int, envelope: int) -> list[Outcome]:
         """Return the transitions for an in-flight message: delivery, duplication and loss."""
@@ -130,8 +133,8 @@ class TransitionCache:
             return [
                 self._build_outcome(number, number, (), step._replace(kind="lose"), envelope, True)
             ]
-        steps = self.locals.run(local, event)
-        outcomes = list(self._outcomes(side, number, steps, step, envelope))
+        steps = self.locals.handler_transitions(local, event)
+        outcomes = list(self._event_outcomes(side, number, steps, step, envelope))
         if self.model.duplicates and not self._set:
             again = step._replace(kind="duplicate", cost=DUPLICATE)
             outcomes.append(self._build_outcome(number, number, (envelope,), again, None, False))
@@ -148,7 +151,7 @@ class TransitionCache:
             return bool(self.steps[step].effects)
         return goes or changes
 
-    def _outcomes(
+    def _event_outcomes(
         self, side: int, number: int, steps: Any, step: Step, envelope: int | None
     ) -> Iterator[Outcome]:
         """Yield each possible outcome of handling an event at a node.
@@ -201,7 +204,7 @@ class TransitionCache:
         The outcome in which all messages are sent is omitted, because it equals a crash after the
         step.
         """
-        for escaped in range(len(done.sends)):
+        for escaped in range(len(done.sent_messages)):
             sent = self._transmitted_messages(side, done, escaped)
             for lost, down in self.locals.states_after_crash(done.local):
                 taken = step._replace(
@@ -217,7 +220,7 @@ class TransitionCache:
         slot = done.local.slot
         return tuple(
             e
-            for e in self.sent_message_ids(slot, done.sends[:limit])
+            for e in self.sent_message_ids(slot, done.sent_messages[:limit])
             if not self._crosses_partition(side, e)
         )
 
@@ -244,7 +247,7 @@ class TransitionCache:
         return (after, sent, delta, goes, number, changes)
 
 
-def _number_calls(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:
+def _assign_client_call_ids(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:
     """Return the client calls that each node will make, numbered uniquely from 1."""
     numbered: list[list[Invoke]] = []
     number = 0

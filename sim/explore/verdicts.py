@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Set
 
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
-from splitbrain.sim.explore.counterexample_paths import counterexample
+from splitbrain.sim.explore.counterexample_paths import path_to_counterexample
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.result import Exploration, Path
 
 
-def reached_verdict(steps: int) -> Ok:
+def verdict_for_reached_goal(steps: int) -> Ok:
     """Return the verdict for a reachability property that was satisfied after ``steps`` steps."""
     return Ok(
         "the reachability property holds: the model checker found a state that satisfies it, "
@@ -20,7 +20,7 @@ def reached_verdict(steps: int) -> Ok:
     )
 
 
-def verdict_without_discovery(
+def verdict_when_nothing_found(
     one: Property, asked: int, search: Exploration, gaps: Set[Gap] = frozenset()
 ) -> Result:
     """Return the verdict for a property when the search found no example or counterexample.
@@ -37,7 +37,7 @@ def verdict_without_discovery(
         return Unknown(f"{why} tight{more}")
     if one.kind == "sometimes":
         why = f"{one.name}: true in none of the {states} reachable states"
-        return Violated(why, counterexample(Path(()), why))
+        return Violated(why, path_to_counterexample(Path(()), why))
     reasons = [
         g.why for g in sorted(gaps) if g.name == one.name and g._replace(refuted=True) not in gaps
     ]

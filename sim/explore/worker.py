@@ -56,7 +56,7 @@ class ReportBuilder:
         self.reported = [0, 0]
         self.held: set[int] = set()
 
-    def report(self, fresh: int) -> Report:
+    def build_report(self, fresh: int) -> Report:
         """Return the current statistics; ``fresh`` is the size of the new frontier."""
         space, checker = self.search.space, self.search.checker
         return Report(
@@ -65,9 +65,9 @@ class ReportBuilder:
             space.generated,
             space.refused,
             self.search.bytes_per_state() * len(self.search.parents),
-            self._unreported(0, space.locals.hashes),
+            self._take_unreported_hashes(0, space.locals.hashes),
             self._newly_verified_hashes(),
-            self._unreported(1, space.outcomes.hashes),
+            self._take_unreported_hashes(1, space.outcomes.hashes),
             space.locals.runs,
             checker.has_violation(),
             tuple(checker.found),
@@ -84,7 +84,7 @@ class ReportBuilder:
         self.unique = space.generated = space.refused = space.locals.runs = 0
         checker.counts = dict.fromkeys(checker.counts, 0)
 
-    def _unreported(self, which: int, hashes: list[int]) -> list[int]:
+    def _take_unreported_hashes(self, which: int, hashes: list[int]) -> list[int]:
         unreported, self.reported[which] = hashes[self.reported[which] :], len(hashes)
         return unreported
 
@@ -147,19 +147,19 @@ class _Worker:
 
     def expand_level(self) -> Report:
         """Expand the frontier, and agree with the other workers on an owner for each new state."""
-        new_to_us = self._expand_all()
+        new_to_us = self._expand_frontier()
         for arbiter, states in enumerate(new_to_us):
             if arbiter != self.number:
                 self._send(arbiter, REQUEST, [code[0] for code in states])
         for sender, fingerprints in self._receive_from_all(REQUEST):
-            self._send(sender, RESPONSE, bytes(map(self._may_hand_over, fingerprints)))
-        following = self._claim_unassigned(new_to_us[self.number])
+            self._send(sender, RESPONSE, bytes(map(self._can_other_worker_expand, fingerprints)))
+        following = self._claim_unassigned_states(new_to_us[self.number])
         for arbiter, answers in self._receive_from_all(RESPONSE):
             following += compress(new_to_us[arbiter], answers)
         self._adopt_states(following)
-        return self.tally.report(len(following))
+        return self.tally.build_report(len(following))
 
-    def _expand_all(self) -> list[list[EncodedState]]:
+    def _expand_frontier(self) -> list[list[EncodedState]]:
         """Expand this worker's frontier and return the successor states that it has not seen.
 
         The result has one list per worker: states are sharded by fingerprint for deduplication. If
@@ -179,7 +179,7 @@ class _Worker:
                     parents[new[0]] = KEEP if ours else YIELD
         return new_to_us
 
-    def _may_hand_over(self, fingerprint: int) -> bool:
+    def _can_other_worker_expand(self, fingerprint: int) -> bool:
         """Return whether another worker may expand the state with this fingerprint.
 
         The request is granted, and recorded, unless the state has already been claimed.
@@ -189,7 +189,7 @@ class _Worker:
         self.search.parents[fingerprint] = GIVEN
         return True
 
-    def _claim_unassigned(self, states: list[EncodedState]) -> list[EncodedState]:
+    def _claim_unassigned_states(self, states: list[EncodedState]) -> list[EncodedState]:
         """Claim and return those of ``states`` that have not been assigned to another worker."""
         parents = self.search.parents
         kept = [code for code in states if parents[code[0]] != GIVEN]
@@ -199,7 +199,7 @@ class _Worker:
     def _adopt_states(self, states: list[EncodedState]) -> None:
         checker = self.search.checker
         self.tally.unique += len(states)
-        if not checker.nothing_to_check:
+        if not checker.has_nothing_to_check:
             for code in states:
                 checker.check_state(code)
         self.frontier = states

@@ -36,14 +36,16 @@ from splitbrain.sim.faults.faults import (
     Trigger,
     Twin,
 )
-from splitbrain.sim.faults.triggers import interrupts_step
+from splitbrain.sim.faults.triggers import is_mid_step_crash
 from splitbrain.sim.units import format_duration as t
 
 
 def describe(fault: Fault) -> str:
     """Describe a fault in one line, such as "n1 crashes at 5s and recovers at 8s"."""
     if fault.after is not None:
-        return f"{_format_trigger(fault, fault.after)}, {_format_action(fault, fault.after)}"
+        return (
+            f"{_format_trigger(fault, fault.after)}, {_format_triggered_action(fault, fault.after)}"
+        )
     return _FORMATTERS[type(fault)](fault)
 
 
@@ -55,16 +57,16 @@ def _format_trigger(fault: Fault, after: Trigger) -> str:
     until_us = fault.until_us if after.within_us is None else fault.at_us + after.within_us
     armed = _format_window(replace(fault, until_us=until_us))
     when = f"{t(after.delay_us)} after" if after.delay_us else "when"
-    event = f"{nodes or 'a node'} {after.event} {after.type}{_format_skip(after.skip)}"
+    event = f"{nodes or 'a node'} {after.event} {after.type}{_format_skip_count(after.skip)}"
     return f"{when} {event} ({armed})"
 
 
-def _format_action(fault: Fault, after: Trigger) -> str:
+def _format_triggered_action(fault: Fault, after: Trigger) -> str:
     """Describe what an event-triggered fault does, without mentioning a start time."""
     text = describe(replace(fault, at_us=0, until_us=None, after=None))
     text = re.sub(rf" ?\b(at {t(0)}|from {t(0)} on)\b", "", text, count=1).strip()
     text = text.replace(
-        "the first step", "that step" if interrupts_step(fault) else "its next step"
+        "the first step", "that step" if is_mid_step_crash(fault) else "its next step"
     )
     if after.for_us is not None:
         return f"{text}, for {'' if fault.until_us is None else 'up to '}{t(after.for_us)}"
@@ -100,7 +102,7 @@ def _is_plural(targets: Targets) -> bool:
     return len(targets) > 1 or targets[0].count > 1
 
 
-def _with_verb(targets: Targets, verb: str) -> str:
+def _format_targets_with_verb(targets: Targets, verb: str) -> str:
     """Format a fault's target nodes followed by a singular or plural verb.
 
     Examples: ``n1 crashes``, ``n1 and n2 crash``.
@@ -114,13 +116,13 @@ def _format_window(fault: Fault) -> str:
     return f"from {t(fault.at_us)}{until}"
 
 
-def _format_end(fault: Fault, targets: Targets, verb: str) -> str:
+def _format_fault_end(fault: Fault, targets: Targets, verb: str) -> str:
     if fault.until_us is None:
         return ""
     return f" and {verb}{'' if _is_plural(targets) else 's'} at {t(fault.until_us)}"
 
 
-def _format_skip(skip: int) -> str:
+def _format_skip_count(skip: int) -> str:
     return f" after {skip} other{'s' if skip > 1 else ''}" if skip else ""
 
 
@@ -129,26 +131,27 @@ def _format_skip(skip: int) -> str:
 
 def _describe_crash(fault: Crash) -> str:
     if fault.escape is None:
-        return _verb_formatter("crash", "recover")(fault)
-    back = _format_end(fault, fault.targets, "recover")
+        return _start_and_end_formatter("crash", "recover")(fault)
+    back = _format_fault_end(fault, fault.targets, "recover")
     left = "no message has left"
     if fault.escape:
         left = f"{fault.escape} message{' has' if fault.escape == 1 else 's have'} left"
     step = f"inside the first step from {t(fault.at_us)} on, when {left}"
-    return f"{_with_verb(fault.targets, 'crash')} {step}{',' if back else ''}{back}"
+    return f"{_format_targets_with_verb(fault.targets, 'crash')} {step}{',' if back else ''}{back}"
 
 
 def _describe_crash_loop(fault: CrashLoop) -> str:
     rhythm = f"{t(fault.down_us)} down, {t(fault.up_us)} up"
-    return f"{_format_window(fault)} {_with_verb(fault.targets, 'crash')} again and again: {rhythm}"
+    crash = _format_targets_with_verb(fault.targets, "crash")
+    return f"{_format_window(fault)} {crash} again and again: {rhythm}"
 
 
-def _verb_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
+def _start_and_end_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
     """Return a formatter for descriptions such as ``n1 pauses at 5s and resumes at 8s``."""
 
     def format_fault(fault: Any) -> str:
-        then = _format_end(fault, fault.targets, back)
-        return f"{_with_verb(fault.targets, verb)} at {t(fault.at_us)}{then}"
+        then = _format_fault_end(fault, fault.targets, back)
+        return f"{_format_targets_with_verb(fault.targets, verb)} at {t(fault.at_us)}{then}"
 
     return format_fault
 
@@ -159,8 +162,9 @@ def _describe_restart(fault: Restart) -> str:
     )
     parameters = f"with {changed}" if changed else "with the parameters of the scenario"
     if fault.until_us is None:
-        return f"{_with_verb(fault.targets, 'restart')} at {t(fault.at_us)} {parameters}"
-    return f"{_verb_formatter('stop', 'restart')(fault)} {parameters}"
+        restart = _format_targets_with_verb(fault.targets, "restart")
+        return f"{restart} at {t(fault.at_us)} {parameters}"
+    return f"{_start_and_end_formatter('stop', 'restart')(fault)} {parameters}"
 
 
 def _format_parameter(value: object) -> str:
@@ -173,24 +177,30 @@ def _format_parameter(value: object) -> str:
 
 
 def _describe_twin(fault: Twin) -> str:
-    both = f"{_with_verb(fault.both_talk_to, 'talk')} to both" if fault.both_talk_to else ""
-    second = f"{_with_verb(fault.talks_to, 'talk')} to the twin" if fault.talks_to else ""
+    both = (
+        f"{_format_targets_with_verb(fault.both_talk_to, 'talk')} to both"
+        if fault.both_talk_to
+        else ""
+    )
+    second = (
+        f"{_format_targets_with_verb(fault.talks_to, 'talk')} to the twin" if fault.talks_to else ""
+    )
     have = "each have" if _is_plural(fault.targets) else "has"
     sides = ", ".join(filter(None, (second, both)))
     return f"{_format_window(fault)} {_format_targets(fault.targets)} {have} a twin: {sides}"
 
 
-def _describe_fire(fault: Fire) -> str:
+def _describe_early_timer(fault: Fire) -> str:
     kind = f" {fault.type}" if fault.type else ""
     whose = f"{'each of ' if _is_plural(fault.targets) else ''}{_format_targets(fault.targets)}"
     return (
         f"at {t(fault.at_us)} the next{kind} "
-        f"timer{_format_skip(fault.skip)} of {whose} goes off early"
+        f"timer{_format_skip_count(fault.skip)} of {whose} goes off early"
     )
 
 
-def _describe_slow(fault: Slow) -> str:
-    takes = _with_verb(fault.targets, "take")
+def _describe_slowdown(fault: Slow) -> str:
+    takes = _format_targets_with_verb(fault.targets, "take")
     return f"{_format_window(fault)} {takes} {fault.factor} times as long for every step"
 
 
@@ -247,7 +257,7 @@ def _describe_partition(fault: Partition) -> str:
 Groups = tuple[Targets, ...]
 
 
-def _describe_groups(groups: Groups) -> str:
+def _describe_partition_groups(groups: Groups) -> str:
     parts = [", ".join(_format_target(target) for target in group) for group in groups]
     others = ["the others"] if len(parts) == 1 else []
     return f"the network is split: {' | '.join(parts + others)}"
@@ -263,27 +273,27 @@ def _describe_bridge(groups: Groups) -> str:
     return f"two random halves reach each other only through {through}"
 
 
-def _random_side_formatter(name: str) -> Callable[[Groups], str]:
+def _random_partition_formatter(name: str) -> Callable[[Groups], str]:
     return lambda groups: (
         f"{_format_targets(groups[0])} and a random {name} are cut off from the rest"
     )
 
 
 _PARTITION_FORMATTERS: Mapping[str, Callable[[Groups], str]] = {
-    "groups": _describe_groups,
+    "groups": _describe_partition_groups,
     "one_way": lambda groups: (
         f"nothing gets from {_format_targets(groups[0])} to {_format_targets(groups[1])}"
     ),
     "isolate": _describe_isolation,
-    "majority": _random_side_formatter("majority"),
-    "minority": _random_side_formatter("minority"),
+    "majority": _random_partition_formatter("majority"),
+    "minority": _random_partition_formatter("minority"),
     "ring": lambda groups: "each node reaches only its two neighbours",
     "bridge": _describe_bridge,
     "halves": lambda groups: "the network is split into two random halves",
 }
 
 
-def _format_ends(fault: Link | Hold) -> str:
+def _format_link_endpoints(fault: Link | Hold) -> str:
     everyone = (Target("all"),)
     if fault.src == fault.dst == everyone:
         return "all messages"
@@ -294,7 +304,7 @@ def _format_ends(fault: Link | Hold) -> str:
     return f"messages from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
 
 
-def _link_effects(fault: Link) -> list[str]:
+def _describe_link_effects(fault: Link) -> list[str]:
     corrupt = "damaged and dropped" if fault.corrupt_mode == "drop" else "damaged and delivered"
     late = f" up to {t(fault.duplicate_us)} later" if fault.duplicate_us else ""
     shares = [
@@ -313,14 +323,15 @@ def _link_effects(fault: Link) -> list[str]:
 
 
 def _describe_link(fault: Link) -> str:
-    return f"{_format_window(fault)} {_format_ends(fault)}: {', '.join(_link_effects(fault))}"
+    effects = ", ".join(_describe_link_effects(fault))
+    return f"{_format_window(fault)} {_format_link_endpoints(fault)}: {effects}"
 
 
 def _describe_hold(fault: Hold) -> str:
-    return f"{_format_window(fault)} {_format_ends(fault)} are held back"
+    return f"{_format_window(fault)} {_format_link_endpoints(fault)} are held back"
 
 
-def _describe_message(fault: OneMessage) -> str:
+def _describe_message_fault(fault: OneMessage) -> str:
     kind = f" {fault.type}" if fault.type else ""
     many = fault.times != 1
     order = "first" if fault.in_flight else "next"
@@ -333,8 +344,10 @@ def _describe_message(fault: OneMessage) -> str:
     }[fault.does]
     ends = f"from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
     if fault.in_flight:
-        return f"at {t(fault.at_us)} {first}{_format_skip(fault.skip)} in flight {ends} {does}"
-    return f"{_format_window(fault)} {first}{_format_skip(fault.skip)} {ends} {does}"
+        return (
+            f"at {t(fault.at_us)} {first}{_format_skip_count(fault.skip)} in flight {ends} {does}"
+        )
+    return f"{_format_window(fault)} {first}{_format_skip_count(fault.skip)} {ends} {does}"
 
 
 def _describe_release(fault: Release) -> str:
@@ -343,13 +356,13 @@ def _describe_release(fault: Release) -> str:
 
 _FORMATTERS: Mapping[type[Fault], Callable[[Any], str]] = {
     Crash: _describe_crash,
-    Recover: _verb_formatter("recover"),
+    Recover: _start_and_end_formatter("recover"),
     CrashLoop: _describe_crash_loop,
     Restart: _describe_restart,
-    Pause: _verb_formatter("pause", "resume"),
-    Resume: _verb_formatter("resume"),
-    Fire: _describe_fire,
-    Slow: _describe_slow,
+    Pause: _start_and_end_formatter("pause", "resume"),
+    Resume: _start_and_end_formatter("resume"),
+    Fire: _describe_early_timer,
+    Slow: _describe_slowdown,
     ClockOffset: _describe_clock_offset,
     ClockDrift: _describe_clock_drift,
     ClockStep: _describe_clock_step,
@@ -357,7 +370,7 @@ _FORMATTERS: Mapping[type[Fault], Callable[[Any], str]] = {
     Link: _describe_link,
     Hold: _describe_hold,
     Release: _describe_release,
-    OneMessage: _describe_message,
+    OneMessage: _describe_message_fault,
     Disk: _describe_disk,
     Twin: _describe_twin,
 }

@@ -40,7 +40,7 @@ class Downtimes:
     most ``permanent`` nodes never recover.
 
     Faults triggered by protocol events are not tracked here, because their start times are not
-    known in advance. They are checked with `peak_down` when they fire.
+    known in advance. They are checked with `peak_nodes_down` when they fire.
     """
 
     def __init__(
@@ -50,31 +50,31 @@ class Downtimes:
         self.nodes, self.domains, self.limit = nodes, domains, limit
         self.taken: list[tuple[int, int, tuple[str, ...] | None, int]] = []
 
-    def admit(self, faults: tuple[Fault, ...]) -> bool:
+    def record_if_within_limits(self, faults: tuple[Fault, ...]) -> bool:
         """Record the downtime caused by ``faults``, if it stays within the limits on down nodes.
 
         Return False if it does not.
         """
-        if self.permanent_left is None or not _is_permanent(faults):
-            return self._reserve(faults)
+        if self.permanent_left is None or not _is_permanent_crash(faults):
+            return self._try_reserve_downtime(faults)
         _, count = self._affected_nodes(getattr(faults[0], "targets", ()))
-        if count > self.permanent_left or not self._reserve(faults):
+        if count > self.permanent_left or not self._try_reserve_downtime(faults):
             return False
         self.permanent_left -= count
         return True
 
-    def record(self, faults: tuple[Fault, ...]) -> None:
+    def record_unchecked(self, faults: tuple[Fault, ...]) -> None:
         """Record the downtime caused by faults, without checking the limits on down nodes."""
-        if (until_us := _down_until(faults)) is None or self.admit(faults):
+        if (until_us := _downtime_end_us(faults)) is None or self.record_if_within_limits(faults):
             return
         first = faults[0]
         names, count = self._affected_nodes(getattr(first, "targets", ()))
         self.taken.append((0 if isinstance(first, Twin) else first.at_us, until_us, names, count))
-        if self.permanent_left is not None and _is_permanent(faults):
+        if self.permanent_left is not None and _is_permanent_crash(faults):
             self.permanent_left -= count
 
-    def _reserve(self, faults: tuple[Fault, ...]) -> bool:
-        if (until_us := _down_until(faults)) is None or faults[0].after is not None:
+    def _try_reserve_downtime(self, faults: tuple[Fault, ...]) -> bool:
+        if (until_us := _downtime_end_us(faults)) is None or faults[0].after is not None:
             return True
         first = faults[0]
         assert isinstance(first, (Crash, CrashLoop, Pause, Disk, Twin))
@@ -85,10 +85,13 @@ class Downtimes:
             if new in self.taken:
                 return True
         overlapping = [old for old in self.taken if old[0] < new[1] and new[0] < old[1]]
-        if any(_may_overlap(names, old[2]) for old in overlapping):
+        if any(_may_share_nodes(names, old[2]) for old in overlapping):
             return False
         moments = [new[0], *(old[0] for old in overlapping if old[0] > new[0])]
-        if max(_count_down_at(moment, overlapping) for moment in moments) + count > self.limit:
+        if (
+            max(_count_nodes_down_at(moment, overlapping) for moment in moments) + count
+            > self.limit
+        ):
             return False
         self.taken.append(new)
         return True
@@ -109,15 +112,15 @@ class Downtimes:
         return tuple(names), len(names)
 
 
-def _may_overlap(one: tuple[str, ...] | None, other: tuple[str, ...] | None) -> bool:
+def _may_share_nodes(one: tuple[str, ...] | None, other: tuple[str, ...] | None) -> bool:
     return one is None or other is None or any(name in other for name in one)
 
 
-def _count_down_at(moment: int, downtimes: Iterable[tuple[int, int, object, int]]) -> int:
+def _count_nodes_down_at(moment: int, downtimes: Iterable[tuple[int, int, object, int]]) -> int:
     return sum(count for start, end, _, count in downtimes if start <= moment < end)
 
 
-def _down_until(faults: tuple[Fault, ...]) -> int | None:
+def _downtime_end_us(faults: tuple[Fault, ...]) -> int | None:
     """Return when the nodes taken down by the first of the given faults come back up.
 
     Return None if that fault takes no node down.
@@ -135,7 +138,7 @@ def _down_until(faults: tuple[Fault, ...]) -> int | None:
     return _FOREVER if first.until_us is None else first.until_us
 
 
-def with_ending_fault(fault: Fault, others: Sequence[Fault]) -> tuple[Fault, ...]:
+def pair_with_ending_fault(fault: Fault, others: Sequence[Fault]) -> tuple[Fault, ...]:
     """Pair an open-ended fault with the recover, resume or release that ends it, if any."""
     ending = ENDINGS.get(type(fault)) if fault.until_us is None else None
     ends = (o for o in others if type(o) is ending and o.at_us > fault.at_us)
@@ -143,13 +146,15 @@ def with_ending_fault(fault: Fault, others: Sequence[Fault]) -> tuple[Fault, ...
     return (fault, *islice(same, 1))
 
 
-def _is_permanent(faults: tuple[Fault, ...]) -> bool:
+def _is_permanent_crash(faults: tuple[Fault, ...]) -> bool:
     first = faults[0]
     ends = first.after is not None and first.after.for_us is not None
-    return isinstance(first, Crash) and _down_until(faults) == _FOREVER and not ends
+    return isinstance(first, Crash) and _downtime_end_us(faults) == _FOREVER and not ends
 
 
-def peak_down(new: Fault, others: Sequence[Fault], resolve: Callable[[Targets], list[str]]) -> int:
+def peak_nodes_down(
+    new: Fault, others: Sequence[Fault], resolve: Callable[[Targets], list[str]]
+) -> int:
     """Return an upper bound on how many nodes are down at once during the fault ``new``.
 
     The result is 0 if ``new`` takes no node down. A fault that targets a role, such as leader,
@@ -161,7 +166,7 @@ def peak_down(new: Fault, others: Sequence[Fault], resolve: Callable[[Targets], 
         end_us = (
             (fault.until_us or fault.at_us)
             if restarts
-            else _down_until(with_ending_fault(fault, others))
+            else _downtime_end_us(pair_with_ending_fault(fault, others))
         )
         if end_us is None:
             if fault is new:
@@ -173,8 +178,10 @@ def peak_down(new: Fault, others: Sequence[Fault], resolve: Callable[[Targets], 
         start_us = 0 if isinstance(fault, Twin) else fault.at_us
         spans.append((start_us, end_us, names, sum(one.count for one in unknown)))
 
-    def down_at(moment: int) -> int:
+    def count_nodes_down_at(moment: int) -> int:
         active = [(names, more) for start, end, names, more in spans if start <= moment <= end]
         return len({name for names, _ in active for name in names}) + sum(n for _, n in active)
 
-    return max(down_at(span[0]) for span in spans if spans[0][0] <= span[0] <= spans[0][1])
+    return max(
+        count_nodes_down_at(span[0]) for span in spans if spans[0][0] <= span[0] <= spans[0][1]
+    )

@@ -57,7 +57,7 @@ class Trigger:
     for_us: int | None = None
     max_down: int | None = None
 
-    def label(self, keyword: str) -> str:
+    def coverage_label(self, keyword: str) -> str:
         """Name a triggered fault in coverage reports: ``crash after sends Vote``."""
         return f"{keyword} after {self.event} {self.type}"
 

@@ -41,17 +41,17 @@ class InFlightMessage:
 
     def deliver(self) -> None:
         """Deliver the message now, ignoring any active ``hold`` fault or network partition."""
-        self.exchange(*self._remaining_delivery())
+        self.exchange(*self._duplicate_delivery_callback())
         node = self.cluster.nodes.get(self.envelope.dst)
         if node is None:
             self.cluster.network.drop(self.envelope, "destination has left")
         else:
-            self.cluster.network.arrive(node, self.envelope)
+            self.cluster.network.deliver_to_node(node, self.envelope)
 
     def drop(self, reason: str) -> None:
         """Drop the message and record ``reason``."""
         self.cluster.network.drop(self.envelope, reason)
-        self.exchange(*self._remaining_delivery())
+        self.exchange(*self._duplicate_delivery_callback())
 
     def delay(self, by_us: int) -> None:
         """Postpone delivery by ``by_us``."""
@@ -64,7 +64,7 @@ class InFlightMessage:
         self.cluster.trace_message("duplicate", self.envelope, by=by_us)
         self.exchange(self._deliver_twice, by_us)
 
-    def _remaining_delivery(self) -> tuple[Arrive, Any]:
+    def _duplicate_delivery_callback(self) -> tuple[Arrive, Any]:
         """Return the callback that delivers this message's duplicate, or a no-op if it has none."""
         if getattr(self.arrive, "__func__", None) is InFlightMessage._deliver_twice:
             return self.arrive.__self__._deliver_later, self.what  # type: ignore[attr-defined]
@@ -95,7 +95,7 @@ _ENVELOPE_GETTERS: Mapping[object, Callable[[Any, Any], Envelope]] = {
 """For each delivery callback, a function that extracts the envelope from (self, argument)."""
 
 
-def in_flight(cluster: Cluster) -> list[InFlightMessage]:
+def list_in_flight_messages(cluster: Cluster) -> list[InFlightMessage]:
     """List the in-flight messages in send order, followed by those buffered by hold rules."""
     return [*_scheduled_messages(cluster), *_held_messages(cluster)]
 
@@ -128,11 +128,11 @@ def _set_release_callback(held: Envelope, arrive: Any, what: Any) -> None:
     held.then = (arrive, what)
 
 
-def change_in_flight(cluster: Cluster, fault: OneMessage, pairs: Pairs, reason: str) -> int:
+def apply_fault_to_in_flight(cluster: Cluster, fault: OneMessage, pairs: Pairs, reason: str) -> int:
     """Apply ``fault`` to the matching in-flight messages and return how many it affected."""
     matching = [
         message
-        for message in in_flight(cluster)
+        for message in list_in_flight_messages(cluster)
         if (message.envelope.src, message.envelope.dst) in pairs
         and fault.type in ("", type(message.envelope.message).__name__)
     ]

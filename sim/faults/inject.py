@@ -11,7 +11,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.downtime import peak_down
+from splitbrain.sim.faults.downtime import peak_nodes_down
 from splitbrain.sim.faults.network_effects import NetworkEffects
 from splitbrain.sim.faults.node_effects import NodeEffects
 from splitbrain.sim.faults.node_effects import RestartFactory as RestartFactory
@@ -49,18 +49,22 @@ class Injector:
         self._targets = TargetResolver(cluster, subjects)
         self._network = NetworkEffects(cluster, self._targets, self._record_fault_event)
         node_effects = NodeEffects(cluster, self._targets, restarted)
-        self._handlers = node_effects.handlers() | self._network.handlers()
+        self._handlers = (
+            node_effects.start_handlers_by_type() | self._network.start_handlers_by_type()
+        )
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
-        self.triggers = TriggerMonitor(cluster, self.resolve)
-        self._prepare(plan)
+        self.triggers = TriggerMonitor(cluster, self.resolve_targets)
+        self._prepare_cluster(plan)
         for usage in self.usage:
             before_boot = usage.fault.after or isinstance(usage.fault, ENVIRONMENT_FAULTS)
             if usage.fault.at_us == 0 and before_boot:
-                self._start_or_arm(usage)
+                self._start_fault_or_arm_trigger(usage)
             else:
-                cluster.engine.call_first(usage.fault.at_us, usage.index, self._start_or_arm, usage)
+                cluster.engine.call_at_with_priority(
+                    usage.fault.at_us, usage.index, self._start_fault_or_arm_trigger, usage
+                )
 
-    def _prepare(self, plan: Sequence[f.Fault]) -> None:
+    def _prepare_cluster(self, plan: Sequence[f.Fault]) -> None:
         """Prepare the cluster for the fault plan.
 
         This marks the Byzantine nodes, and enables instrumented execution if the planned faults
@@ -71,24 +75,24 @@ class Injector:
         names = [target.name for targets in twinned for target in targets]
         self.cluster.byzantine = dict.fromkeys([*names, *(name + SUFFIX for name in names)])
         for node in self._nodes_to_instrument(plan):
-            self.cluster.instrument(node)
+            self.cluster.instrument_node(node)
 
     def started_faults(self) -> list[Usage]:
         """Return the faults that are active, have ended, or are waiting for a triggering event."""
-        coming = {id(entry[3]) for entry in self._pending_entries()}
+        coming = {id(entry[3]) for entry in self._scheduled_fault_starts()}
         return [usage for usage in self.usage if id(usage) not in coming]
 
     def upcoming_faults(self) -> list[f.Fault]:
         """Return the faults that have not started yet, in start order."""
-        return [entry[3].fault for entry in sorted(self._pending_entries())]
+        return [entry[3].fault for entry in sorted(self._scheduled_fault_starts())]
 
-    def replace_upcoming(self, plan: Sequence[f.Fault], texts: Sequence[str] = ()) -> None:
+    def replace_upcoming_faults(self, plan: Sequence[f.Fault], texts: Sequence[str] = ()) -> None:
         """Replace the faults that have not started yet with those of ``plan``.
 
         Active faults end as scheduled. Raises ValueError if a new fault starts in the past.
         """
         engine, begun = self.cluster.engine, self.started_faults()
-        for entry in self._pending_entries():
+        for entry in self._scheduled_fault_starts():
             engine.replace_callback(entry, _no_op, None)
         self.texts = [self.texts[usage.index] for usage in begun]
         self.texts += list(texts) or [repr(fault) for fault in plan]
@@ -100,16 +104,18 @@ class Injector:
         self.usage = [*begun, *coming]
         for index, usage in enumerate(self.usage):
             usage.index = index
-        self._prepare([usage.fault for usage in self.usage])
+        self._prepare_cluster([usage.fault for usage in self.usage])
         for rank, usage in enumerate(coming, self._ranks):
-            engine.call_first(usage.fault.at_us, rank, self._start_or_arm, usage)
+            engine.call_at_with_priority(
+                usage.fault.at_us, rank, self._start_fault_or_arm_trigger, usage
+            )
         self._ranks += len(coming)
 
-    def _pending_entries(self) -> list[Entry]:
+    def _scheduled_fault_starts(self) -> list[Entry]:
         return [
             entry
             for entry in self.cluster.engine.pending_entries()
-            if entry[2] == self._start_or_arm
+            if entry[2] == self._start_fault_or_arm_trigger
         ]
 
     def _nodes_to_instrument(self, plan: Sequence[f.Fault]) -> list[NodeId]:
@@ -125,30 +131,34 @@ class Injector:
 
     # -- beginning and ending -------------------------------------------------------------
 
-    def _start_or_arm(self, usage: Usage) -> None:
+    def _start_fault_or_arm_trigger(self, usage: Usage) -> None:
         if usage.fault.after is None:
-            self._start(usage)
+            self._start_fault(usage)
         else:
-            self.triggers.arm(usage.fault, partial(self._start_triggered, usage))
+            self.triggers.arm(usage.fault, partial(self._start_triggered_fault, usage))
 
-    def _start_triggered(self, usage: Usage, fault: f.Fault) -> bool:
+    def _start_triggered_fault(self, usage: Usage, fault: f.Fault) -> bool:
         """Start a fault whose triggering event has occurred.
 
         Return False, without starting it, if more than ``max_down`` nodes could then be down at
         once.
         """
         if (limit := usage.fault.after.max_down) is not None:
-            fault = _with_resolved_targets(fault, self.resolve(getattr(fault, "targets", ())))
+            fault = _with_resolved_targets(
+                fault, self.resolve_targets(getattr(fault, "targets", ()))
+            )
             others = [
-                _with_resolved_targets(one.timed, one.targets) for one in self.usage if one.timed
+                _with_resolved_targets(one.timed_fault, one.targets)
+                for one in self.usage
+                if one.timed_fault
             ]
-            if peak_down(fault, others, self.resolve) > limit:
+            if peak_nodes_down(fault, others, self.resolve_targets) > limit:
                 return False
         usage.fired = fault
-        self._start(usage)
+        self._start_fault(usage)
         return True
 
-    def _start(self, usage: Usage) -> None:
+    def _start_fault(self, usage: Usage) -> None:
         # A partition is recorded later, once its groups have been resolved.
         cause = (
             -1 if isinstance(usage.fault, f.Partition) else self._record_fault_event(usage, "fault")
@@ -158,12 +168,12 @@ class Injector:
             return
         # Reserve a key even if the fault never ends, so that adding an end time to a fault
         # does not reorder earlier events.
-        key = self.cluster.engine.next_key()
-        until = usage.timed.until_us
+        key = self.cluster.engine.reserve_ordering_key()
+        until = usage.timed_fault.until_us
         if until is not None:
-            self.cluster.engine.call_at_key(until, key, self._end, (usage, undo))
+            self.cluster.engine.call_at_with_key(until, key, self._end_fault, (usage, undo))
 
-    def _end(self, ending: tuple[Usage, Undo]) -> None:
+    def _end_fault(self, ending: tuple[Usage, Undo]) -> None:
         usage, undo = ending
         undo(self._record_fault_event(usage, "heal") if usage.used_up_us is None else -1)
 
@@ -172,26 +182,26 @@ class Injector:
         if recorder is None:
             return -1
         text = self.texts[usage.index]
-        return recorder.event(
+        return recorder.record_event(
             self.cluster.now, None, kind, -1, fault=usage.index, text=text, **more
         )
 
-    def collect_usage(self) -> list[Usage]:
+    def collect_fault_hit_counts(self) -> list[Usage]:
         """Collect and return how many nodes, messages or writes each fault affected."""
         for index, rules in self._network.rules.items():
             self.usage[index].touched = sum(rule.touched for rule in rules)
         return self.usage
 
-    def unused_faults(self) -> list[Usage]:
+    def faults_without_effect(self) -> list[Usage]:
         """Return the faults that had no effect."""
-        return [usage for usage in self.collect_usage() if not usage.touched]
+        return [usage for usage in self.collect_fault_hit_counts() if not usage.touched]
 
     @property
-    def nodes(self) -> list[NodeId]:
+    def targetable_nodes(self) -> list[NodeId]:
         """The nodes that faults may target; clients are excluded."""
-        return self._targets.nodes
+        return self._targets.targetable_nodes
 
-    def resolve(self, targets: f.Targets) -> list[NodeId]:
+    def resolve_targets(self, targets: f.Targets) -> list[NodeId]:
         """Return the nodes that fault targets select now, in cluster order."""
         return self._targets.resolve(targets)
 

@@ -19,11 +19,11 @@ from typing import Any, TypeVar
 
 from splitbrain.protocols.values import MS
 from splitbrain.sim.faults.downtime import ENDINGS as ENDINGS
-from splitbrain.sim.faults.downtime import Downtimes, with_ending_fault
+from splitbrain.sim.faults.downtime import Downtimes, pair_with_ending_fault
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis_kinds import PERMANENT_CRASH, Kind
 from splitbrain.sim.faults.nemesis_rng import Domains, FaultSampler, weighted_choice
-from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, NemesisSpec, kinds_named
+from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, NemesisSpec, find_kinds_by_name
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.validation import FieldError
 
@@ -53,7 +53,7 @@ def draw_plan(
     Raises:
         FieldError: If the cluster is too small for every fault kind in ``spec``.
     """
-    limit = spec.down_limit(len(nodes))
+    limit = spec.max_nodes_down(len(nodes))
     domains = {"rack": racks or {}, "zone": zones or {}, "region": regions or {}}
     sampler = FaultSampler(
         rng=rng,
@@ -61,40 +61,44 @@ def draw_plan(
         intensity=spec.intensity,
         start_us=spec.start_us,
         stop_us=spec.stop_us,
-        end_us=spec.end_us,
+        end_us=spec.latest_fault_end_us,
         max_down=len(nodes) if limit is None else limit,
-        max_permanent=spec.permanent_limit(len(nodes)) or 0,
+        max_permanent=spec.max_permanent_crashes(len(nodes)) or 0,
         endless=spec.mode == "safety",
         roles=tuple(roles),
         sole_roles=spec.sole_roles,
         domains=domains,
     )
     possible, downtimes = (
-        possible_kinds(spec, len(nodes), limit),
-        _new_downtimes(spec, nodes, domains),
+        possible_fault_kinds(spec, len(nodes), limit),
+        _new_downtime_tracker(spec, nodes, domains),
     )
     if spec.interval_us is not None:
-        drawn = _draw_alternating(sampler, possible, spec.interval_us)
-        admitted = (faults for faults in drawn if downtimes is None or downtimes.admit(faults))
+        drawn = _draw_on_off_faults(sampler, possible, spec.interval_us)
+        admitted = (
+            faults
+            for faults in drawn
+            if downtimes is None or downtimes.record_if_within_limits(faults)
+        )
         return Plan(tuple(fault for faults in admitted for fault in faults)).sorted()
-    swarm = _draw_swarm(possible, rng)
+    swarm = _draw_weighted_kind_subset(possible, rng)
     number = _draw_fault_count(spec, swarm, rng)
     return Plan(tuple(_draw_faults(sampler, swarm, number, downtimes))).sorted()
 
 
-def _draw_alternating(
+def _draw_on_off_faults(
     sampler: FaultSampler, possible: list[Kind], interval_us: int
 ) -> Iterator[tuple[Fault, ...]]:
     """Start and end each type of fault in turn. Each phase lasts up to twice the interval."""
     phase = (MS, 2 * interval_us)
-    for group in dict.fromkeys(kind.family for kind in possible):
+    for group in dict.fromkeys(kind.family_key for kind in possible):
         at_us = sampler.start_us
         while at_us < sampler.stop_us:
-            kind = sampler.rng.choice([kind for kind in possible if kind.family == group])
-            for_us = sampler.duration(kind.options.for_us or phase)
+            kind = sampler.rng.choice([kind for kind in possible if kind.family_key == group])
+            for_us = sampler.draw_duration(kind.options.for_us or phase)
             kind = replace(kind, options=replace(kind.options, for_us=(for_us, for_us)))
             yield kind.sample(replace(sampler, start_us=at_us, stop_us=at_us + 1))
-            at_us += for_us + sampler.duration(phase)
+            at_us += for_us + sampler.draw_duration(phase)
 
 
 def draw_future_faults(
@@ -112,19 +116,27 @@ def draw_future_faults(
     passed to ``draw_plan``.
     """
     plan = draw_plan(spec, nodes, rng, **where)
-    drawn = [future for fault in plan if (future := _if_still_upcoming(fault, now_us)) is not None]
+    drawn = [
+        future for fault in plan if (future := _keep_if_still_upcoming(fault, now_us)) is not None
+    ]
     domains = {kind.removesuffix("s"): named for kind, named in where.items() if kind != "roles"}
-    downtimes = _new_downtimes(spec, nodes, domains)
+    downtimes = _new_downtime_tracker(spec, nodes, domains)
     if downtimes is None:
         return Plan(tuple(drawn))
     # Triggered faults may have overlapped in ways that `admit` rejects.
-    settle = downtimes.record if spec.has_triggers else downtimes.admit
+    settle = downtimes.record_unchecked if spec.has_triggers else downtimes.record_if_within_limits
     for fault in settled:
-        settle(with_ending_fault(fault, settled))
-    return Plan(tuple(fault for fault in drawn if downtimes.admit(with_ending_fault(fault, drawn))))
+        settle(pair_with_ending_fault(fault, settled))
+    return Plan(
+        tuple(
+            fault
+            for fault in drawn
+            if downtimes.record_if_within_limits(pair_with_ending_fault(fault, drawn))
+        )
+    )
 
 
-def _if_still_upcoming(fault: Fault, now_us: int) -> Fault | None:
+def _keep_if_still_upcoming(fault: Fault, now_us: int) -> Fault | None:
     """Return the fault if it can still start after ``now_us``, and otherwise None.
 
     A fault triggered by a protocol event is adjusted to react only to events after ``now_us``.
@@ -137,19 +149,25 @@ def _if_still_upcoming(fault: Fault, now_us: int) -> Fault | None:
     return replace(fault, at_us=now_us, after=replace(after, within_us=left_us))
 
 
-def _new_downtimes(spec: NemesisSpec, nodes: Sequence[str], domains: Domains) -> Downtimes | None:
-    limit, permanent = spec.down_limit(len(nodes)), spec.permanent_limit(len(nodes))
+def _new_downtime_tracker(
+    spec: NemesisSpec, nodes: Sequence[str], domains: Domains
+) -> Downtimes | None:
+    limit, permanent = spec.max_nodes_down(len(nodes)), spec.max_permanent_crashes(len(nodes))
     if limit is None and permanent is None:
         return None
     return Downtimes(tuple(nodes), domains, len(nodes) if limit is None else limit, permanent)
 
 
-def possible_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> list[Kind]:
+def possible_fault_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> list[Kind]:
     """Return the requested fault kinds that the nemesis is able to generate.
 
     A kind may be ruled out by liveness mode, by the limit on plan entries or by the cluster size.
     """
-    named = [kind for name, options in spec.entries for kind in kinds_named(name, options)]
+    named = [
+        kind
+        for name, options in spec.kinds_with_options
+        for kind in find_kinds_by_name(name, options)
+    ]
     wanted = [kind for kind in named if spec.kinds or not kind.asked]
     possible = [
         kind
@@ -157,7 +175,7 @@ def possible_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> list[Kin
         if kind.nodes <= nodes
         and kind.lines <= spec.budget
         and not (kind.down and limit == 0)
-        and not (kind.name == PERMANENT_CRASH and not spec.permanent_limit(nodes))
+        and not (kind.name == PERMANENT_CRASH and not spec.max_permanent_crashes(nodes))
         and not (kind.harm and spec.mode == "liveness")
     ]
     if not possible:
@@ -170,12 +188,12 @@ def possible_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> list[Kin
     return possible
 
 
-def _draw_swarm(possible: list[Kind], rng: Random) -> Swarm:
+def _draw_weighted_kind_subset(possible: list[Kind], rng: Random) -> Swarm:
     """Choose a random subset of fault kinds for one plan, each with a weight (swarm testing)."""
-    groups = _random_subset(list(dict.fromkeys(kind.family for kind in possible)), rng)
+    groups = _random_subset(list(dict.fromkeys(kind.family_key for kind in possible)), rng)
     swarm: Swarm = []
     for group in groups:
-        variants = _random_subset([kind for kind in possible if kind.family == group], rng)
+        variants = _random_subset([kind for kind in possible if kind.family_key == group], rng)
         weighted = [(kind, 1 + rng.randrange(9)) for kind in variants]
         swarm.append((weighted, 1 + rng.randrange(9)))
     return swarm
@@ -195,11 +213,11 @@ def _draw_faults(
     sampler: FaultSampler, swarm: Swarm, number: int, downtimes: Downtimes | None
 ) -> list[Fault]:
     faults: list[Fault] = []
-    while fitting := _within_budget(swarm, number - len(faults)):
+    while fitting := _kinds_within_budget(swarm, number - len(faults)):
         kind = weighted_choice(sampler.rng, weighted_choice(sampler.rng, fitting))
         for _ in range(_TRIES):
             drawn = kind.sample(sampler)
-            if downtimes is None or downtimes.admit(drawn):
+            if downtimes is None or downtimes.record_if_within_limits(drawn):
                 faults.extend(drawn)
                 break
         else:
@@ -207,7 +225,7 @@ def _draw_faults(
     return faults
 
 
-def _within_budget(swarm: Swarm, lines: int) -> Swarm:
+def _kinds_within_budget(swarm: Swarm, lines: int) -> Swarm:
     """Keep only the kinds of fault that add at most ``lines`` entries to the fault plan."""
     fitting = [
         ([(kind, weight) for kind, weight in variants if kind.lines <= lines], type_weight)

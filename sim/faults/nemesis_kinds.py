@@ -74,7 +74,7 @@ class Kind:
         return self.name.partition(":")[0]
 
     @property
-    def family(self) -> tuple[str, KindOptions]:
+    def family_key(self) -> tuple[str, KindOptions]:
         """A key shared by related fault kinds, such as all shapes of partition.
 
         For each random plan, the nemesis first selects groups, and then fault kinds within each
@@ -85,7 +85,7 @@ class Kind:
     @property
     def coverage_labels(self) -> list[str]:
         """The names under which coverage reports count faults of this kind."""
-        return [after.label(self.keyword) for after in self.options.after] or [
+        return [after.coverage_label(self.keyword) for after in self.options.after] or [
             self.base or self.name
         ]
 
@@ -121,27 +121,33 @@ class Kind:
 
 
 def _draw_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Crash(**sampler.timing(), targets=sampler.targets(sampler.max_down)),)
+    return (Crash(**sampler.draw_timing_fields(), targets=sampler.draw_targets(sampler.max_down)),)
 
 
 def _draw_permanent_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
     # Named nodes, because a target that is unknown until run time excludes every later crash.
-    targets = sampler.targets(sampler.max_permanent, fixed=True)
-    return (Crash(at_us=sampler.start_time(), targets=targets),)
+    targets = sampler.draw_targets(sampler.max_permanent, fixed=True)
+    return (Crash(at_us=sampler.draw_start_time(), targets=targets),)
 
 
 def _draw_instant_restart(sampler: FaultSampler) -> tuple[Fault, ...]:
-    at_us = sampler.start_time()
-    return (Crash(at_us=at_us, until_us=at_us + 1, targets=sampler.targets(sampler.max_down)),)
+    at_us = sampler.draw_start_time()
+    return (Crash(at_us=at_us, until_us=at_us + 1, targets=sampler.draw_targets(sampler.max_down)),)
 
 
 def _draw_mid_step_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
     escape = sampler.rng.randrange(len(sampler.nodes))
-    return (Crash(**sampler.timing(), targets=sampler.targets(sampler.max_down), escape=escape),)
+    return (
+        Crash(
+            **sampler.draw_timing_fields(),
+            targets=sampler.draw_targets(sampler.max_down),
+            escape=escape,
+        ),
+    )
 
 
 def _draw_crash_loop(sampler: FaultSampler) -> tuple[Fault, ...]:
-    window = sampler.timing()
+    window = sampler.draw_timing_fields()
     length = (window["until_us"] or sampler.end_us) - window["at_us"]
     period = max(2, length // sampler.granularity_us // (2 + sampler.rng.randrange(7)))
     down = 1 + sampler.rng.randrange(period - 1)
@@ -149,88 +155,102 @@ def _draw_crash_loop(sampler: FaultSampler) -> tuple[Fault, ...]:
         "down_us": down * sampler.granularity_us,
         "up_us": (period - down) * sampler.granularity_us,
     }
-    return (CrashLoop(**window, targets=sampler.targets(sampler.max_down), **times),)
+    return (CrashLoop(**window, targets=sampler.draw_targets(sampler.max_down), **times),)
 
 
 def _draw_pause(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Pause(**sampler.timing(), targets=sampler.targets(sampler.max_down)),)
+    return (Pause(**sampler.draw_timing_fields(), targets=sampler.draw_targets(sampler.max_down)),)
 
 
-def _draw_start_and_end(
+def _draw_start_and_end_faults(
     first: type[Crash] | type[Pause], second: type[Recover] | type[Resume], sampler: FaultSampler
 ) -> tuple[Fault, ...]:
-    at_us, until_us = sampler.window()
-    targets = sampler.targets(sampler.max_down, fixed=True)
+    at_us, until_us = sampler.draw_time_window()
+    targets = sampler.draw_targets(sampler.max_down, fixed=True)
     return first(at_us=at_us, targets=targets), second(at_us=until_us, targets=targets)
 
 
 def _draw_slowdown(sampler: FaultSampler) -> tuple[Fault, ...]:
     return (
         Slow(
-            **sampler.timing(),
-            targets=sampler.any_targets(),
-            factor=1 + sampler.scaled_by_intensity(99),
+            **sampler.draw_timing_fields(),
+            targets=sampler.draw_unlimited_targets(),
+            factor=1 + sampler.draw_intensity_scaled_int(99),
         ),
     )
 
 
 def _draw_clock_offset(sampler: FaultSampler) -> tuple[Fault, ...]:
-    by_us = sampler.with_random_sign(MS * sampler.magnitude(4))
-    return (ClockOffset(**sampler.timing(), targets=sampler.any_targets(), by_us=by_us),)
+    by_us = sampler.with_random_sign(MS * sampler.draw_log_scale_int(4))
+    return (
+        ClockOffset(
+            **sampler.draw_timing_fields(), targets=sampler.draw_unlimited_targets(), by_us=by_us
+        ),
+    )
 
 
 def _draw_clock_drift(sampler: FaultSampler) -> tuple[Fault, ...]:
-    ppm = sampler.with_random_sign(10 * sampler.magnitude(4))
-    return (ClockDrift(**sampler.timing(), targets=sampler.any_targets(), ppm=ppm),)
+    ppm = sampler.with_random_sign(10 * sampler.draw_log_scale_int(4))
+    return (
+        ClockDrift(
+            **sampler.draw_timing_fields(), targets=sampler.draw_unlimited_targets(), ppm=ppm
+        ),
+    )
 
 
 def _draw_clock_step(sampler: FaultSampler) -> tuple[Fault, ...]:
-    by_us = sampler.with_random_sign(MS * sampler.magnitude(4))
-    return (ClockStep(at_us=sampler.start_time(), targets=sampler.any_targets(), by_us=by_us),)
+    by_us = sampler.with_random_sign(MS * sampler.draw_log_scale_int(4))
+    return (
+        ClockStep(
+            at_us=sampler.draw_start_time(), targets=sampler.draw_unlimited_targets(), by_us=by_us
+        ),
+    )
 
 
 def _draw_twin(sampler: FaultSampler) -> tuple[Fault, ...]:
     nodes = sampler.shuffled_nodes()
-    node = sampler.single_target()[0].name if sampler.target_pool else nodes[0]
+    node = sampler.draw_single_target()[0].name if sampler.target_pool else nodes[0]
     others = [other for other in nodes if other != node]
     sides = [1 + sampler.rng.randrange(2), *(sampler.rng.randrange(3) for _ in others[1:])]
     second, both = (
-        sampler.as_targets(peer for peer, side in zip(others, sides, strict=True) if side == one)
+        sampler.nodes_to_targets(
+            peer for peer, side in zip(others, sides, strict=True) if side == one
+        )
         for one in (1, 2)
     )
-    window, targets = sampler.timing(), sampler.as_targets([node])
+    window, targets = sampler.draw_timing_fields(), sampler.nodes_to_targets([node])
     return (Twin(**window, targets=targets, talks_to=second, both_talk_to=both),)
 
 
 # -- the network ----------------------------------------------------------------------------------
 
 
-def _draw_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
+def _draw_partition_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
     nodes = sampler.shuffled_nodes()
-    parts = 3 if len(nodes) > 2 and sampler.chance(4) else 2
+    parts = 3 if len(nodes) > 2 and sampler.draw_one_in(4) else 2
     cuts = sorted(sampler.rng.sample(range(1, len(nodes)), parts - 1))
     bounds = zip([0, *cuts], [*cuts, len(nodes)], strict=True)
-    return tuple(sampler.as_targets(nodes[low:high]) for low, high in bounds)
+    return tuple(sampler.nodes_to_targets(nodes[low:high]) for low, high in bounds)
 
 
 def _draw_one_way_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
     nodes = sampler.shuffled_nodes()
     cut = 1 + sampler.rng.randrange(len(nodes) - 1)
     end = cut + 1 + sampler.rng.randrange(len(nodes) - cut)
-    return sampler.as_targets(nodes[:cut]), sampler.as_targets(nodes[cut:end])
+    return sampler.nodes_to_targets(nodes[:cut]), sampler.nodes_to_targets(nodes[cut:end])
 
 
 _PARTITION_SHAPES: Mapping[Shape, tuple[int, Callable[[FaultSampler], tuple[Targets, ...]]]] = {
-    "groups": (2, _draw_groups),
+    "groups": (2, _draw_partition_groups),
     "one_way": (2, _draw_one_way_groups),
-    "isolate": (2, lambda sampler: (sampler.any_targets(),)),
-    "majority": (3, lambda sampler: (sampler.single_target(),)),
-    "minority": (3, lambda sampler: (sampler.single_target(),)),
+    "isolate": (2, lambda sampler: (sampler.draw_unlimited_targets(),)),
+    "majority": (3, lambda sampler: (sampler.draw_single_target(),)),
+    "minority": (3, lambda sampler: (sampler.draw_single_target(),)),
     "ring": (4, lambda sampler: ()),
     "bridge": (
         3,
         lambda sampler: (
-            (sampler.single_target(),) if sampler.target_pool or sampler.chance(2) else ()
+            (sampler.draw_single_target(),) if sampler.target_pool or sampler.draw_one_in(2) else ()
         ),
     ),
     "halves": (2, lambda sampler: ()),
@@ -240,48 +260,60 @@ _PARTITION_SHAPES: Mapping[Shape, tuple[int, Callable[[FaultSampler], tuple[Targ
 
 def _draw_partition(shape: Shape, sampler: FaultSampler) -> tuple[Fault, ...]:
     groups = _PARTITION_SHAPES[shape][1](sampler)
-    keep = sampler.chance(4)
-    return (Partition(**sampler.timing(), shape=shape, groups=groups, keep_in_flight=keep),)
+    keep = sampler.draw_one_in(4)
+    return (
+        Partition(**sampler.draw_timing_fields(), shape=shape, groups=groups, keep_in_flight=keep),
+    )
 
 
-def _draw_endpoints(sampler: FaultSampler) -> dict[str, Any]:
+def _draw_link_endpoints(sampler: FaultSampler) -> dict[str, Any]:
     """Draw the ``src``, ``dst`` and ``both`` fields of a Link or Hold fault."""
     if sampler.target_pool:
-        senders, receivers = sampler.rng.sample([sampler.any_targets(), (ALL,)], 2)
-        return {"src": senders, "dst": receivers, "both": not sampler.chance(3)}
+        senders, receivers = sampler.rng.sample([sampler.draw_unlimited_targets(), (ALL,)], 2)
+        return {"src": senders, "dst": receivers, "both": not sampler.draw_one_in(3)}
     where = weighted_choice(sampler.rng, [("everywhere", 1), ("around", 2), ("between", 2)])
     if where == "everywhere":
         return {"src": (ALL,), "dst": (ALL,)}
-    both = not sampler.chance(3)
+    both = not sampler.draw_one_in(3)
     if where == "around":
-        return {"src": sampler.any_targets(), "dst": (ALL,), "both": both}
+        return {"src": sampler.draw_unlimited_targets(), "dst": (ALL,), "both": both}
     src, dst = sampler.rng.sample(sampler.nodes, 2)
-    return {"src": sampler.as_targets([src]), "dst": sampler.as_targets([dst]), "both": both}
+    return {
+        "src": sampler.nodes_to_targets([src]),
+        "dst": sampler.nodes_to_targets([dst]),
+        "both": both,
+    }
 
 
 def _draw_delay(sampler: FaultSampler) -> dict[str, Any]:
-    delay_us = MS * sampler.magnitude(3)
+    delay_us = MS * sampler.draw_log_scale_int(3)
     return {"delay_us": delay_us, "jitter_us": delay_us * sampler.rng.randrange(11) // 10}
 
 
 _EFFECTS: Mapping[str, Callable[[FaultSampler], dict[str, Any]]] = {
-    "loss": lambda sampler: {"loss": sampler.probability()},
+    "loss": lambda sampler: {"loss": sampler.draw_probability()},
     "delay": _draw_delay,
-    "duplicate": lambda sampler: {"duplicate": sampler.probability()},
-    "corrupt": lambda sampler: {"corrupt": sampler.probability()},
+    "duplicate": lambda sampler: {"duplicate": sampler.draw_probability()},
+    "corrupt": lambda sampler: {"corrupt": sampler.draw_probability()},
     "corrupt-deliver": lambda sampler: {
-        "corrupt": sampler.probability(),
+        "corrupt": sampler.draw_probability(),
         "corrupt_mode": "deliver",
     },
     "reorder": lambda sampler: {
-        "reorder": sampler.probability(),
-        "reorder_us": MS * sampler.magnitude(3),
+        "reorder": sampler.draw_probability(),
+        "reorder_us": MS * sampler.draw_log_scale_int(3),
     },
 }
 
 
 def _draw_link_fault(effect: str, sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Link(**sampler.timing(), **_draw_endpoints(sampler), **_EFFECTS[effect](sampler)),)
+    return (
+        Link(
+            **sampler.draw_timing_fields(),
+            **_draw_link_endpoints(sampler),
+            **_EFFECTS[effect](sampler),
+        ),
+    )
 
 
 def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
@@ -289,7 +321,7 @@ def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
 
     In liveness mode, leave enough time for duplicates to arrive before all faults must have ended.
     """
-    by_us = sampler.duration(sampler.options.by_us or _LATE_BY_US)
+    by_us = sampler.draw_duration(sampler.options.by_us or _LATE_BY_US)
     if not sampler.endless:
         by_us = min(by_us, (sampler.end_us - sampler.start_us) // 2)
         end_us = sampler.end_us - by_us
@@ -298,19 +330,27 @@ def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
 
 
 def _draw_late_duplicate(sampler: FaultSampler) -> tuple[Fault, ...]:
-    share, by_us = sampler.probability(), sampler.duration(sampler.options.by_us or _LATE_BY_US)
+    share, by_us = (
+        sampler.draw_probability(),
+        sampler.draw_duration(sampler.options.by_us or _LATE_BY_US),
+    )
     return (
-        Link(**sampler.timing(), **_draw_endpoints(sampler), duplicate=share, duplicate_us=by_us),
+        Link(
+            **sampler.draw_timing_fields(),
+            **_draw_link_endpoints(sampler),
+            duplicate=share,
+            duplicate_us=by_us,
+        ),
     )
 
 
 def _draw_hold(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Hold(**sampler.timing(), **_draw_endpoints(sampler)),)
+    return (Hold(**sampler.draw_timing_fields(), **_draw_link_endpoints(sampler)),)
 
 
 def _draw_hold_and_release(sampler: FaultSampler) -> tuple[Fault, ...]:
-    at_us, until_us = sampler.window()
-    return Hold(at_us=at_us, **_draw_endpoints(sampler)), Release(at_us=until_us)
+    at_us, until_us = sampler.draw_time_window()
+    return Hold(at_us=at_us, **_draw_link_endpoints(sampler)), Release(at_us=until_us)
 
 
 # -- disks ----------------------------------------------------------------------------------------
@@ -318,21 +358,40 @@ def _draw_hold_and_release(sampler: FaultSampler) -> tuple[Fault, ...]:
 
 def _draw_disk_fault(kind: DiskKind, sampler: FaultSampler) -> tuple[Fault, ...]:
     """Draw a disk fault that has a duration and does not itself crash the node."""
-    delay_us = MS * sampler.magnitude(3) if kind == "slow" else 0
-    return (Disk(**sampler.timing(), targets=sampler.any_targets(), kind=kind, delay_us=delay_us),)
+    delay_us = MS * sampler.draw_log_scale_int(3) if kind == "slow" else 0
+    return (
+        Disk(
+            **sampler.draw_timing_fields(),
+            targets=sampler.draw_unlimited_targets(),
+            kind=kind,
+            delay_us=delay_us,
+        ),
+    )
 
 
 def _draw_full_disk(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Disk(**sampler.timing(), targets=sampler.targets(sampler.max_down), kind="full"),)
+    return (
+        Disk(
+            **sampler.draw_timing_fields(),
+            targets=sampler.draw_targets(sampler.max_down),
+            kind="full",
+        ),
+    )
 
 
 def _draw_disk_corruption(sampler: FaultSampler) -> tuple[Fault, ...]:
-    targets, detected = sampler.targets(sampler.max_down), sampler.chance(2)
-    return (Disk(at_us=sampler.start_time(), targets=targets, kind="corrupt", detected=detected),)
+    targets, detected = sampler.draw_targets(sampler.max_down), sampler.draw_one_in(2)
+    return (
+        Disk(at_us=sampler.draw_start_time(), targets=targets, kind="corrupt", detected=detected),
+    )
 
 
 def _draw_disk_wipe(sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (Disk(at_us=sampler.start_time(), targets=sampler.any_targets(), kind="wipe"),)
+    return (
+        Disk(
+            at_us=sampler.draw_start_time(), targets=sampler.draw_unlimited_targets(), kind="wipe"
+        ),
+    )
 
 
 # -- the table ------------------------------------------------------------------------------------
@@ -346,7 +405,7 @@ _ALL_KINDS = (
     Kind("crash:escape", _draw_mid_step_crash, down=True),
     Kind(
         "recover",
-        partial(_draw_start_and_end, Crash, Recover),
+        partial(_draw_start_and_end_faults, Crash, Recover),
         lines=2,
         down=True,
         harm=_OPEN_ENDED,
@@ -354,7 +413,11 @@ _ALL_KINDS = (
     Kind("crash_loop", _draw_crash_loop, down=True),
     Kind("pause", _draw_pause, down=True),
     Kind(
-        "resume", partial(_draw_start_and_end, Pause, Resume), lines=2, down=True, harm=_OPEN_ENDED
+        "resume",
+        partial(_draw_start_and_end_faults, Pause, Resume),
+        lines=2,
+        down=True,
+        harm=_OPEN_ENDED,
     ),
     Kind("slow", _draw_slowdown),
     Kind("clock_offset", _draw_clock_offset),

@@ -11,8 +11,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from splitbrain.sim.faults.faults import Targets, Trigger
-from splitbrain.sim.faults.targets import PlanScope, parse_targets, write_targets
-from splitbrain.sim.faults.trigger_syntax import parse_trigger, write_trigger
+from splitbrain.sim.faults.targets import PlanScope, parse_targets, serialize_targets
+from splitbrain.sim.faults.trigger_syntax import parse_trigger, serialize_trigger
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError, Fields, parse_each, parse_flag
 
@@ -45,8 +45,8 @@ class KindOptions:
         """Serialize the options that are set."""
         ranges = {"for": self.for_us, "by": self.by_us, "delay": self.delay_us}
         value: dict[str, object] = {
-            "targets": write_targets(self.targets),
-            "after": [write_trigger(trigger) for trigger in self.after],
+            "targets": serialize_targets(self.targets),
+            "after": [serialize_trigger(trigger) for trigger in self.after],
             **{key: "..".join(map(format_duration, one or ())) for key, one in ranges.items()},
             "escape": self.escape,
         }
@@ -66,22 +66,22 @@ def parse_kinds(value: object, scope: PlanScope) -> tuple[tuple[str, KindOptions
         raise FieldError(
             value, "a list of fault names or of mappings such as {kind: crash, for: 1s}"
         )
-    return parse_each(entries, partial(_parse_entry, scope=scope))
+    return parse_each(entries, partial(_parse_kind_entry, scope=scope))
 
 
-def _parse_entry(value: object, scope: PlanScope) -> tuple[str, KindOptions]:
+def _parse_kind_entry(value: object, scope: PlanScope) -> tuple[str, KindOptions]:
     if isinstance(value, str):
         return value, NO_OPTIONS
     fields = Fields(value, _KEYS, "a kind of fault")
     scope = replace(scope, triggered="after" in fields.value)
     name = fields.require("kind", str, "a kind of fault such as crash")
     options = KindOptions(
-        targets=fields.read("targets", partial(_parse_pool, scope=scope), ()),
-        for_us=fields.read("for", _parse_range, None),
-        by_us=fields.read("by", _parse_range, None),
-        after=fields.read("after", partial(_parse_events, scope=scope), ()),
-        delay_us=fields.read("delay", partial(_parse_range, least_us=0), None),
-        escape=fields.read("escape", parse_flag, False),
+        targets=fields.read_optional("targets", partial(_parse_target_pool, scope=scope), ()),
+        for_us=fields.read_optional("for", _parse_duration_range, None),
+        by_us=fields.read_optional("by", _parse_duration_range, None),
+        after=fields.read_optional("after", partial(_parse_triggers, scope=scope), ()),
+        delay_us=fields.read_optional("delay", partial(_parse_duration_range, least_us=0), None),
+        escape=fields.read_optional("escape", parse_flag, False),
     )
     for key in ("delay", "escape"):
         if key in fields.value and not scope.triggered:
@@ -92,7 +92,7 @@ def _parse_entry(value: object, scope: PlanScope) -> tuple[str, KindOptions]:
     return name, options
 
 
-def _parse_pool(value: object, scope: PlanScope) -> Targets:
+def _parse_target_pool(value: object, scope: PlanScope) -> Targets:
     targets = parse_targets(value, scope)
     if any(target.kind not in ("node", "role", "all", "trigger") for target in targets):
         raise FieldError(
@@ -102,14 +102,14 @@ def _parse_pool(value: object, scope: PlanScope) -> Targets:
     return targets
 
 
-def _parse_events(value: object, scope: PlanScope) -> tuple[Trigger, ...]:
+def _parse_triggers(value: object, scope: PlanScope) -> tuple[Trigger, ...]:
     parse = partial(parse_trigger, scope=scope, timing=False)
     return (
         parse_each(value, parse) if isinstance(value, (list, tuple)) and value else (parse(value),)
     )
 
 
-def _parse_range(value: object, least_us: int = 1) -> Range:
+def _parse_duration_range(value: object, least_us: int = 1) -> Range:
     parts = value.split("..", 1) if isinstance(value, str) else [value]
     low, high = parse_duration(parts[0]), parse_duration(parts[-1])
     if not least_us <= low <= high:

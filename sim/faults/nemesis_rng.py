@@ -54,25 +54,25 @@ class FaultSampler:
 
     # -- sizes --------------------------------------------------------------------------------
 
-    def chance(self, one_in: int) -> bool:
+    def draw_one_in(self, one_in: int) -> bool:
         """Return True with probability 1 / ``one_in``."""
         return self.rng.randrange(one_in) == 0
 
-    def scaled_by_intensity(self, top: int) -> int:
+    def draw_intensity_scaled_int(self, top: int) -> int:
         """Draw an integer from 1 to ``top * intensity``."""
         return 1 + self.rng.randrange(max(1, int(top * self.intensity)))
 
-    def probability(self) -> float:
+    def draw_probability(self) -> float:
         """Draw a random probability that is a multiple of 0.01."""
-        return self.scaled_by_intensity(100) / 100
+        return self.draw_intensity_scaled_int(100) / 100
 
-    def magnitude(self, powers: int) -> int:
+    def draw_log_scale_int(self, powers: int) -> int:
         """Draw a random number d * 10**k, with d uniform in 1..9 and k uniform below ``powers``."""
         return int(10 ** self.rng.randrange(powers)) * (1 + self.rng.randrange(9))
 
     def with_random_sign(self, size: int) -> int:
         """Return ``size`` with a random sign."""
-        return size if self.chance(2) else -size
+        return size if self.draw_one_in(2) else -size
 
     # -- time ---------------------------------------------------------------------------------
 
@@ -85,14 +85,14 @@ class FaultSampler:
         """
         return MS if self.stop_us - self.start_us >= SECOND else 1
 
-    def start_time(self) -> int:
+    def draw_start_time(self) -> int:
         """Draw a fault's start time."""
-        if self.options.after and self.chance(3):  # some events occur only early in a run
+        if self.options.after and self.draw_one_in(3):  # some events occur only early in a run
             return self.start_us
         steps = -(-(self.stop_us - self.start_us) // self.granularity_us)
         return self.start_us + self.granularity_us * self.rng.randrange(steps)
 
-    def duration(self, span: Range) -> int:
+    def draw_duration(self, span: Range) -> int:
         """Draw a random duration in µs from a range.
 
         If both bounds are whole milliseconds, the result is a whole number of milliseconds too.
@@ -100,23 +100,23 @@ class FaultSampler:
         low, high = span
         return self.rng.randrange(low, high + 1, 1 if low % MS or high % MS else MS)
 
-    def window(self) -> tuple[int, int]:
+    def draw_time_window(self) -> tuple[int, int]:
         """Draw a fault's start and end times. Short and long faults are about equally likely."""
-        at_us = self.start_time()
+        at_us = self.draw_start_time()
         if self.options.for_us is not None:
-            return at_us, min(at_us + self.duration(self.options.for_us), self.end_us)
+            return at_us, min(at_us + self.draw_duration(self.options.for_us), self.end_us)
         half = int((self.end_us - self.start_us) * self.intensity) // 2
         longest = max(1, (half // self.granularity_us) >> self.rng.randrange(5))
         length = self.granularity_us * (1 + self.rng.randrange(longest))
         return at_us, min(at_us + length, self.end_us)
 
-    def timing(self) -> dict[str, Any]:
+    def draw_timing_fields(self) -> dict[str, Any]:
         """Draw a fault's start time ``at_us`` and end time ``until_us``.
 
         If ``endless`` is true, the end time may be None, meaning that the fault never ends.
         """
-        at_us, until_us = self.window()
-        ends = not self.endless or self.options.for_us is not None or not self.chance(8)
+        at_us, until_us = self.draw_time_window()
+        ends = not self.endless or self.options.for_us is not None or not self.draw_one_in(8)
         return {"at_us": at_us, "until_us": until_us if ends else None}
 
     def with_trigger(self, fault: Fault, *, down: bool) -> Fault:
@@ -127,8 +127,8 @@ class FaultSampler:
         delay_us, until_us = self.options.delay_us, fault.until_us
         after = replace(
             self.rng.choice(self.options.after),
-            skip=self.rng.randrange(len(self.nodes)) if self.chance(3) else 0,
-            delay_us=0 if delay_us is None else self.duration(delay_us),
+            skip=self.rng.randrange(len(self.nodes)) if self.draw_one_in(3) else 0,
+            delay_us=0 if delay_us is None else self.draw_duration(delay_us),
             within_us=self.stop_us - fault.at_us,
             for_us=None if until_us is None else until_us - fault.at_us,
             max_down=self.max_down if down and self.max_down < len(self.nodes) else None,
@@ -141,23 +141,25 @@ class FaultSampler:
     def target_pool(self) -> Targets:
         """The targets from which the current kind of fault must choose; empty if unrestricted."""
         pool = self.options.targets or ((TRIGGER,) if self.options.after else ())
-        expanded = (self.as_targets(self.nodes) if one == ALL else (one,) for one in pool)
+        expanded = (self.nodes_to_targets(self.nodes) if one == ALL else (one,) for one in pool)
         return tuple(dict.fromkeys(target for targets in expanded for target in targets))
 
-    def _from_pool(self, max_nodes: int) -> Targets:
+    def _draw_targets_from_pool(self, max_nodes: int) -> Targets:
         names = [target.name for target in self.target_pool if target.kind == "node"]
         max_nodes = min(max_nodes, len(names))
-        if max_nodes > 1 and self.chance(5):
-            return self.as_targets(self.rng.sample(names, 2 + self.rng.randrange(max_nodes - 1)))
+        if max_nodes > 1 and self.draw_one_in(5):
+            return self.nodes_to_targets(
+                self.rng.sample(names, 2 + self.rng.randrange(max_nodes - 1))
+            )
         return (self.rng.choice(self.target_pool),)
 
-    def targets(self, max_nodes: int, *, fixed: bool = False) -> Targets:
+    def draw_targets(self, max_nodes: int, *, fixed: bool = False) -> Targets:
         """Draw fault targets that select at most ``max_nodes`` nodes.
 
         If ``fixed`` is true, avoid targets that are resolved at run time (roles and ``random``).
         """
         if self.target_pool:
-            return self._from_pool(max_nodes)
+            return self._draw_targets_from_pool(max_nodes)
         options = [("node", 8), *([("nodes", 2)] if max_nodes > 1 else [])]
         options += [
             (kind, 1) for kind in self.domains if self._domains_within_limit(kind, max_nodes)
@@ -167,14 +169,14 @@ class FaultSampler:
         if not fixed:
             options.append(("random", 2))
             options += [("role", 4)] if self._roles_within_limit(max_nodes) else []
-        return self._targets_of_kind(weighted_choice(self.rng, options), max_nodes)
+        return self._draw_targets_of_kind(weighted_choice(self.rng, options), max_nodes)
 
-    def _targets_of_kind(self, kind: str, max_nodes: int) -> Targets:
+    def _draw_targets_of_kind(self, kind: str, max_nodes: int) -> Targets:
         rng = self.rng
         if kind == "node":
-            return self.as_targets([rng.choice(self.nodes)])
+            return self.nodes_to_targets([rng.choice(self.nodes)])
         if kind == "nodes":
-            return self.as_targets(rng.sample(self.nodes, 2 + rng.randrange(max_nodes - 1)))
+            return self.nodes_to_targets(rng.sample(self.nodes, 2 + rng.randrange(max_nodes - 1)))
         if kind == "random":
             return (Target("random", count=1 + rng.randrange(max_nodes)),)
         if kind == "all":
@@ -195,27 +197,27 @@ class FaultSampler:
             return self.roles
         return tuple(role for role in self.roles if role in self.sole_roles)
 
-    def as_targets(self, nodes: Iterable[str]) -> Targets:
+    def nodes_to_targets(self, nodes: Iterable[str]) -> Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
         chosen = tuple(nodes)
         return tuple(Target("node", node) for node in self.nodes if node in chosen)
 
-    def single_target(self) -> Targets:
+    def draw_single_target(self) -> Targets:
         """Draw a fault target that selects one node: by id, by role, or at random."""
         if self.target_pool:
-            return self._from_pool(1)
+            return self._draw_targets_from_pool(1)
         options = [("node", 4), ("random", 1), *([("role", 3)] if self.roles else [])]
         kind = weighted_choice(self.rng, options)
         if kind == "role":
             return (Target("role", self.rng.choice(self.roles)),)
-        return self._targets_of_kind(kind, 1)
+        return self._draw_targets_of_kind(kind, 1)
 
-    def any_targets(self) -> Targets:
+    def draw_unlimited_targets(self) -> Targets:
         """Draw fault targets that may select any number of nodes.
 
         Use this for faults that leave their target nodes running.
         """
-        return self.targets(len(self.nodes))
+        return self.draw_targets(len(self.nodes))
 
     def shuffled_nodes(self) -> list[str]:
         """Return the nodes in random order."""

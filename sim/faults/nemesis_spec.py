@@ -18,7 +18,13 @@ from splitbrain.sim.faults.nemesis_options import NO_OPTIONS, KindOptions, parse
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.targets import PlanScope
 from splitbrain.sim.units import format_duration, parse_duration, parse_probability
-from splitbrain.sim.validation import FieldError, FieldErrors, Fields, parse_whole, unknown_name
+from splitbrain.sim.validation import (
+    FieldError,
+    FieldErrors,
+    Fields,
+    parse_integer,
+    unknown_name_error,
+)
 
 Mode = Literal["safety", "liveness"]
 
@@ -90,28 +96,35 @@ class NemesisSpec:
             allowed = f"at least 0 nodes, and only with {PERMANENT_CRASH} in kinds"
             yield FieldError(self.max_permanent, allowed, path=("max_permanent",))
         if self.mode not in get_args(Mode):
-            yield unknown_name(self.mode, get_args(Mode), "a mode", ("mode",))
+            yield unknown_name_error(self.mode, get_args(Mode), "a mode", ("mode",))
 
     def _kind_errors(self) -> Iterable[FieldError]:
         if self.kinds == ():
             yield FieldError([], "at least one kind of fault", path=("kinds",))
-        for index, (name, options) in enumerate(self.entries if self.kinds else ()):
+        for index, (name, options) in enumerate(self.kinds_with_options if self.kinds else ()):
             path = ("kinds", index)
             if name not in KINDS and name not in FAULT_KEYWORDS:
-                yield unknown_name(
+                yield unknown_name_error(
                     name, dict.fromkeys((*FAULT_KEYWORDS, *KINDS)), "a kind of fault", path
                 )
-            elif self.mode == "liveness" and not any(map(_heals, kinds_named(name))):
-                why = "; ".join(dict.fromkeys(kind.harm for kind in kinds_named(name)))
+            elif self.mode == "liveness" and not any(
+                map(_is_healable_kind, find_kinds_by_name(name))
+            ):
+                why = "; ".join(dict.fromkeys(kind.harm for kind in find_kinds_by_name(name)))
                 allowed = "a fault kind without permanent effects, as liveness mode requires"
                 yield FieldError(name, allowed, path=path, hint=f"{name}: {why}")
             else:
                 yield from (
-                    e.under(index).under("kinds") for e in self._option_errors(name, options)
+                    e.with_path_prefix(index).with_path_prefix("kinds")
+                    for e in self._option_errors(name, options)
                 )
 
     def _option_errors(self, name: str, options: KindOptions) -> Iterable[FieldError]:
-        kinds = [kind for kind in kinds_named(name) if self.mode == "safety" or _heals(kind)]
+        kinds = [
+            kind
+            for kind in find_kinds_by_name(name)
+            if self.mode == "safety" or _is_healable_kind(kind)
+        ]
         for key, given in options.to_value().items():
             if not any(kind.accepts_option(key) for kind in kinds):
                 yield FieldError(given, f"no '{key}', which does not apply to {name}", path=(key,))
@@ -149,7 +162,7 @@ class NemesisSpec:
             yield FieldError(given, allowed, path=("heal_at",))
 
     @property
-    def entries(self) -> list[tuple[str, KindOptions]]:
+    def kinds_with_options(self) -> list[tuple[str, KindOptions]]:
         """The names of the fault kinds that the nemesis may generate, each with its options."""
         names = self.kinds or FAULT_KEYWORDS
         return list(zip(names, self.options or [NO_OPTIONS] * len(names), strict=True))
@@ -160,11 +173,11 @@ class NemesisSpec:
         return any(options.after for options in self.options)
 
     @property
-    def end_us(self) -> int:
+    def latest_fault_end_us(self) -> int:
         """The latest possible end time of a generated fault."""
         return self.stop_us if self.heal_at_us is None else self.heal_at_us
 
-    def down_limit(self, nodes: int) -> int | None:
+    def max_nodes_down(self, nodes: int) -> int | None:
         """Return how many nodes may be down at once in a cluster of size ``nodes``.
 
         Return None if there is no limit.
@@ -173,14 +186,14 @@ class NemesisSpec:
             return min(self.max_down, nodes)
         return (nodes - 1) // 2 if self.mode == "liveness" else None
 
-    def permanent_limit(self, nodes: int) -> int | None:
+    def max_permanent_crashes(self, nodes: int) -> int | None:
         """Return how many nodes may crash and never recover.
 
         Return None if the fault kind ``crash:permanent`` is not enabled.
         """
         if PERMANENT_CRASH not in (self.kinds or ()):
             return None
-        limit = self.down_limit(nodes)
+        limit = self.max_nodes_down(nodes)
         if self.max_permanent is None:
             return (nodes - 1) // 2 if limit is None else limit
         return min(self.max_permanent, nodes if limit is None else limit)
@@ -190,7 +203,7 @@ class NemesisSpec:
         heal_at = None if self.heal_at_us is None else format_duration(self.heal_at_us)
         kinds = [
             name if options == NO_OPTIONS else {"kind": name, **options.to_value()}
-            for name, options in self.entries
+            for name, options in self.kinds_with_options
         ]
         value: dict[str, object] = {
             "intensity": self.intensity,
@@ -208,7 +221,7 @@ class NemesisSpec:
         return {key: one for key, one in value.items() if one is not None}
 
 
-def nemesis_like(plan: Plan, nodes: int) -> NemesisSpec:
+def nemesis_from_plan(plan: Plan, nodes: int) -> NemesisSpec:
     """Derive a nemesis with the same fault count, fault types and time span as ``plan``.
 
     At most a minority of the ``nodes`` is down at once. Raises FieldError if the nemesis supports
@@ -229,7 +242,7 @@ def nemesis_like(plan: Plan, nodes: int) -> NemesisSpec:
     )
 
 
-def kinds_named(name: str, options: KindOptions = NO_OPTIONS) -> list[Kind]:
+def find_kinds_by_name(name: str, options: KindOptions = NO_OPTIONS) -> list[Kind]:
     """Return the fault kinds that match a name and support the given ``options``.
 
     The name is either specific, such as ``partition:ring``, or general, such as ``partition``.
@@ -238,11 +251,11 @@ def kinds_named(name: str, options: KindOptions = NO_OPTIONS) -> list[Kind]:
     return [
         replace(kind, options=options)
         for kind in KINDS.values()
-        if name in (kind.name, kind.family[0]) and all(map(kind.accepts_option, keys))
+        if name in (kind.name, kind.family_key[0]) and all(map(kind.accepts_option, keys))
     ]
 
 
-def _heals(kind: Kind) -> bool:
+def _is_healable_kind(kind: Kind) -> bool:
     return not kind.harm
 
 
@@ -267,40 +280,46 @@ def parse_nemesis(
         allowed = "a mapping such as {mode: liveness, budget: 8}"
         raise FieldError(value, allowed, hint="write {} for the default nemesis settings")
     fields = Fields(value, _KEYS, "nemesis")
-    heal_at_us = fields.read("heal_at", parse_duration, None)
+    heal_at_us = fields.read_optional("heal_at", parse_duration, None)
     safety: Mode = "safety"
-    mode = fields.read("mode", _parse_mode, safety)
-    kinds = fields.read("kinds", partial(parse_kinds, scope=scope or PlanScope((), ())), None)
+    mode = fields.read_optional("mode", _parse_mode, safety)
+    kinds = fields.read_optional(
+        "kinds", partial(parse_kinds, scope=scope or PlanScope((), ())), None
+    )
     options = tuple(options for _, options in kinds or ())
     given: dict[str, Any] = {
         "mode": mode,
         "heal_at_us": heal_at_us,
-        "intensity": fields.read("intensity", parse_probability, 0.5),
-        "budget": fields.read("budget", partial(parse_whole, minimum=1, maximum=BUDGET_MAX), 10),
+        "intensity": fields.read_optional("intensity", parse_probability, 0.5),
+        "budget": fields.read_optional(
+            "budget", partial(parse_integer, minimum=1, maximum=BUDGET_MAX), 10
+        ),
         "kinds": None if kinds is None else tuple(name for name, _ in kinds),
         "options": options if any(one != NO_OPTIONS for one in options) else (),
-        "max_permanent": fields.read("max_permanent", parse_whole, None),
-        "interval_us": fields.read("interval", parse_duration, None),
-        "start_us": fields.read("start", parse_duration, 0),
-        "max_down": fields.read("max_down", parse_whole, None),
-        "sole_roles": fields.read("sole_roles", _parse_names, None) or (),
-        "stop_us": _parse_stop(fields, mode, heal_at_us, duration_us),
+        "max_permanent": fields.read_optional("max_permanent", parse_integer, None),
+        "interval_us": fields.read_optional("interval", parse_duration, None),
+        "start_us": fields.read_optional("start", parse_duration, 0),
+        "max_down": fields.read_optional("max_down", parse_integer, None),
+        "sole_roles": fields.read_optional("sole_roles", _parse_names, None) or (),
+        "stop_us": _parse_stop_time(fields, mode, heal_at_us, duration_us),
     }
     return fields.build(lambda: NemesisSpec(**given))
 
 
-def _parse_stop(fields: Fields, mode: Mode, heal_at_us: int | None, duration_us: int | None) -> int:
+def _parse_stop_time(
+    fields: Fields, mode: Mode, heal_at_us: int | None, duration_us: int | None
+) -> int:
     default = heal_at_us
     if default is None and duration_us is not None:
         default = duration_us // 2 if mode == "liveness" else duration_us
     if default is None:
         return fields.require("stop", parse_duration, 'a time such as "30s"')
-    return fields.read("stop", parse_duration, default)
+    return fields.read_optional("stop", parse_duration, default)
 
 
 def _parse_mode(value: object) -> Mode:
     if value not in get_args(Mode):
-        raise unknown_name(value, get_args(Mode), "a mode")
+        raise unknown_name_error(value, get_args(Mode), "a mode")
     return cast(Mode, value)
 
 

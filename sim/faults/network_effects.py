@@ -11,7 +11,7 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import Rule
 from splitbrain.sim.cluster.twins import TwinRouting
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.in_flight import change_in_flight
+from splitbrain.sim.faults.in_flight import apply_fault_to_in_flight
 from splitbrain.sim.faults.network_faults import (
     HoldRule,
     LinkFaultRule,
@@ -32,7 +32,7 @@ class NetworkEffects:
         self.rng = cluster.streams["nemesis"]
         self.rules: dict[int, Sequence[Rule]] = {}  # by the index of their fault
 
-    def handlers(self) -> dict[type[f.Fault], StartHandler]:
+    def start_handlers_by_type(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
         return {
             f.Partition: self._start_partition,
@@ -49,19 +49,21 @@ class NetworkEffects:
         self.cluster.network.rules.append(rule)
         self.rules[usage.index] = [rule]
 
-        def stop(end: int) -> None:
+        def remove_rule(end: int) -> None:
             if rule in self.cluster.network.rules:
                 self.cluster.network.rules.remove(rule)
             if ending is not None:
                 ending()
 
-        return stop
+        return remove_rule
 
     def _start_partition(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
-        groups = [self._targets.endpoints(targets) for targets in fault.groups]
+        fault = usage.timed_fault
+        groups = [self._targets.resolve_endpoints(targets) for targets in fault.groups]
         usage.targets = tuple(n for group in groups for n in group)
-        cut = PartitionRule.of_shape(fault.shape, groups, self._targets.nodes, self.rng)
+        cut = PartitionRule.from_shape(
+            fault.shape, groups, self._targets.targetable_nodes, self.rng
+        )
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
         if self.cluster.recorder is not None:
@@ -70,27 +72,27 @@ class NetworkEffects:
         return self._install_rule(usage, cut)
 
     def _start_link_fault(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         pairs = self._affected_links(fault)
         rule = LinkFaultRule(fault, pairs, self.cluster.streams["faults"], f"fault ({usage.index})")
         return self._install_rule(usage, rule)
 
     def _start_message_fault(self, usage: Usage, cause: int) -> Undo | None:
-        fault = usage.timed
+        fault = usage.timed_fault
         pairs, reason = self._affected_links(fault), f"message ({usage.index})"
         if not fault.in_flight:
             return self._install_rule(
                 usage,
                 MessageFaultRule(fault, pairs, reason, partial(self._end_exhausted_fault, usage)),
             )
-        usage.touched = change_in_flight(self.cluster, fault, pairs, reason)
+        usage.touched = apply_fault_to_in_flight(self.cluster, fault, pairs, reason)
         return None
 
     def _start_hold(self, usage: Usage, cause: int) -> Undo:
-        rule = HoldRule(self._affected_links(usage.timed))
-        return self._install_rule(usage, rule, lambda: self._release_held(rule))
+        rule = HoldRule(self._affected_links(usage.timed_fault))
+        return self._install_rule(usage, rule, lambda: self._release_held_messages(rule))
 
-    def _release_held(self, rule: HoldRule) -> None:
+    def _release_held_messages(self, rule: HoldRule) -> None:
         for envelope in sorted(rule.held, key=lambda e: e.number):  # in the order of sending
             self.cluster.network.release_held(envelope)
         rule.held.clear()
@@ -99,29 +101,33 @@ class NetworkEffects:
         for rule in [r for r in self.cluster.network.rules if isinstance(r, HoldRule)]:
             usage.touched += len(rule.held)
             self.cluster.network.rules.remove(rule)
-            self._release_held(rule)
+            self._release_held_messages(rule)
 
     def _affected_links(self, fault: Any) -> frozenset[tuple[NodeId, NodeId]]:
-        src, dst = self._targets.endpoints(fault.src), self._targets.endpoints(fault.dst)
+        src, dst = (
+            self._targets.resolve_endpoints(fault.src),
+            self._targets.resolve_endpoints(fault.dst),
+        )
         pairs = {(a, b) for a in src for b in dst if a != b}
         both = getattr(fault, "both", False)
         return frozenset(pairs | {(b, a) for a, b in pairs} if both else pairs)
 
     def _start_twin(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit, reason = self._targets.resolve(fault.targets), f"twin ({usage.index})"
         usage.targets = tuple(hit)
         second, both = (
-            frozenset(self._targets.endpoints(x)) for x in (fault.talks_to, fault.both_talk_to)
+            frozenset(self._targets.resolve_endpoints(x))
+            for x in (fault.talks_to, fault.both_talk_to)
         )
         begun = [TwinRouting(node, second, both, reason) for node in hit]
         for sides in begun:
-            self.cluster.twins.begin(sides, cause)
+            self.cluster.twins.begin_twin_fault(sides, cause)
         self.rules[usage.index] = begun
 
         def stop(end: int) -> None:
             for sides in begun:
-                self.cluster.twins.end(sides, end)
+                self.cluster.twins.end_twin_fault(sides, end)
 
         return stop
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from random import Random
 
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.cluster.corruption import corrupted
+from splitbrain.sim.cluster.corruption import corrupt_random_field
 from splitbrain.sim.cluster.network_rules import (
     PASS,
     Deliver,
@@ -49,7 +49,7 @@ class PartitionRule(Rule):
         return [(srcs, list(lost)) for lost, srcs in missing.items()]
 
     @classmethod
-    def of_shape(
+    def from_shape(
         cls, shape: str, groups: Groups, nodes: Sequence[NodeId], rng: Random
     ) -> PartitionRule:
         """Build the rule for a partition shape, drawing any random groups from ``rng``."""
@@ -65,7 +65,7 @@ class PartitionRule(Rule):
         if shape == "bridge":
             bridge = list(groups[0]) if groups else [rng.choice(list(nodes))]
             nodes = [node for node in nodes if node not in bridge]
-        return cls(_separation_test(_partition_groups(shape, groups, nodes, rng), nodes))
+        return cls(_make_separation_predicate(_partition_groups(shape, groups, nodes, rng), nodes))
 
 
 def _partition_groups(shape: str, groups: Groups, nodes: Sequence[NodeId], rng: Random) -> Groups:
@@ -82,7 +82,9 @@ def _partition_groups(shape: str, groups: Groups, nodes: Sequence[NodeId], rng: 
     return [kept + rng.sample(others, max(0, min(len(others), size - len(kept))))]
 
 
-def _separation_test(groups: Groups, nodes: Sequence[NodeId]) -> Callable[[NodeId, NodeId], bool]:
+def _make_separation_predicate(
+    groups: Groups, nodes: Sequence[NodeId]
+) -> Callable[[NodeId, NodeId], bool]:
     """Return a predicate that is true for nodes on different sides of the partition."""
     side = dict.fromkeys(nodes, -1)
     for number, group in enumerate(groups):
@@ -113,7 +115,7 @@ class LinkFaultRule(Rule):
         if fault.corrupt and random() < fault.corrupt:
             if fault.corrupt_mode == "drop":
                 return Drop(f"corrupt ({self.reason})")
-            damaged = corrupted(envelope.message, self.rng)
+            damaged = corrupt_random_field(envelope.message, self.rng)
             changed = None if damaged is envelope.message else damaged
         after = fault.delay_us
         if fault.jitter_us:

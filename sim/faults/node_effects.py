@@ -29,7 +29,7 @@ class NodeEffects:
         self._paused: dict[NodeId, list[Usage]] = {}
         self._stuck: dict[NodeId, None] = {}  # nodes kept down only by a corrupt disk
 
-    def handlers(self) -> dict[type[f.Fault], StartHandler]:
+    def start_handlers_by_type(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
         return {
             f.Crash: self._start_crash,
@@ -38,7 +38,7 @@ class NodeEffects:
             f.Restart: self._restart,
             f.Pause: self._pause,
             f.Resume: self._resume,
-            f.Fire: self._fire_timer,
+            f.Fire: self._fire_timer_early,
             f.Slow: self._start_slowdown,
             f.ClockOffset: self._start_clock_fault,
             f.ClockDrift: self._start_clock_fault,
@@ -51,7 +51,7 @@ class NodeEffects:
     # When crashes or pauses overlap, the node comes back once the last of them ends.
     # A recover or resume fault ends them all.
 
-    def _keep_down(self, node: NodeId, usage: Usage, cause: int) -> int:
+    def _crash_and_keep_down(self, node: NodeId, usage: Usage, cause: int) -> int:
         """Crash the node, and record that this fault keeps it down.
 
         Return the number of nodes newly crashed: 1, or 0 if the node was already down.
@@ -83,15 +83,17 @@ class NodeEffects:
         return not holders and node in self.cluster.nodes
 
     def _start_crash(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
         if fault.escape is None:
-            _count_affected(usage, hit, sum(self._keep_down(n, usage, cause) for n in hit))
+            _record_affected_nodes(
+                usage, hit, sum(self._crash_and_keep_down(n, usage, cause) for n in hit)
+            )
         else:
-            _count_affected(usage, hit, 0)
+            _record_affected_nodes(usage, hit, 0)
             for node in hit:
                 self._down.setdefault(node, []).append(usage)
-                self.cluster.instrument(node).escapes.append((fault.escape, usage))
+                self.cluster.instrument_node(node).escapes.append((fault.escape, usage))
 
         def recover(end: int) -> None:
             for node in hit:
@@ -103,20 +105,20 @@ class NodeEffects:
         return recover
 
     def _recover(self, usage: Usage, cause: int) -> None:
-        hit = self._targets.resolve(usage.timed.targets)
+        hit = self._targets.resolve(usage.timed_fault.targets)
         for node in hit:
             self._down.pop(node, None)
-        _count_affected(usage, [n for n in hit if self._try_recover(n, cause)])
+        _record_affected_nodes(usage, [n for n in hit if self._try_recover(n, cause)])
 
     def _start_crash_loop(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
         usage.targets = tuple(hit)
         live = [True]
 
         def crash(cause: int) -> None:
             if live[0]:
-                usage.touched += sum(self._keep_down(n, usage, cause) for n in hit)
+                usage.touched += sum(self._crash_and_keep_down(n, usage, cause) for n in hit)
                 self.cluster.engine.call_later(fault.down_us, recover, cause)
 
         def recover(cause: int) -> None:
@@ -134,32 +136,34 @@ class NodeEffects:
         return stop
 
     def _restart(self, usage: Usage, cause: int) -> Undo | None:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
-        _count_affected(usage, hit)
+        _record_affected_nodes(usage, hit)
         assert self._restarted is not None
         for node in hit:
-            self._keep_down(node, usage, cause)
+            self._crash_and_keep_down(node, usage, cause)
             self.cluster.nodes[node].replace_process(self._restarted(node, fault.parameters))
 
-        def start(end: int) -> None:
+        def boot_nodes(end: int) -> None:
             for node in hit:
                 self._end_crash(node, usage, end)
 
         if fault.until_us is not None:
-            return start
-        start(cause)
+            return boot_nodes
+        boot_nodes(cause)
         return None
 
     def _pause(self, usage: Usage, cause: int) -> Undo:
-        hit = [n for n in self._targets.resolve(usage.timed.targets) if self.cluster.nodes[n].up]
+        hit = [
+            n for n in self._targets.resolve(usage.timed_fault.targets) if self.cluster.nodes[n].up
+        ]
         for node in hit:
             if self.cluster.nodes[node].paused:
                 self._paused.setdefault(node, []).append(usage)
             else:  # any earlier pause was ended by a crash
                 self._paused[node] = [usage]
                 self.cluster.pause(node, cause=cause)
-        _count_affected(usage, hit)
+        _record_affected_nodes(usage, hit)
 
         def resume(end: int) -> None:
             for node in hit:
@@ -169,43 +173,43 @@ class NodeEffects:
         return resume
 
     def _resume(self, usage: Usage, cause: int) -> None:
-        hit = self._targets.resolve(usage.timed.targets)
+        hit = self._targets.resolve(usage.timed_fault.targets)
         for node in hit:
             self._paused.pop(node, None)
-        _count_affected(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
+        _record_affected_nodes(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
 
-    def _fire_timer(self, usage: Usage, cause: int) -> None:
-        fault = usage.timed
+    def _fire_timer_early(self, usage: Usage, cause: int) -> None:
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
-        _count_affected(
+        _record_affected_nodes(
             usage,
             [n for n in hit if self.cluster.nodes[n].fire_timer_early(fault.type, fault.skip)],
         )
 
     def _start_slowdown(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
         slowed = [self.cluster.nodes[node] for node in hit]
         for node in slowed:
             node.slow_down(fault.factor)
         before_boot = self.cluster.now == 0
-        _count_affected(usage, hit, sum(node.up or before_boot for node in slowed))
+        _record_affected_nodes(usage, hit, sum(node.up or before_boot for node in slowed))
 
         def stop(end: int) -> None:
             for node in slowed:
-                node.speed_up(fault.factor)
+                node.end_slowdown(fault.factor)
 
         return stop
 
     # -- clocks ---------------------------------------------------------------------------
 
     def _start_clock_fault(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
         drift = isinstance(fault, f.ClockDrift)
         amount = fault.ppm if drift else fault.by_us
         self._change_clocks(hit, amount, drift, cause)
-        _count_affected(usage, hit, 0 if amount == 0 else None)
+        _record_affected_nodes(usage, hit, 0 if amount == 0 else None)
 
         def stop(end: int) -> None:
             if not isinstance(fault, f.ClockStep):
@@ -217,13 +221,13 @@ class NodeEffects:
         now = self.cluster.now
         for node in (n for n in nodes if n in self.cluster.nodes):
             clock = self.cluster.nodes[node].ensure_clock()
-            (clock.drift if drift else clock.step)(now, amount)
+            (clock.add_drift if drift else clock.jump_by)(now, amount)
             self.cluster.trace_event(node, "clock", cause, **{"ppm" if drift else "by": amount})
 
     # -- disks ----------------------------------------------------------------------------
 
     def _start_disk_fault(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed
+        fault = usage.timed_fault
         hit = self._targets.resolve(fault.targets)
         usage.targets = tuple(hit)
         for node in hit:
@@ -235,7 +239,7 @@ class NodeEffects:
             for node in (n for n in hit if n in self.cluster.nodes):
                 self.cluster.trace_event(node, "disk", end, why=f"{fault.kind} ends")
                 self._toggle_disk_fault(self.cluster.nodes[node].ensure_disk(), usage, on=False)
-                self.cluster.instrument(node).speed_up_disk()
+                self.cluster.instrument_node(node).shorten_current_fsync()
                 if node in self._stuck and not self._down.get(node):
                     del self._stuck[node]
                     self._try_recover(node, end)
@@ -243,12 +247,12 @@ class NodeEffects:
         return stop
 
     def _toggle_disk_fault(self, disk: Disk, usage: Usage, *, on: bool) -> None:
-        fault = usage.timed
+        fault = usage.timed_fault
         by = 1 if on else -1
         if fault.kind == "lose-unsynced":
             disk.lying += by
             if not disk.lying:
-                disk.persist_unsynced()
+                disk.persist_falsely_synced()
         elif fault.kind == "torn":
             disk.torn += by
         elif fault.kind == "full":
@@ -261,13 +265,13 @@ class NodeEffects:
         elif on:
             usage.touched += disk.corrupt_field(self.rng, usage.index if fault.detected else None)
         elif fault.kind == "corrupt":
-            disk.repair(usage.index)
+            disk.clear_corruption(usage.index)
         if on and fault.kind in _DISK_STATES:
             disk.usages.append((fault.kind, usage))
         elif not on:
             disk.usages = [pair for pair in disk.usages if pair[1] is not usage]
 
 
-def _count_affected(usage: Usage, nodes: Sequence[NodeId], count: int | None = None) -> None:
+def _record_affected_nodes(usage: Usage, nodes: Sequence[NodeId], count: int | None = None) -> None:
     usage.touched += len(nodes) if count is None else count
     usage.targets = tuple(nodes)

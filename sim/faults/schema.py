@@ -27,15 +27,15 @@ def plan_schema() -> Schema:
         "description": "An entry of a fault plan: the fault type, its targets and its time window.",
         "type": "object",
         "oneOf": [_fault_schema(word, form) for word, form in FAULT_SYNTAX.items()],
-        "$defs": _definitions(),
+        "$defs": _shared_schema_definitions(),
     }
 
 
 def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     ends = ("until", "for") if form.lasting else ()
-    properties: Schema = {"at": _ref("duration"), "after": _ref("trigger")}
-    properties |= {"until": _ref("positive_duration")} if ends else {}
-    properties |= {"for": _ref("positive_duration")} if ends else {}
+    properties: Schema = {"at": _schema_ref("duration"), "after": _schema_ref("trigger")}
+    properties |= {"until": _schema_ref("positive_duration")} if ends else {}
+    properties |= {"for": _schema_ref("positive_duration")} if ends else {}
     properties[word] = form.subject.schema
     properties |= {option.key: option.schema for option in form.options}
     needed = [option.key for option in form.options if option.needed]
@@ -57,7 +57,7 @@ def _docstring_summary(form: FaultSyntax) -> str:
     return " ".join(paragraph.replace("``", "").split())
 
 
-def _ref(name: str) -> Schema:
+def _schema_ref(name: str) -> Schema:
     return {"$ref": f"#/$defs/{name}"}
 
 
@@ -74,7 +74,7 @@ def _single_key_schema(key: str, value: Schema) -> Schema:
     }
 
 
-def _definitions() -> Schema:
+def _shared_schema_definitions() -> Schema:
     zero_text = _string_schema(r"[+-]?0(\.0+)?")
     duration = {"anyOf": [_string_schema(rf"\+?{PATTERN}"), zero_text, _ZERO]}
     positive = _string_schema(rf"\+?(?=[^1-9]*[1-9]){PATTERN}")
@@ -86,9 +86,12 @@ def _definitions() -> Schema:
         "signed_duration": signed,
         "probability": {"anyOf": [{"type": "number", "minimum": 0, "maximum": 1}, share]},
         "trigger": _trigger_schema(
-            skip=_COUNT, delay=_ref("duration"), within=_ref("positive_duration"), max_down=_COUNT
+            skip=_COUNT,
+            delay=_schema_ref("duration"),
+            within=_schema_ref("positive_duration"),
+            max_down=_COUNT,
         ),
-        **_target_definitions(),
+        **_target_schema_definitions(),
     }
 
 
@@ -97,7 +100,7 @@ def _trigger_schema(**timing: Schema) -> Schema:
     return {
         "description": "The protocol event that starts the fault.",
         "type": "object",
-        "properties": {**dict.fromkeys(EVENTS, name), "node": _ref("targets"), **timing},
+        "properties": {**dict.fromkeys(EVENTS, name), "node": _schema_ref("targets"), **timing},
         "oneOf": [{"required": [event]} for event in EVENTS],
         "additionalProperties": False,
     }
@@ -108,12 +111,14 @@ def nemesis_kind_schema() -> Schema:
 
     It refers to definitions (``$defs``) in the schema that `plan_schema` returns.
     """
-    span = {"anyOf": [_ref("duration"), _string_schema(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]}
+    span = {
+        "anyOf": [_schema_ref("duration"), _string_schema(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]
+    }
     return {
         "type": ["string", "object"],
         "properties": {
             "kind": {"type": "string"},
-            "targets": _ref("targets"),
+            "targets": _schema_ref("targets"),
             "after": {
                 "anyOf": [
                     _trigger_schema(),
@@ -129,22 +134,22 @@ def nemesis_kind_schema() -> Schema:
     }
 
 
-def _target_definitions() -> Schema:
+def _target_schema_definitions() -> Schema:
     name: Schema = {"type": "string", "minLength": 1}
     named = [_single_key_schema(kind, name) for kind in ("role", "rack", "zone", "region")]
     random = _single_key_schema("random", {"type": "integer", "minimum": 1})
-    group = {"type": "array", "items": _ref("target"), "minItems": 1, "uniqueItems": True}
+    group = {"type": "array", "items": _schema_ref("target"), "minItems": 1, "uniqueItems": True}
     ends = {
         "type": "object",
-        "properties": {"from": _ref("targets"), "to": _ref("targets")},
+        "properties": {"from": _schema_ref("targets"), "to": _schema_ref("targets")},
         "required": ["from", "to"],
         "additionalProperties": False,
     }
-    shapes = [_single_key_schema(shape, _ref("targets")) for shape in KEYED_SHAPES]
+    shapes = [_single_key_schema(shape, _schema_ref("targets")) for shape in KEYED_SHAPES]
     groups = {"type": "array", "items": group, "minItems": 1}
     return {
         "target": {"anyOf": [name, *named, random]},
-        "targets": {"anyOf": [_ref("target"), group]},
-        "ends": {"anyOf": [_ref("targets"), ends]},
+        "targets": {"anyOf": [_schema_ref("target"), group]},
+        "ends": {"anyOf": [_schema_ref("targets"), ends]},
         "partition": {"anyOf": [groups, ends, *shapes, {"enum": list(BARE_SHAPES)}]},
     }

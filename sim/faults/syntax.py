@@ -16,12 +16,12 @@ from splitbrain.sim.faults.faults import FAULTS, Disk, DiskKind, Fault, Link, On
 from splitbrain.sim.faults.targets import (
     Parts,
     PlanScope,
-    parse_ends,
+    parse_link_endpoints,
     parse_partition,
     parse_targets,
-    write_ends,
-    write_partition,
-    write_targets,
+    serialize_link_endpoints,
+    serialize_partition,
+    serialize_targets,
 )
 from splitbrain.sim.units import (
     format_duration,
@@ -34,9 +34,9 @@ from splitbrain.sim.validation import (
     Fields,
     freeze_data,
     parse_flag,
-    parse_whole,
+    parse_integer,
     thaw_data,
-    unknown_name,
+    unknown_name_error,
 )
 
 Schema = dict[str, Any]
@@ -90,7 +90,7 @@ class FaultSyntax:
     rules: Schema | None = None
 
 
-def default_of(fault: type[Fault], field: str) -> object:
+def field_default(fault: type[Fault], field: str) -> object:
     """Return the default value of a fault's field, or ``dataclasses.MISSING``."""
     return next(one.default for one in fields(fault) if one.name == field)
 
@@ -98,7 +98,7 @@ def default_of(fault: type[Fault], field: str) -> object:
 # -- kinds of option ------------------------------------------------------------------------------
 
 
-def _ref(name: str) -> Schema:
+def _schema_ref(name: str) -> Schema:
     return {"$ref": f"#/$defs/{name}"}
 
 
@@ -109,28 +109,34 @@ def _duration_option(key: str, field: str, *, least: int = 0, **more: Any) -> Op
     parse = parse_positive_duration if least else parse_duration
     name = "positive_duration" if least else "duration"
     allowed = 'a duration such as "1s"'
-    return Option(key, field, parse, format_duration, _ref(name), allowed, **more)
+    return Option(key, field, parse, format_duration, _schema_ref(name), allowed, **more)
 
 
 def _signed_duration_option(key: str, field: str) -> Option:
     allowed = 'a duration such as "100ms" or "-100ms"'
-    schema = _ref("signed_duration")
+    schema = _schema_ref("signed_duration")
     return Option(key, field, _parse_signed, format_duration, schema, allowed, needed=True)
 
 
 def _integer_option(key: str, least: int, allowed: str, *, needed: bool = False) -> Option:
     schema = {"type": "integer", "minimum": least}
-    return Option(key, key, partial(parse_whole, minimum=least), int, schema, allowed, needed)
+    return Option(key, key, partial(parse_integer, minimum=least), int, schema, allowed, needed)
 
 
 def _probability_option(key: str, **more: Any) -> Option:
     allowed = 'a probability such as "10%"'
     return Option(
-        key, key, parse_probability, write_probability, _ref("probability"), allowed, **more
+        key,
+        key,
+        parse_probability,
+        serialize_probability,
+        _schema_ref("probability"),
+        allowed,
+        **more,
     )
 
 
-def write_probability(share: float) -> object:
+def serialize_probability(share: float) -> object:
     """Format a probability as a percentage if that is exact; otherwise return the number."""
     text = f"{share * 100:.10f}".rstrip("0").rstrip(".") + "%"
     try:
@@ -146,14 +152,14 @@ def _flag_option(key: str) -> Option:
 def _choice_option(key: str, field: str, names: tuple[str, ...], *, needed: bool = False) -> Option:
     def parse(value: object) -> object:
         if value not in names:
-            raise unknown_name(value, names, f"{key}")
+            raise unknown_name_error(value, names, f"{key}")
         return value
 
     allowed = f"one of {', '.join(names)}"
     return Option(key, field, parse, str, {"enum": list(names)}, allowed, needed)
 
 
-def _text_option(key: str, allowed: str) -> Option:
+def _identifier_option(key: str, allowed: str) -> Option:
     def parse(value: object) -> str:
         if not isinstance(value, str) or not value.isidentifier():
             raise FieldError(value, allowed)
@@ -180,7 +186,7 @@ _REQUIRES = {
 }
 
 
-def _check_link(fields: Fields) -> None:
+def _check_link_options(fields: Fields) -> None:
     given = fields.value
     if not any(effect in given for effect in EFFECTS):
         allowed = f"a link fault with at least one of {', '.join(EFFECTS)}"
@@ -192,7 +198,7 @@ def _check_link(fields: Fields) -> None:
             fields.errors.append(error)
 
 
-def _check_disk(fields: Fields) -> None:
+def _check_disk_options(fields: Fields) -> None:
     given, kind = fields.value, fields.value.get("fault")
     if kind == "slow" and "delay" not in given:
         allowed = 'a duration such as "20ms", added to each fsync'
@@ -211,7 +217,7 @@ IMMEDIATE_ACTIONS = ("drop", "deliver")
 """Actions of a message fault that take no ``by`` delay."""
 
 
-def _check_message(fields: Fields) -> None:
+def _check_message_options(fields: Fields) -> None:
     given, does = fields.value, fields.value.get("does")
     if does in ("delay", "duplicate") and "by" not in given:
         allowed = 'a duration such as "20ms"'
@@ -231,7 +237,7 @@ def _check_message(fields: Fields) -> None:
 _SIDES = ("talks_to", "both_talk_to")
 
 
-def _check_twin(fields: Fields) -> None:
+def _check_twin_options(fields: Fields) -> None:
     given = fields.value
     if not any(side in given for side in _SIDES):
         twins = str(given.get("twin"))
@@ -251,18 +257,18 @@ def _check_twin(fields: Fields) -> None:
 
 def _has_no_effect(fault: Link) -> bool:
     return not any((fault.loss, fault.delay_us, fault.jitter_us, fault.duplicate)) and not any(
-        (_corrupts(fault), _reorders(fault))
+        (_has_corruption_options(fault), _has_reorder_options(fault))
     )
 
 
-def _corrupts(fault: Link) -> bool:
+def _has_corruption_options(fault: Link) -> bool:
     return bool(fault.corrupt) or fault.corrupt_mode != "drop"
 
 
-def _reorders(fault: Link) -> bool:
+def _has_reorder_options(fault: Link) -> bool:
     if fault.reorder or fault.duplicate:
         return bool(fault.reorder)
-    return fault.reorder_us != default_of(Link, "reorder_us")
+    return fault.reorder_us != field_default(Link, "reorder_us")
 
 
 def _has_delay(fault: OneMessage) -> bool:
@@ -273,7 +279,7 @@ def _is_slow_disk(fault: Disk) -> bool:
     return fault.kind == "slow"
 
 
-def _allow_only_for(key: str, value: str) -> Schema:
+def _restrict_key_to_fault_kind(key: str, value: str) -> Schema:
     """Build a JSON Schema rule that allows ``key`` only if the key "fault" is set to ``value``."""
     return {"if": {"required": [key]}, "then": {"properties": {"fault": {"const": value}}}}
 
@@ -289,8 +295,8 @@ _ENDLESS: Schema = {"properties": {"until": False, "for": False}}
 _DISK_RULES: Schema = {
     "allOf": [
         {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},
-        _allow_only_for("delay", "slow"),
-        _allow_only_for("detected", "corrupt"),
+        _restrict_key_to_fault_kind("delay", "slow"),
+        _restrict_key_to_fault_kind("detected", "corrupt"),
         {"if": {"properties": {"fault": {"const": "wipe"}}}, "then": _ENDLESS},
         {
             "if": {"properties": {"detected": {"const": False}}, "required": ["detected"]},
@@ -320,7 +326,7 @@ _TWIN_RULES: Schema = {"anyOf": [{"required": [side]} for side in _SIDES]}
 # -- the table ------------------------------------------------------------------------------------
 
 
-def _parse_all(value: object, setting: PlanScope) -> Parts:
+def _parse_release_target(value: object, setting: PlanScope) -> Parts:
     if value != "all":
         raise FieldError(
             value,
@@ -331,7 +337,7 @@ def _parse_all(value: object, setting: PlanScope) -> Parts:
     return {}
 
 
-def _parse_named(value: object, setting: PlanScope) -> Parts:
+def _parse_named_nodes(value: object, setting: PlanScope) -> Parts:
     targets = parse_targets(value, setting)
     if not all(target.kind == "node" for target in targets):
         hint = "Byzantine nodes must be known before the run so that checks can exclude them"
@@ -344,22 +350,22 @@ def _peers_option(key: str) -> Option:
         return parse_targets(value, replace(setting.including_clients(), triggered=False))
 
     allowed = "nodes such as [n3, n4]"
-    return Option(key, key, parse, write_targets, _ref("targets"), allowed, names=True)
+    return Option(key, key, parse, serialize_targets, _schema_ref("targets"), allowed, names=True)
 
 
 _NAME: Schema = {"type": "string", "minLength": 1, "not": {"const": "all"}}
 _NAMES: Schema = {"type": "array", "items": _NAME, "minItems": 1, "uniqueItems": True}
 NAMED = Subject(
-    _parse_named, lambda fault: write_targets(fault.targets), {"anyOf": [_NAME, _NAMES]}
+    _parse_named_nodes, lambda fault: serialize_targets(fault.targets), {"anyOf": [_NAME, _NAMES]}
 )
 TARGETS = Subject(
     lambda value, setting: {"targets": parse_targets(value, setting)},
-    lambda fault: write_targets(fault.targets),
-    _ref("targets"),
+    lambda fault: serialize_targets(fault.targets),
+    _schema_ref("targets"),
 )
-PARTITION = Subject(parse_partition, write_partition, _ref("partition"))
-ENDS = Subject(parse_ends, write_ends, _ref("ends"))
-EVERYTHING = Subject(_parse_all, lambda fault: "all", {"const": "all"})
+PARTITION = Subject(parse_partition, serialize_partition, _schema_ref("partition"))
+ENDS = Subject(parse_link_endpoints, serialize_link_endpoints, _schema_ref("ends"))
+EVERYTHING = Subject(_parse_release_target, lambda fault: "all", {"const": "all"})
 
 _LINK_OPTIONS = (
     _probability_option("loss", shown=_has_no_effect),
@@ -367,9 +373,9 @@ _LINK_OPTIONS = (
     _duration_option("jitter", "jitter_us"),
     _probability_option("duplicate", shown=lambda fault: bool(fault.duplicate_us)),
     _duration_option("duplicate_by", "duplicate_us", least=1),
-    _probability_option("corrupt", shown=_corrupts),
+    _probability_option("corrupt", shown=_has_corruption_options),
     _choice_option("corrupt_mode", "corrupt_mode", ("drop", "deliver")),
-    _probability_option("reorder", shown=_reorders),
+    _probability_option("reorder", shown=_has_reorder_options),
     _duration_option("reorder_by", "reorder_us"),
     _flag_option("both"),
 )
@@ -401,50 +407,60 @@ _PPM = _integer_option(
 
 _MESSAGE_OPTIONS = (
     _choice_option("does", "does", ("drop", "delay", "duplicate", "deliver"), needed=True),
-    _text_option("type", "a message class name such as RequestVote"),
+    _identifier_option("type", "a message class name such as RequestVote"),
     _duration_option("by", "by_us", shown=_has_delay),
     _integer_option("skip", 0, "a whole number of messages, at least 0"),
     _integer_option("times", 1, "a whole number of messages, at least 1"),
     _flag_option("in_flight"),
 )
 _FIRE_OPTIONS = (
-    _text_option("type", "a timer class name such as ElectionTimeout"),
+    _identifier_option("type", "a timer class name such as ElectionTimeout"),
     _integer_option("skip", 0, "a whole number of timers, at least 0"),
 )
 
 
-def _fault_syntax(
+def _make_fault_syntax(
     word: str, *options: Option, subject: Subject = TARGETS, **more: Any
 ) -> FaultSyntax:
     return FaultSyntax(FAULTS[word], subject, options, **more)
 
 
 FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
-    "crash": _fault_syntax("crash", _ESCAPE),
-    "recover": _fault_syntax("recover", lasting=False),
-    "crash_loop": _fault_syntax("crash_loop", *_UP_DOWN),
-    "restart": _fault_syntax("restart", _PARAMETERS),
-    "pause": _fault_syntax("pause"),
-    "resume": _fault_syntax("resume", lasting=False),
-    "fire": _fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
-    "slow": _fault_syntax("slow", _FACTOR),
-    "clock_offset": _fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),
-    "clock_drift": _fault_syntax("clock_drift", _PPM),
-    "clock_step": _fault_syntax(
+    "crash": _make_fault_syntax("crash", _ESCAPE),
+    "recover": _make_fault_syntax("recover", lasting=False),
+    "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
+    "restart": _make_fault_syntax("restart", _PARAMETERS),
+    "pause": _make_fault_syntax("pause"),
+    "resume": _make_fault_syntax("resume", lasting=False),
+    "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
+    "slow": _make_fault_syntax("slow", _FACTOR),
+    "clock_offset": _make_fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),
+    "clock_drift": _make_fault_syntax("clock_drift", _PPM),
+    "clock_step": _make_fault_syntax(
         "clock_step", _signed_duration_option("by", "by_us"), lasting=False
     ),
-    "partition": _fault_syntax("partition", _flag_option("keep_in_flight"), subject=PARTITION),
-    "link": _fault_syntax(
-        "link", *_LINK_OPTIONS, subject=ENDS, check=_check_link, rules=_LINK_RULES
+    "partition": _make_fault_syntax("partition", _flag_option("keep_in_flight"), subject=PARTITION),
+    "link": _make_fault_syntax(
+        "link", *_LINK_OPTIONS, subject=ENDS, check=_check_link_options, rules=_LINK_RULES
     ),
-    "hold": _fault_syntax("hold", _flag_option("both"), subject=ENDS),
-    "release": _fault_syntax("release", subject=EVERYTHING, lasting=False),
-    "message": _fault_syntax(
-        "message", *_MESSAGE_OPTIONS, subject=ENDS, check=_check_message, rules=_MESSAGE_RULES
+    "hold": _make_fault_syntax("hold", _flag_option("both"), subject=ENDS),
+    "release": _make_fault_syntax("release", subject=EVERYTHING, lasting=False),
+    "message": _make_fault_syntax(
+        "message",
+        *_MESSAGE_OPTIONS,
+        subject=ENDS,
+        check=_check_message_options,
+        rules=_MESSAGE_RULES,
     ),
-    "disk": _fault_syntax("disk", *_DISK_OPTIONS, check=_check_disk, rules=_DISK_RULES),
-    "twin": _fault_syntax(
-        "twin", *map(_peers_option, _SIDES), subject=NAMED, check=_check_twin, rules=_TWIN_RULES
+    "disk": _make_fault_syntax(
+        "disk", *_DISK_OPTIONS, check=_check_disk_options, rules=_DISK_RULES
+    ),
+    "twin": _make_fault_syntax(
+        "twin",
+        *map(_peers_option, _SIDES),
+        subject=NAMED,
+        check=_check_twin_options,
+        rules=_TWIN_RULES,
     ),
 }
 """The syntax of each fault keyword in :data:`splitbrain.sim.faults.faults.FAULTS`."""

@@ -18,7 +18,7 @@ class TargetResolver:
         self.rng = cluster.streams["nemesis"]
 
     @property
-    def nodes(self) -> list[NodeId]:
+    def targetable_nodes(self) -> list[NodeId]:
         """The nodes that faults may target; clients are excluded."""
         present = list(self.cluster.nodes)
         return present if self._subjects is None else [n for n in self._subjects if n in present]
@@ -33,7 +33,7 @@ class TargetResolver:
             wanted.update(dict.fromkeys(self._resolve_target(target)))
         return [node for node in self.cluster.nodes if node in wanted]
 
-    def endpoints(self, targets: f.Targets) -> list[NodeId]:
+    def resolve_endpoints(self, targets: f.Targets) -> list[NodeId]:
         """Resolve fault targets to the ids of message senders or receivers.
 
         A client named by its id is included even if it has not joined the cluster yet.
@@ -42,7 +42,7 @@ class TargetResolver:
         return [*self.resolve(targets), *(n for n in named if n not in self.cluster.nodes)]
 
     def _resolve_target(self, target: f.Target) -> list[NodeId]:
-        nodes = self.nodes
+        nodes = self.targetable_nodes
         if target.kind == "node":
             return [target.name] if target.name in self.cluster.nodes else []
         if target.kind == "all":
@@ -50,9 +50,13 @@ class TargetResolver:
         if target.kind == "random":
             return self.rng.sample(nodes, min(target.count, len(nodes)))
         if target.kind == "role":
-            return [n for n in nodes if self.cluster.nodes[n].up and self._role(n) == target.name]
-        members = set(self.cluster.topology.members(target.kind, target.name))
+            return [
+                n
+                for n in nodes
+                if self.cluster.nodes[n].up and self._current_role(n) == target.name
+            ]
+        members = set(self.cluster.topology.nodes_in_domain(target.kind, target.name))
         return [n for n in nodes if n in members]
 
-    def _role(self, node: NodeId) -> str | None:
+    def _current_role(self, node: NodeId) -> str | None:
         return role_of(self.cluster.nodes[node].process)

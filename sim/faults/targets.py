@@ -19,8 +19,8 @@ from splitbrain.sim.validation import (
     Fields,
     did_you_mean,
     parse_each,
-    parse_whole,
-    unknown_name,
+    parse_integer,
+    unknown_name_error,
 )
 
 ALL = Target("all")
@@ -57,18 +57,18 @@ class PlanScope:
         """
         return replace(self, nodes=(*self.nodes, *self.clients), clients=())
 
-    def domain_names(self, kind: str) -> tuple[str, ...]:
+    def failure_domain_names(self, kind: str) -> tuple[str, ...]:
         """Return the names of all racks, zones or regions, depending on ``kind``."""
         return {"rack": self.racks, "zone": self.zones, "region": self.regions}[kind]
 
-    def has_domain(self, kind: str, name: str) -> bool:
+    def has_failure_domain(self, kind: str, name: str) -> bool:
         """Return whether a rack, zone or region exists. Accepts paths such as ``region/zone``."""
-        known = self.domain_names(kind)
+        known = self.failure_domain_names(kind)
         *outer, inner = name.split("/")
         around = (*self.zones, *self.regions)
         return name in known or (inner in known and all(part in around for part in outer))
 
-    def may_be_role(self, name: str) -> bool:
+    def is_valid_role_name(self, name: str) -> bool:
         """Return whether ``name`` is a valid role name. Node ids and ``all`` are not."""
         if name == "all" or name in self.nodes or not _WORD.fullmatch(name):
             return False
@@ -115,34 +115,34 @@ def _parse_target_or_group(value: object, setting: PlanScope) -> Targets:
 def parse_target(value: object, setting: PlanScope) -> Target:
     """Parse a single target, or raise FieldError listing the valid forms."""
     if isinstance(value, str):
-        return _parse_word(value, setting)
+        return _parse_bare_target(value, setting)
     if not isinstance(value, Mapping):
         raise FieldError(value, _TARGET)
     if len(value) != 1:
         raise FieldError(dict(value), f"exactly one of {', '.join(_KEYS)}")
     ((key, name),) = value.items()
     if key not in _KEYS:
-        error = unknown_name(key, _KEYS, "a kind of target")
+        error = unknown_name_error(key, _KEYS, "a kind of target")
         hint = f"write {name}" if key == "node" else error.hint
         raise FieldError(key, error.allowed, hint=hint)
     try:
-        return _parse_keyed(key, name, setting)
+        return _parse_mapping_target(key, name, setting)
     except FieldError as error:
-        raise error.under(key) from None
+        raise error.with_path_prefix(key) from None
 
 
-def _parse_word(word: str, setting: PlanScope) -> Target:
+def _parse_bare_target(word: str, setting: PlanScope) -> Target:
     if word == "all":
         return ALL
     if word in setting.nodes:
         return Target("node", word)
     if word == TRIGGER.name and setting.triggered:
         return TRIGGER
-    if setting.may_be_role(word):
+    if setting.is_valid_role_name(word):
         return Target("role", word)
     known = (*setting.nodes, *setting.kinds, *(setting.roles or ()), "all")
     what = "a node, a role or all" if setting.roles or setting.kinds else "a node or all"
-    error = unknown_name(word, known, what)
+    error = unknown_name_error(word, known, what)
     raise FieldError(word, error.allowed, hint=_syntax_hint(word, setting) or error.hint)
 
 
@@ -157,7 +157,7 @@ def _syntax_hint(word: str, setting: PlanScope) -> str:
             f"a twin cannot be targeted separately: network faults on {node} affect both copies, "
             "and other faults affect only the first"
         )
-    domains = [kind for kind in _DOMAINS if word in setting.domain_names(kind)]
+    domains = [kind for kind in _DOMAINS if word in setting.failure_domain_names(kind)]
     if domains:
         return f"write {{{domains[0]}: {word}}}"
     ends = re.fullmatch(r"(\w+)\s*(?:-|->|→|<->|to|,)\s*(\w+)", word)
@@ -169,33 +169,35 @@ def _syntax_hint(word: str, setting: PlanScope) -> str:
     return ""
 
 
-def _parse_keyed(key: str, name: object, setting: PlanScope) -> Target:
+def _parse_mapping_target(key: str, name: object, setting: PlanScope) -> Target:
     if key == "random":
-        return Target("random", count=parse_whole(name, minimum=1, maximum=len(setting.nodes)))
+        return Target("random", count=parse_integer(name, minimum=1, maximum=len(setting.nodes)))
     if not isinstance(name, str):
         raise FieldError(name, f"the name of a {key}")
     if key == "role":
         return _parse_role(name, setting)
-    if not setting.has_domain(key, name):
-        raise unknown_name(name, setting.domain_names(key), f"a {key} of the topology")
+    if not setting.has_failure_domain(key, name):
+        raise unknown_name_error(
+            name, setting.failure_domain_names(key), f"a {key} of the topology"
+        )
     return Target(cast(Literal["rack", "zone", "region"], key), name)
 
 
 def _parse_role(name: str, setting: PlanScope) -> Target:
-    if setting.may_be_role(name):
+    if setting.is_valid_role_name(name):
         return Target("role", name)
     if setting.roles is None or name in setting.roles:
         raise FieldError(name, "a role name: a single word that is not a node id")
-    raise unknown_name(name, setting.roles, "a role")
+    raise unknown_name_error(name, setting.roles, "a role")
 
 
-def write_targets(targets: Targets) -> object:
+def serialize_targets(targets: Targets) -> object:
     """Serialize targets in the shortest form that `parse_targets` accepts."""
-    values = [_write_target(target) for target in targets]
+    values = [_serialize_target(target) for target in targets]
     return values[0] if len(values) == 1 else values
 
 
-def _write_target(target: Target) -> object:
+def _serialize_target(target: Target) -> object:
     if target.kind == "random":
         return {"random": target.count}
     if target.kind in _DOMAINS:
@@ -219,13 +221,13 @@ def parse_partition(value: object, setting: PlanScope) -> Parts:
     if isinstance(value, (list, tuple)):
         return {"shape": "groups", "groups": _parse_groups(value, setting)}
     if isinstance(value, Mapping):
-        return _parse_shape(value, setting)
+        return _parse_partition_shape(value, setting)
     if isinstance(value, str) and value in BARE_SHAPES:
         return {"shape": value}
     hint = did_you_mean(value, BARE_SHAPES)
     if value in KEYED_SHAPES:
         hint = f"write {{{value}: n1}}"
-    elif isinstance(value, str) and (value in setting.nodes or setting.may_be_role(value)):
+    elif isinstance(value, str) and (value in setting.nodes or setting.is_valid_role_name(value)):
         hint = f"write {{isolate: {value}}}"
     raise FieldError(value, _PARTITION, hint=hint)
 
@@ -239,7 +241,7 @@ def _parse_groups(value: list[object] | tuple[object, ...], setting: PlanScope) 
     for index, group in enumerate(groups):
         before = [target for other in groups[:index] for target in other]
         if twice := [target for target in group if target in before]:
-            given = _write_target(twice[0])
+            given = _serialize_target(twice[0])
             raise FieldError(
                 given,
                 "each target in one group only, because a node cannot be on two sides of a "
@@ -249,15 +251,15 @@ def _parse_groups(value: list[object] | tuple[object, ...], setting: PlanScope) 
     return groups
 
 
-def _parse_shape(value: Mapping[object, object], setting: PlanScope) -> Parts:
+def _parse_partition_shape(value: Mapping[object, object], setting: PlanScope) -> Parts:
     if "from" in value or "to" in value:
-        ends = parse_ends(value, setting)
+        ends = parse_link_endpoints(value, setting)
         return {"shape": "one_way", "groups": (ends["src"], ends["dst"])}
     if len(value) != 1:
         raise FieldError(dict(value), _PARTITION)
     ((shape, centre),) = value.items()
     if shape not in KEYED_SHAPES:
-        error = unknown_name(shape, ("from", "to", *KEYED_SHAPES), "a partition shape")
+        error = unknown_name_error(shape, ("from", "to", *KEYED_SHAPES), "a partition shape")
         hint = f"write {{isolate: {{{shape}: {centre}}}}}" if shape in _KEYS else error.hint
         raise FieldError(shape, error.allowed, hint=hint)
     try:
@@ -265,7 +267,7 @@ def _parse_shape(value: Mapping[object, object], setting: PlanScope) -> Parts:
         if shape != "isolate" and not _is_single_node(targets):
             raise FieldError(centre, "a target that selects one node: n1, leader or {random: 1}")
     except FieldError as error:
-        raise error.under(shape) from None
+        raise error.with_path_prefix(shape) from None
     return {"shape": shape, "groups": (targets,)}
 
 
@@ -274,9 +276,9 @@ def _is_single_node(targets: Targets) -> bool:
     return single and targets[0].kind in ("node", "role", "random", "trigger")
 
 
-def write_partition(fault: Partition) -> object:
+def serialize_partition(fault: Partition) -> object:
     """Serialize the value of ``partition:``; the inverse of `parse_partition`."""
-    groups = [write_targets(group) for group in fault.groups]
+    groups = [serialize_targets(group) for group in fault.groups]
     if fault.shape == "groups":
         return [group if isinstance(group, list) else [group] for group in groups]
     if fault.shape == "one_way":
@@ -287,7 +289,7 @@ def write_partition(fault: Partition) -> object:
 # -- link endpoints -------------------------------------------------------------------------------
 
 
-def parse_ends(value: object, setting: PlanScope) -> Parts:
+def parse_link_endpoints(value: object, setting: PlanScope) -> Parts:
     """Parse the endpoints of the links that a fault affects.
 
     The value is either {from: n1, to: n2}, or a single target such as n1, which means all links of
@@ -309,7 +311,7 @@ def parse_ends(value: object, setting: PlanScope) -> Parts:
     return {"src": src, "dst": dst}
 
 
-def write_ends(fault: Link | Hold | OneMessage) -> object:
+def serialize_link_endpoints(fault: Link | Hold | OneMessage) -> object:
     """Serialize the endpoints of a link, hold or message fault."""
-    src = write_targets(fault.src)
-    return src if fault.dst == (ALL,) else {"from": src, "to": write_targets(fault.dst)}
+    src = serialize_targets(fault.src)
+    return src if fault.dst == (ALL,) else {"from": src, "to": serialize_targets(fault.dst)}

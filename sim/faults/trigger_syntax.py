@@ -7,9 +7,9 @@ from functools import partial
 from typing import get_args
 
 from splitbrain.sim.faults.faults import Targets, Trigger, TriggerEvent
-from splitbrain.sim.faults.targets import PlanScope, parse_targets, write_targets
+from splitbrain.sim.faults.targets import PlanScope, parse_targets, serialize_targets
 from splitbrain.sim.units import format_duration, parse_duration, parse_positive_duration
-from splitbrain.sim.validation import FieldError, Fields, parse_whole
+from splitbrain.sim.validation import FieldError, Fields, parse_integer
 
 EVENTS: tuple[TriggerEvent, ...] = get_args(TriggerEvent)
 _TIMING = ("skip", "delay", "within", "max_down")
@@ -29,11 +29,11 @@ def parse_trigger(value: object, scope: PlanScope, *, timing: bool = True) -> Tr
     trigger = Trigger(
         events[0],
         fields.require(events[0], _parse_class_name, "a class name"),
-        nodes=fields.read("node", partial(_parse_nodes, scope=scope), ()),
-        skip=fields.read("skip", parse_whole, 0),
-        delay_us=fields.read("delay", parse_duration, 0),
-        within_us=fields.read("within", parse_positive_duration, None),
-        max_down=fields.read("max_down", parse_whole, None),
+        nodes=fields.read_optional("node", partial(_parse_nodes, scope=scope), ()),
+        skip=fields.read_optional("skip", parse_integer, 0),
+        delay_us=fields.read_optional("delay", parse_duration, 0),
+        within_us=fields.read_optional("within", parse_positive_duration, None),
+        max_down=fields.read_optional("max_down", parse_integer, None),
     )
     fields.raise_errors()
     return trigger
@@ -56,7 +56,7 @@ def _parse_nodes(value: object, scope: PlanScope) -> Targets:
     return targets
 
 
-def write_trigger(trigger: Trigger) -> dict[str, object]:
+def serialize_trigger(trigger: Trigger) -> dict[str, object]:
     """Serialize a trigger to the value of a fault's ``after`` key in a scenario file.
 
     The duration ``for_us`` is left out, because it is written separately as the fault's ``for``
@@ -64,7 +64,7 @@ def write_trigger(trigger: Trigger) -> dict[str, object]:
     """
     value: dict[str, object] = {
         trigger.event: trigger.type,
-        "node": write_targets(trigger.nodes) or None,
+        "node": serialize_targets(trigger.nodes) or None,
         "skip": trigger.skip or None,
         "delay": format_duration(trigger.delay_us) if trigger.delay_us else None,
         "within": None if trigger.within_us is None else format_duration(trigger.within_us),

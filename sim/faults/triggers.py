@@ -28,7 +28,7 @@ class _Armed:
     start: Callable[[Fault], bool]
     seen: int = 0
 
-    def expired(self, now_us: int) -> bool:
+    def has_expired(self, now_us: int) -> bool:
         within_us, until_us = self.trigger.within_us, self.fault.until_us
         if within_us is not None and now_us >= self.fault.at_us + within_us:
             return True
@@ -64,27 +64,27 @@ class TriggerMonitor:
 
     def _update_listeners(self) -> None:
         for node in self._resolve((Target("all"),)):
-            self._cluster.instrument(node).listener = self._on_event if self._armed else None
+            self._cluster.instrument_node(node).listener = self._on_event if self._armed else None
 
     def _on_event(self, node: Node, event: str, value: object) -> None:
         for armed in tuple(self._armed):
             trigger = armed.trigger
-            if trigger.event != event or trigger.type not in _class_names(value):
+            if trigger.event != event or trigger.type not in _class_names_with_wrapped(value):
                 continue
             if trigger.nodes and node.id not in self._resolve(trigger.nodes):
                 continue
             armed.seen += 1
             if armed.seen <= trigger.skip:
                 continue
-            if interrupts_step(armed.fault):
+            if is_mid_step_crash(armed.fault):
                 self._fire((armed, node.id))
             else:
-                node.when_durable(partial(self._schedule, armed, node.id))
+                node.when_durable(partial(self._schedule_firing, armed, node.id))
 
-    def _schedule(self, armed: _Armed, node: NodeId) -> None:
+    def _schedule_firing(self, armed: _Armed, node: NodeId) -> None:
         engine = self._cluster.engine
         self._rank += 1
-        engine.call_first(
+        engine.call_at_with_priority(
             engine.now + armed.trigger.delay_us, self._rank, self._fire, (armed, node)
         )
 
@@ -93,36 +93,36 @@ class TriggerMonitor:
         if armed not in self._armed:
             return
         now_us = self._cluster.now
-        if armed.expired(now_us) or armed.start(_instantiate_fault(armed, node, now_us)):
+        if armed.has_expired(now_us) or armed.start(_instantiate_fault(armed, node, now_us)):
             self._armed.remove(armed)
             self._update_listeners()
 
 
-def interrupts_step(fault: Fault) -> bool:
+def is_mid_step_crash(fault: Fault) -> bool:
     """Return whether a fault is a crash inside the step that triggers it."""
     if not isinstance(fault, Crash) or fault.escape is None or fault.after is None:
         return False
     return TRIGGER in fault.targets and not fault.after.delay_us
 
 
-def _class_names(value: object) -> Iterator[str]:
+def _class_names_with_wrapped(value: object) -> Iterator[str]:
     """Yield the class name of a message or observation, and of any messages that it wraps."""
     yield type(value).__name__
     if isinstance(value, (Inner, Signed)):
-        yield from _class_names(value.value)
+        yield from _class_names_with_wrapped(value.value)
 
 
 def _instantiate_fault(armed: _Armed, node: NodeId, now_us: int) -> Fault:
     """Give a fault concrete times and targets once its triggering event occurs at ``node``."""
 
-    def bind(targets: Targets) -> Targets:
+    def bind_trigger_node(targets: Targets) -> Targets:
         return tuple(Target("node", node) if one == TRIGGER else one for one in targets)
 
     fault, for_us = armed.fault, armed.trigger.for_us
     names = [name for name in ("targets", "src", "dst") if hasattr(fault, name)]
-    bound: dict[str, Any] = {name: bind(getattr(fault, name)) for name in names}
+    bound: dict[str, Any] = {name: bind_trigger_node(getattr(fault, name)) for name in names}
     if groups := getattr(fault, "groups", ()):
-        bound["groups"] = tuple(map(bind, groups))
+        bound["groups"] = tuple(map(bind_trigger_node, groups))
     ends = (fault.until_us, None if for_us is None else now_us + for_us)
     until_us = min((end for end in ends if end is not None), default=None)
     return replace(fault, at_us=now_us, until_us=until_us, after=None, **bound)

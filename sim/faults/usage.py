@@ -29,12 +29,12 @@ class Usage:
     fired: f.Fault | None = None
 
     @property
-    def timed(self) -> Any:
+    def timed_fault(self) -> Any:
         """The fault with its actual start and end times, or None if it was never triggered."""
         return self.fault if self.fault.after is None else self.fired
 
     @property
-    def at_us(self) -> int:
+    def start_time_us(self) -> int:
         """The time at which the fault starts, in µs.
 
         If the fault's triggering event has not occurred, this is when it began to wait for the
@@ -43,10 +43,10 @@ class Usage:
         return (self.fired or self.fault).at_us
 
     @property
-    def trigger_note(self) -> str:
+    def trigger_status_suffix(self) -> str:
         """A suffix for the description of a triggered fault, saying whether and when it fired."""
         if self.fired is not None:
-            return f" (triggered at {format_duration(self.at_us)})"
+            return f" (triggered at {format_duration(self.start_time_us)})"
         return "" if self.fault.after is None else " (never triggered)"
 
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from splitbrain.sim.history.csv_format import parse_literal
 from splitbrain.sim.history.errors import HistoryError
-from splitbrain.sim.history.from_simulation import from_records
-from splitbrain.sim.history.jsonl import history_lines, write_history
+from splitbrain.sim.history.from_simulation import history_from_records
+from splitbrain.sim.history.jsonl import serialize_history_lines, write_history
 from splitbrain.sim.history.operations import History, Operation
 from splitbrain.sim.history.read import FORMATS, UNSAID, parse_history, read_history
 
@@ -20,10 +20,10 @@ __all__ = [
     "History",
     "HistoryError",
     "Operation",
-    "from_records",
-    "history_lines",
+    "history_from_records",
     "parse_history",
     "parse_literal",
     "read_history",
+    "serialize_history_lines",
     "write_history",
 ]

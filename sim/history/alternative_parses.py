@@ -21,7 +21,7 @@ from splitbrain.sim.history.operations import (
     History,
     MixedKeyMap,
     Operation,
-    is_step,
+    is_micro_operation,
 )
 
 _PADDING = re.compile(r"^0+(?=\d)")
@@ -29,7 +29,7 @@ _KEY_ONLY_OPERATIONS = READS | {"delete"}
 """The operations whose only argument is a key."""
 
 
-def looks_keyed(history: History) -> bool:
+def has_keys_in_values(history: History) -> bool:
     """Return whether the history embeds keys in its values, as Jepsen's multi-key tests do.
 
     In that format every value is a ``[key value]`` pair, and reads are invoked with ``[key nil]``.
@@ -37,7 +37,7 @@ def looks_keyed(history: History) -> bool:
     """
     if any(operation.key is not None for operation in history):
         return False
-    keyed = [_is_pair(operation.value) for operation in history]
+    keyed = [_is_keyed_tuple(operation.value) for operation in history]
     if all(keyed):
         return any(o.op in QUERY_OPERATIONS and o.value[1:] == (None,) for o in history)
     for operation, pair in zip(history, keyed, strict=True):
@@ -53,19 +53,19 @@ def looks_keyed(history: History) -> bool:
     return False
 
 
-def _is_pair(value: Any) -> bool:
+def _is_keyed_tuple(value: Any) -> bool:
     return type(value) is tuple and len(value) >= 2
 
 
-def split_keys(history: History) -> History:
+def split_keys_from_values(history: History) -> History:
     """Split each ``[key value]`` (or ``[key expected new]``) value into a key and a value.
 
     Raises HistoryError if a value has no key.
     """
-    return replace(history, operations=tuple(map(_with_key, history)))
+    return replace(history, operations=tuple(map(_split_key_from_value, history)))
 
 
-def _with_key(operation: Operation) -> Operation:
+def _split_key_from_value(operation: Operation) -> Operation:
     value, result = operation.value, operation.result
     if operation.key is not None:
         raise HistoryError(
@@ -78,14 +78,14 @@ def _with_key(operation: Operation) -> Operation:
     if value is None and keyed_result:  # only the result has the key
         value = (result[0], None)
     elif (
-        value is not None and not _is_pair(value) and operation.op in _KEY_ONLY_OPERATIONS
+        value is not None and not _is_keyed_tuple(value) and operation.op in _KEY_ONLY_OPERATIONS
     ):  # "get x"
         if not (keyed_result and result[0] == value):
             result = (value, None if operation.op == "delete" and result == value else result)
         value, keyed_result = (value, None), True
     answered = operation.op in READS and operation.kind == "ok"
-    if not _is_pair(value) or (answered and not (keyed_result and result[0] == value[0])):
-        given = result if _is_pair(value) else value
+    if not _is_keyed_tuple(value) or (answered and not (keyed_result and result[0] == value[0])):
+        given = result if _is_keyed_tuple(value) else value
         allowed = "[key value], with the same key in invocation and result; or use --no-keyed"
         raise HistoryError(
             f"invalid value {short_repr(given)}", allowed, line=operation.line, field=":value"
@@ -97,18 +97,19 @@ def _with_key(operation: Operation) -> Operation:
     )
 
 
-def are_transactions(history: History) -> bool:
+def looks_like_transactions(history: History) -> bool:
     """Return whether the operations look like transactions, although they are not named ``txn``.
 
     This is the case if every operation's value is a list of micro-operations such as ``[:r key
     nil]``.
     """
     return all(
-        type(o.value) is tuple and o.value and all(map(is_step, o.value)) for o in history
+        type(o.value) is tuple and o.value and all(map(is_micro_operation, o.value))
+        for o in history
     ) and any(o.op != TRANSACTION for o in history)
 
 
-def as_transactions(history: History) -> History:
+def rename_operations_to_txn(history: History) -> History:
     """Return the history with every operation renamed to ``txn``."""
     return _map_operations(
         history, lambda o: replace(o, op=TRANSACTION, result=o.result or o.value)
@@ -132,23 +133,27 @@ def normalize_types(history: History) -> History:
     """
 
     def normalize(operation: Operation) -> Operation:
-        key, value, result = map(_coerce, (operation.key, operation.value, operation.result))
+        key, value, result = map(
+            _normalize_value, (operation.key, operation.value, operation.result)
+        )
         return replace(operation, key=key, value=value, result=result)
 
     first, initial = history.initial
-    return replace(_map_operations(history, normalize), initial=(first, _coerce(initial)))
+    return replace(_map_operations(history, normalize), initial=(first, _normalize_value(initial)))
 
 
-def _coerce(value: Any) -> Any:
+def _normalize_value(value: Any) -> Any:
     if isinstance(value, str):
         parsed = parse_literal(_PADDING.sub("", value.removeprefix(":")))
         return parsed if isinstance(parsed, bool | int | float) else value.removeprefix(":")
     if type(value) is tuple:
-        return tuple(map(_coerce, value))
+        return tuple(map(_normalize_value, value))
     if isinstance(value, frozenset):
-        return frozenset(map(_coerce, value))
+        return frozenset(map(_normalize_value, value))
     if isinstance(value, Map):
-        return MixedKeyMap({_coerce(key): _coerce(item) for key, item in value.items()})
+        return MixedKeyMap(
+            {_normalize_value(key): _normalize_value(item) for key, item in value.items()}
+        )
     return value
 
 

@@ -16,11 +16,11 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain.protocols.values import Map
-from splitbrain.sim.history.edn import OpaqueValue, read_forms
+from splitbrain.sim.history.edn import OpaqueValue, parse_top_level_forms
 from splitbrain.sim.history.errors import HistoryError
-from splitbrain.sim.history.event_pairing import AMBIGUITIES, event_of, history_of
-from splitbrain.sim.history.jsonl import FIELDS, move_read_values_to_results, operation_of
-from splitbrain.sim.history.missing_value_checks import require_values
+from splitbrain.sim.history.event_pairing import AMBIGUITIES, event_from_map, history_from_events
+from splitbrain.sim.history.jsonl import FIELDS, move_read_values_to_results, operation_from_record
+from splitbrain.sim.history.missing_value_checks import check_values_present
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.history.text_encoding import numbered_lines
 
@@ -52,7 +52,7 @@ def parse_literal(text: str) -> Any:
     if text[0] not in '"[{(#+-.0123456789' or _ZERO_PADDED.fullmatch(text):
         return text
     try:
-        forms = [form.value for form in read_forms(f"[{_NULL.sub(_null_to_nil, text)}]")]
+        forms = [form.value for form in parse_top_level_forms(f"[{_NULL.sub(_null_to_nil, text)}]")]
     except HistoryError:
         return text
     return forms[0] if len(forms) == 1 and not isinstance(forms[0], OpaqueValue) else text
@@ -62,7 +62,7 @@ def _null_to_nil(found: re.Match[str]) -> str:
     return "nil" if found[0] == "null" else found[0]
 
 
-def shell_literal(value: Any) -> str:
+def format_shell_literal(value: Any) -> str:
     """Format a value as a shell-quoted literal that `parse_literal` can parse."""
     if isinstance(value, str) and parse_literal(value) == value:
         return shell.quote(value)
@@ -81,28 +81,32 @@ def _format_edn(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else str(value)
 
 
-def is_table(text: str) -> bool:
+def has_csv_header(text: str) -> bool:
     """Return whether the text starts with the header row of a CSV history."""
     return _find_header(text) is not None
 
 
-def read_table(text: str) -> History:
+def parse_csv_history(text: str) -> History:
     """Parse a CSV history; raise HistoryError with the line and column if it is invalid."""
     head = _find_header(text)
     if head is None:
         allowed = "columns process, type, f, value; or client, start, end, kind, op, value, result"
         raise HistoryError("the table has no header row", allowed)
     if frozenset(head[2]) >= _EVENTS:
-        return history_of(event_of(row, line) for line, row in _read_rows(text, *head))
+        return history_from_events(
+            event_from_map(row, line) for line, row in _read_rows(text, *head)
+        )
     others = [name for name in head[2] if name and name not in FIELDS]
     operations = [
-        operation_of({name: row.get(name) for name in FIELDS}, line, number)
+        operation_from_record({name: row.get(name) for name in FIELDS}, line, number)
         for number, (line, row) in enumerate(_read_rows(text, *head))
     ]
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
     operations, notes = move_read_values_to_results(operations)
-    require_values(operations, others, absent=[name for name in FIELDS if name not in head[2]])
+    check_values_present(
+        operations, others, absent=[name for name in FIELDS if name not in head[2]]
+    )
     if others:
         notes += (f"ignored: columns {', '.join(others)}",)
     return History.of(operations, notes=notes, unclear=AMBIGUITIES)

@@ -90,7 +90,7 @@ class _OpenCollection:
         self.items.append(value)
         return True
 
-    def close(self) -> Any:
+    def build_collection(self) -> Any:
         """Return the finished collection; raise HistoryError for a malformed map or set."""
         if self.discard or self.tag:
             raise HistoryError("a '#' at the end of a collection is not followed by a value")
@@ -116,23 +116,23 @@ class _OpenCollection:
         return members if len(members) == len(self.items) else OpaqueValue("#{...}")
 
 
-def read_forms(text: str) -> Iterator[Form]:
+def parse_top_level_forms(text: str) -> Iterator[Form]:
     """Parse the top-level values lazily, unwrapping a single enclosing list or vector.
 
     A file with one map per line therefore parses the same as one vector of maps.
     """
-    return _read_values(text, opened=True)
+    return _iter_top_level_values(text, opened=True)
 
 
-def read_value(text: str) -> Any:
+def parse_first_value(text: str) -> Any:
     """Parse the first EDN value and ignore the rest; raise HistoryError if there is none."""
-    form = next(_read_values(text, opened=False), None)
+    form = next(_iter_top_level_values(text, opened=False), None)
     if form is None:
         raise HistoryError("a value is missing: the text contains no EDN value")
     return form.value
 
 
-def _read_values(text: str, opened: bool) -> Iterator[Form]:
+def _iter_top_level_values(text: str, opened: bool) -> Iterator[Form]:
     """Yield the top-level EDN values.
 
     If ``opened`` is true and one list encloses the whole input, yield that list's elements instead.
@@ -156,7 +156,7 @@ def _read_values(text: str, opened: bool) -> Iterator[Form]:
             if kind == "close":
                 closed = _close_collection(levels, token, text)
                 began = at = closed.began
-                value = closed.close()
+                value = closed.build_collection()
                 if len(levels) == top:
                     over = True
                     continue
@@ -172,19 +172,19 @@ def _read_values(text: str, opened: bool) -> Iterator[Form]:
             else:
                 value = _SCALARS[kind](token)
         except HistoryError as error:
-            raise error.at(_line_at(text, at)) from None
+            raise error.with_line(_line_number_at(text, at)) from None
         if level.add(value) and len(levels) == top + 1:
             line += text.count("\n", counted, began)
             counted = began
             yield Form(level.items.pop(), line)
     if len(levels) > 1:
-        opener, line = levels[-1].opener, _line_at(text, levels[-1].began)
+        opener, line = levels[-1].opener, _line_number_at(text, levels[-1].began)
         raise HistoryError(
             f"{short_repr(opener)} is never closed", short_repr(_ENDS[opener]), line=line
         )
 
 
-def _line_at(text: str, at: int) -> int:
+def _line_number_at(text: str, at: int) -> int:
     return text.count("\n", 0, at) + 1
 
 
@@ -199,9 +199,8 @@ def _close_collection(levels: list[_OpenCollection], token: str, text: str) -> _
         raise HistoryError(f"{short_repr(token)} has no matching opening bracket")
     opener, began = levels[-1].opener, levels[-1].began
     if _ENDS[opener] != token:
-        problem = (
-            f"{short_repr(token)} closes the {short_repr(opener)} of line {_line_at(text, began)}"
-        )
+        opened_at = _line_number_at(text, began)
+        problem = f"{short_repr(token)} closes the {short_repr(opener)} of line {opened_at}"
         raise HistoryError(problem, short_repr(_ENDS[opener]))
     return levels.pop()
 
@@ -259,7 +258,7 @@ def _tokenizer_error(text: str, at: int) -> HistoryError:
     blank = _BLANK.match(text, at)
     begin = at if blank is None else blank.end()
     what = "a string that is never closed" if text[begin] == '"' else short_repr(text[begin])
-    return HistoryError(f"cannot read {what}", line=_line_at(text, begin))
+    return HistoryError(f"cannot read {what}", line=_line_number_at(text, begin))
 
 
 def _parse_string(token: str) -> Any:
@@ -267,7 +266,7 @@ def _parse_string(token: str) -> Any:
     if "\\" not in inside:
         return inside
     try:
-        text = _ESCAPE.sub(_unescaped, inside)
+        text = _ESCAPE.sub(_decode_escape, inside)
     except KeyError:
         return OpaqueValue(token)
     if text.isprintable():
@@ -276,7 +275,7 @@ def _parse_string(token: str) -> Any:
     return text.encode("utf-16", "surrogatepass").decode("utf-16", "surrogatepass")
 
 
-def _unescaped(escape: re.Match[str]) -> str:
+def _decode_escape(escape: re.Match[str]) -> str:
     code = escape.group(1)
     return chr(int(code[1:], 16)) if len(code) == 5 else _ESCAPES[code]
 

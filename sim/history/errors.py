@@ -21,20 +21,20 @@ class HistoryError(ValueError):
     ) -> None:
         self.problem, self.allowed = problem, allowed
         self.line, self.field, self.path = line, field, path
-        super().__init__(self._message())
+        super().__init__(self._format_message())
 
-    def at(self, line: int) -> HistoryError:
+    def with_line(self, line: int) -> HistoryError:
         """Return a copy of this error with the line number set, unless it already has one."""
         return self._with_location(self.line or line, self.path)
 
-    def within(self, path: str) -> HistoryError:
+    def with_path(self, path: str) -> HistoryError:
         """Return a copy of this error with the file path set."""
         return self._with_location(self.line, path)
 
     def _with_location(self, line: int, path: str) -> HistoryError:
         return HistoryError(self.problem, self.allowed, line=line, field=self.field, path=path)
 
-    def _message(self) -> str:
+    def _format_message(self) -> str:
         place = ", ".join(filter(None, [self.path, f"line {self.line}" if self.line else ""]))
         field = f"field {self.field!r}" if self.field else ""
         text = ": ".join(filter(None, [place, field, self.problem]))

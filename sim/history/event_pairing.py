@@ -15,7 +15,7 @@ from typing import Any, NamedTuple, cast
 from splitbrain.protocols.values import Map
 from splitbrain.sim.history.edn import OpaqueValue
 from splitbrain.sim.history.errors import HistoryError, short_repr
-from splitbrain.sim.history.missing_value_checks import RESULT_NAME, require_values
+from splitbrain.sim.history.missing_value_checks import RESULT_NAME, check_values_present
 from splitbrain.sim.history.operations import (
     KINDS,
     QUERY_OPERATIONS,
@@ -23,7 +23,7 @@ from splitbrain.sim.history.operations import (
     History,
     Kind,
     Operation,
-    is_step,
+    is_micro_operation,
 )
 
 MAX_OPERATIONS = 2_000_000
@@ -71,13 +71,13 @@ class Event(NamedTuple):
     has_value: bool = True
 
 
-def event_of(entry: Mapping[Any, Any], line: int, colon: str = "") -> Event:
+def event_from_map(entry: Mapping[Any, Any], line: int, colon: str = "") -> Event:
     """Build an event from a parsed map.
 
     ``colon`` is the prefix of the map's field names, such as ":" for EDN keywords.
     """
     process, kind, op, key, value, index, time = map(entry.get, _NAMES[colon])
-    steps = _micro_operations(value)
+    steps = _pad_micro_operations(value)
     if steps is not None and (op in (None, TRANSACTION, ":txn") or (steps and steps == value)):
         value, op = steps, TRANSACTION if op is None else op
         process = _NO_PROCESS if process is None else process
@@ -88,8 +88,8 @@ def event_of(entry: Mapping[Any, Any], line: int, colon: str = "") -> Event:
         allowed = "events with process, type and f"
         raise HistoryError("required field is missing", allowed, line=line, field=field)
     kind, op = (
-        intern(_parse_name(kind, colon + "type", line).lower()),
-        _parse_name(op, colon + "f", line),
+        intern(_parse_keyword(kind, colon + "type", line).lower()),
+        _parse_keyword(op, colon + "f", line),
     )
     client, number, at = intern(client_name(process)), _number_or_none(index), _number_or_none(time)
     known = _READ[colon]
@@ -110,12 +110,12 @@ def event_of(entry: Mapping[Any, Any], line: int, colon: str = "") -> Event:
     return Event(client, kind, intern(op), key, value, line, number, at, others, has_value)
 
 
-def _micro_operations(value: Any) -> tuple[Any, ...] | None:
+def _pad_micro_operations(value: Any) -> tuple[Any, ...] | None:
     """Return a transaction with ``[:r key]`` padded to ``[:r key nil]``; None for other values."""
     if type(value) is not tuple or not all(type(step) is tuple for step in value):
         return None
     steps = tuple((*s, None) if len(s) == 2 and s[0] in ("r", ":r") else s for s in value)
-    return steps if all(map(is_step, steps)) else None
+    return steps if all(map(is_micro_operation, steps)) else None
 
 
 def client_name(process: Any) -> str:
@@ -127,7 +127,7 @@ def client_name(process: Any) -> str:
     return process.text if isinstance(process, OpaqueValue) else str(process)
 
 
-def _parse_name(value: Any, field: str, line: int) -> str:
+def _parse_keyword(value: Any, field: str, line: int) -> str:
     name = value.strip().lstrip(":") if isinstance(value, str) else ""
     if not name:
         raise HistoryError(
@@ -143,12 +143,12 @@ def _number_or_none(value: Any) -> float | None:
     return value if type(value) in (int, float) and value == value else None
 
 
-def too_long_error(line: int = 0) -> HistoryError:
+def history_too_long_error(line: int = 0) -> HistoryError:
     """Build the error for a history that exceeds :data:`MAX_OPERATIONS`."""
     return HistoryError("the history is too long", f"{MAX_OPERATIONS:,} operations", line=line)
 
 
-def history_of(events: Iterable[Event]) -> History:
+def history_from_events(events: Iterable[Event]) -> History:
     """Pair events into a history; raise HistoryError if their sequence is invalid."""
     clients, faults = [], 0
     for event in events:
@@ -157,7 +157,7 @@ def history_of(events: Iterable[Event]) -> History:
             continue
         clients.append(event)
         if len(clients) > 2 * MAX_OPERATIONS:
-            raise too_long_error(event.line)
+            raise history_too_long_error(event.line)
     if not clients:
         raise HistoryError("the history has no client operations", "at least one operation")
     notes = [f"ignored: nemesis events ({faults:,})"] if faults else []
@@ -168,29 +168,29 @@ def history_of(events: Iterable[Event]) -> History:
             if len(others) > _MAX_LISTED_FIELDS
             else ""
         )
-    moments, by = _logical_times(clients)
+    moments, by = _assign_logical_times(clients)
     if by:
         notes.append(f"events were sorted by {by}, which differs from their order in the file")
         together = sorted(zip(moments, clients, strict=True), key=lambda pair: pair[0])
         moments, clients = [at for at, _ in together], [event for _, event in together]
-    missing = _missing_information(clients)
+    missing = _find_missing_event_data(clients)
     notes += [f"the history records no {name}" for name in missing]
     timed: Iterable[tuple[int, Event]] = zip(moments, clients, strict=True)
     pairing = _Pairing()
-    for at, event in _with_invocations(timed) if "invocations" in missing else timed:
+    for at, event in _synthesize_invocations(timed) if "invocations" in missing else timed:
         pairing.add_event(at, event)
     kv = all(event.op in _KV and event.key is not None for event in clients)
-    initial = (True, _infer_absent_value(clients)) if kv else (False, None)
+    initial = (True, _infer_unset_key_value(clients)) if kv else (False, None)
     model = "kv" if kv else ""
     operations = pairing.operations()
-    _require_values(operations, clients, [*others])
+    _check_values_were_parsed(operations, clients, [*others])
     times = () if "invocations" in missing else _event_times(moments, clients)
     return History(
         operations, "event", model, initial, "", tuple(notes), AMBIGUITIES, missing, times
     )
 
 
-def _require_values(
+def _check_values_were_parsed(
     operations: Sequence[Operation], events: Sequence[Event], ignored: Sequence[str]
 ) -> None:
     """Raise HistoryError if the operations' arguments or results were apparently not parsed.
@@ -212,10 +212,10 @@ def _require_values(
     # A field that appears only on completion may hold the result.
     if not any(e.has_value for e in reads) or not all(invoked.issuperset(e.others) for e in reads):
         absent.append("result")
-    require_values(operations, ignored, "value", absent, explicit_nil)
+    check_values_present(operations, ignored, "value", absent, explicit_nil)
 
 
-def _missing_information(events: Sequence[Event]) -> tuple[str, ...]:
+def _find_missing_event_data(events: Sequence[Event]) -> tuple[str, ...]:
     """Return which information the history lacks: "invocations", "processes", both or neither.
 
     Raise HistoryError if missing process ids prevent matching invocations with completions.
@@ -235,7 +235,9 @@ def _missing_information(events: Sequence[Event]) -> tuple[str, ...]:
     )
 
 
-def _with_invocations(completions: Iterable[tuple[int, Event]]) -> Iterator[tuple[int, Event]]:
+def _synthesize_invocations(
+    completions: Iterable[tuple[int, Event]],
+) -> Iterator[tuple[int, Event]]:
     """Add invocation events to a history that records only the completions of transactions.
 
     Each invocation is placed as early as possible: just after the same process's previous
@@ -263,7 +265,7 @@ def _event_times(moments: Sequence[int], events: Sequence[Event]) -> tuple[float
     return ordered if ordered[0] < ordered[-1] else ()
 
 
-def _infer_absent_value(events: Iterable[Event]) -> str | None:
+def _infer_unset_key_value(events: Iterable[Event]) -> str | None:
     """Infer which value a get returns for a key that was never set.
 
     The result is None if some get returned nil and no get returned the empty string. Otherwise it
@@ -273,7 +275,7 @@ def _infer_absent_value(events: Iterable[Event]) -> str | None:
     return None if None in results and "" not in results else ""
 
 
-def _logical_times(events: Sequence[Event]) -> tuple[Sequence[int], str]:
+def _assign_logical_times(events: Sequence[Event]) -> tuple[Sequence[int], str]:
     """Assign a logical timestamp to each event.
 
     Also return the name of the field that gives the event order, if the file does not list the
@@ -311,9 +313,9 @@ class _Pairing:
     def add_event(self, at: int, event: Event) -> None:
         """Consume the next event; raise HistoryError if it is invalid at this point."""
         if event.type == "invoke":
-            self._invoke(at, event)
+            self._record_invocation(at, event)
         elif event.type in KINDS:
-            self._complete(at, event)
+            self._record_completion(at, event)
         else:
             problem = f"unknown type {short_repr(event.type)}"
             allowed = f"invoke, {', '.join(KINDS)}"
@@ -328,7 +330,7 @@ class _Pairing:
         calls.sort(key=lambda call: call[0])
         return tuple(_build_operation(number, *call) for number, call in enumerate(calls))
 
-    def _invoke(self, at: int, event: Event) -> None:
+    def _record_invocation(self, at: int, event: Event) -> None:
         before = self._open.get(event.process)
         if before is not None:
             problem = (
@@ -340,10 +342,10 @@ class _Pairing:
                 problem, "one operation at a time per process", line=event.line, field="process"
             )
         if len(self._done) + len(self._open) >= MAX_OPERATIONS:
-            raise too_long_error(event.line)
+            raise history_too_long_error(event.line)
         self._open[event.process] = (at, event)
 
-    def _complete(self, at: int, event: Event) -> None:
+    def _record_completion(self, at: int, event: Event) -> None:
         opened = self._open.pop(event.process, None)
         if opened is None:
             problem = (
@@ -368,7 +370,7 @@ def _build_operation(
 ) -> Operation:
     if kind != "fail":
         for value in (call.key, call.value, result):
-            if type(value) not in _SCALARS and (text := _opaque_text(value)):
+            if type(value) not in _SCALARS and (text := _find_opaque_value_text(value)):
                 allowed = "numbers, strings, keywords and collections of these"
                 problem = f"{short_repr(text)} cannot be compared with other values"
                 raise HistoryError(problem, allowed, line=call.line, field="value")
@@ -377,14 +379,14 @@ def _build_operation(
     )
 
 
-def _opaque_text(value: Any) -> str:
+def _find_opaque_value_text(value: Any) -> str:
     """Return the source text of an :class:`OpaqueValue` nested in a value, or ""."""
     if isinstance(value, OpaqueValue):
         return value.text
     if isinstance(value, Map):
         value = tuple(chain.from_iterable(value.raw_items()))
     if isinstance(value, tuple | frozenset) and not _SCALARS.issuperset(map(type, value)):
-        return min(filter(None, map(_opaque_text, value)), default="")
+        return min(filter(None, map(_find_opaque_value_text, value)), default="")
     return ""
 
 

@@ -14,9 +14,9 @@ import re
 from collections.abc import Iterator
 
 from splitbrain.protocols.values import Map
-from splitbrain.sim.history.edn import read_forms, read_value
+from splitbrain.sim.history.edn import parse_first_value, parse_top_level_forms
 from splitbrain.sim.history.errors import HistoryError, short_repr
-from splitbrain.sim.history.event_pairing import NEMESIS, Event, event_of, history_of
+from splitbrain.sim.history.event_pairing import NEMESIS, Event, event_from_map, history_from_events
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.history.text_encoding import numbered_lines
 
@@ -33,10 +33,10 @@ _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _FORM = "PROCESS :TYPE :OPERATION VALUE"
 
 
-def read_lines(text: str) -> History:
+def parse_jepsen_log(text: str) -> History:
     """Parse a history from a Jepsen log or ``history.txt``."""
     text = _COLOUR.sub("", text)
-    return history_of(_parse_events(text, LOG_EVENT if LOG_EVENT.search(text) else None))
+    return history_from_events(_parse_events(text, LOG_EVENT if LOG_EVENT.search(text) else None))
 
 
 def _parse_events(text: str, logged: re.Pattern[str] | None) -> Iterator[Event]:
@@ -62,24 +62,24 @@ def _parse_event(match: re.Match[str], line: str, number: int) -> Event:
         raise HistoryError(f"cannot read {short_repr(line)}", _FORM, line=number)
     value = None
     try:
-        process = read_value(match["process"])
+        process = parse_first_value(match["process"])
         if match["type"] in ("invoke", "ok") and process != f":{NEMESIS}":
-            value = read_value(rest["value"])
+            value = parse_first_value(rest["value"])
     except HistoryError as error:
         raise HistoryError(error.problem, error.allowed, line=number, field="value") from None
     fields = {"process": process, "type": match["type"], "f": rest["op"], "value": value}
-    return event_of(fields, number)
+    return event_from_map(fields, number)
 
 
-def read_edn(text: str) -> History:
+def parse_edn_history(text: str) -> History:
     """Parse a history from EDN event maps, optionally wrapped in one vector or list."""
-    return history_of(_event_maps(text))
+    return history_from_events(_parse_edn_events(text))
 
 
-def _event_maps(text: str) -> Iterator[Event]:
-    for entry, line in read_forms(text):
+def _parse_edn_events(text: str) -> Iterator[Event]:
+    for entry, line in parse_top_level_forms(text):
         if not isinstance(entry, Map):
             problem = f"{short_repr(entry)} is not an event"
             allowed = "{:process 0, :type :invoke, :f :read, :value nil}"
             raise HistoryError(problem, allowed, line=line)
-        yield event_of(dict(entry.raw_items()), line, ":")
+        yield event_from_map(dict(entry.raw_items()), line, ":")

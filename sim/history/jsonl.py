@@ -28,12 +28,12 @@ from splitbrain.sim.history.event_pairing import (
     AMBIGUITIES,
     MAX_OPERATIONS,
     OMISSIONS,
-    event_of,
-    history_of,
-    too_long_error,
+    event_from_map,
+    history_from_events,
+    history_too_long_error,
 )
 from splitbrain.sim.history.from_simulation import Record, as_history
-from splitbrain.sim.history.missing_value_checks import require_values
+from splitbrain.sim.history.missing_value_checks import check_values_present
 from splitbrain.sim.history.operations import KINDS, QUERY_OPERATIONS, History, Kind, Operation
 from splitbrain.sim.history.text_encoding import numbered_lines
 
@@ -52,7 +52,7 @@ _decode = msgspec.json.Decoder().decode
 # -- writing ----------------------------------------------------------------------------------
 
 
-def history_lines(history: History) -> Iterator[str]:
+def serialize_history_lines(history: History) -> Iterator[str]:
     """Serialize a history deterministically as newline-terminated JSON lines.
 
     Raises:
@@ -67,19 +67,19 @@ def history_lines(history: History) -> Iterator[str]:
         header["unclear"] = [*history.unclear]
     if history.missing:
         header["missing"] = [*history.missing]
-    yield _json_line(header)
+    yield _format_json_line(header)
     for operation in history.operations:
-        yield _json_line(_operation_to_json(operation))
+        yield _format_json_line(_operation_to_json(operation))
 
 
 def write_history(path: str | os.PathLike[str], history: Iterable[Operation | Record]) -> None:
     """Write a `History` or ``run.history`` to a JSON Lines file, or raise OSError."""
-    lines = "".join(history_lines(as_history(history)))
+    lines = "".join(serialize_history_lines(as_history(history)))
     with open(path, "w", encoding="utf-8", newline="\n") as file:
         file.write(lines)
 
 
-def _json_line(entry: dict[str, Any]) -> str:
+def _format_json_line(entry: dict[str, Any]) -> str:
     return json.dumps(entry, separators=(",", ":"), ensure_ascii=True, allow_nan=False) + "\n"
 
 
@@ -110,27 +110,29 @@ def _to_json(value: Any, field: str) -> Any:
 # -- reading ----------------------------------------------------------------------------------
 
 
-def read_jsonl(text: str) -> History:
+def parse_jsonl_history(text: str) -> History:
     """Parse a JSON Lines history; raise HistoryError with the line and field if it is invalid.
 
     To accept the output of dataframe tools, integers may be written as 1950.0 and NaN means null.
     """
-    entries = _json_objects(text)
+    entries = _iter_json_objects(text)
     line, first = next(entries, (0, None))
     if first is None:
         raise HistoryError("the file is empty", f'a first line {{"{HEADER}": {FORMAT}}}')
     if first.get(HEADER) is None and text.lstrip().startswith("["):  # arrays need no header
         header, entries = {}, chain([(line, first)], entries)
     else:
-        header = _call_at_line(line, _parse_header, first)
+        header = _call_with_line_in_errors(line, _parse_header, first)
     operations, numbered = [], "unit" in header
     for number, (line, entry) in enumerate(entries):
-        operations.append(operation_of(entry, line, number))
+        operations.append(operation_from_record(entry, line, number))
         numbered = numbered and "id" in entry
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
     initial = (
-        (True, _freeze(header["initial"], "initial")) if "initial" in header else (False, None)
+        (True, _freeze_json_value(header["initial"], "initial"))
+        if "initial" in header
+        else (False, None)
     )
     unit, model = header.get("unit") or "us", header.get("model") or ""
     unclear = header.get("unclear")
@@ -138,21 +140,23 @@ def read_jsonl(text: str) -> History:
         unclear = () if numbered else ("keyed", "untyped", *(() if initial[0] else ("initial",)))
     operations, notes = (operations, ()) if numbered else move_read_values_to_results(operations)
     if not numbered:
-        require_values(operations)
+        check_values_present(operations)
     missing = tuple(header.get("missing") or ())
     more = {"initial": initial, "notes": notes, "unclear": tuple(unclear), "missing": missing}
     return History.of(operations, unit=unit, model=model, **more)
 
 
-def read_events(text: str) -> History:
+def parse_json_event_history(text: str) -> History:
     """Parse a history from Jepsen-style JSON events, one per line or in an array."""
-    return history_of(
-        event_of({name: _freeze(value, name) for name, value in entry.items()}, line)
-        for line, entry in _json_objects(text)
+    return history_from_events(
+        event_from_map(
+            {name: _freeze_json_value(value, name) for name, value in entry.items()}, line
+        )
+        for line, entry in _iter_json_objects(text)
     )
 
 
-def _json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
+def _iter_json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
     """Yield each JSON object in the file with its line number.
 
     If the file is a single JSON array, the line number is always 0.
@@ -164,16 +168,18 @@ def _json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
         if line.strip():
             yield (
                 number,
-                _call_at_line(number, lambda line: _require_object(_parse_json(line)), line),
+                _call_with_line_in_errors(
+                    number, lambda line: _require_object(_parse_json(line)), line
+                ),
             )
 
 
-def _call_at_line(line: int, make: Callable[..., T], *given: Any) -> T:
+def _call_with_line_in_errors(line: int, make: Callable[..., T], *given: Any) -> T:
     """Call ``make``, adding the line number to any HistoryError that it raises."""
     try:
         return make(*given)
     except HistoryError as error:
-        raise error.at(line) from None
+        raise error.with_line(line) from None
 
 
 def _parse_json(text: str) -> Any:
@@ -255,9 +261,9 @@ def move_read_values_to_results(
     return moved, ("no read has a result: using each read's value field as its result",)
 
 
-def operation_of(entry: dict[str, Any], line: int, number: int) -> Operation:
+def operation_from_record(entry: dict[str, Any], line: int, number: int) -> Operation:
     """Validate one record and convert it to an operation; ``number`` is its index in the file."""
-    return _call_at_line(line, _parse_operation, entry, line, number)
+    return _call_with_line_in_errors(line, _parse_operation, entry, line, number)
 
 
 def _parse_operation(entry: dict[str, Any], line: int, number: int) -> Operation:
@@ -268,7 +274,7 @@ def _parse_operation(entry: dict[str, Any], line: int, number: int) -> Operation
                 "required field is missing", f"lines with {', '.join(_REQUIRED)}", field=name
             )
     if number >= MAX_OPERATIONS:
-        raise too_long_error()
+        raise history_too_long_error()
     kind = cast(Kind, str(entry["kind"]).strip().lower())
     if kind not in KINDS:
         raise HistoryError(
@@ -280,7 +286,9 @@ def _parse_operation(entry: dict[str, Any], line: int, number: int) -> Operation
     client = _require_text(
         client if isinstance(client, str) else str(_require_integer(client, "client")), "client"
     )
-    key, value, result = (_freeze(entry.get(name), name) for name in ("key", "value", "result"))
+    key, value, result = (
+        _freeze_json_value(entry.get(name), name) for name in ("key", "value", "result")
+    )
     return Operation(
         id_, client, start, end, kind, _require_text(op, "op"), key, value, result, line
     )
@@ -303,14 +311,14 @@ def _require_text(value: Any, field: str) -> str:
     return value
 
 
-def _freeze(value: Any, field: str, depth: int = 0) -> Any:
+def _freeze_json_value(value: Any, field: str, depth: int = 0) -> Any:
     """Make a JSON value immutable: arrays become tuples and objects become Maps."""
     if isinstance(value, list | dict) and depth >= MAX_DEPTH:
         raise HistoryError(
             "the value is nested too deep", f"at most {MAX_DEPTH} levels", field=field
         )
     if isinstance(value, list):
-        return tuple(_freeze(item, field, depth + 1) for item in value)
+        return tuple(_freeze_json_value(item, field, depth + 1) for item in value)
     if isinstance(value, dict):
-        return Map({key: _freeze(item, field, depth + 1) for key, item in value.items()})
+        return Map({key: _freeze_json_value(item, field, depth + 1) for key, item in value.items()})
     return value

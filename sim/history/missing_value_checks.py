@@ -11,7 +11,12 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 from splitbrain.sim.history.errors import HistoryError
-from splitbrain.sim.history.operations import QUERY_OPERATIONS, TRANSACTION, Operation, is_step
+from splitbrain.sim.history.operations import (
+    QUERY_OPERATIONS,
+    TRANSACTION,
+    Operation,
+    is_micro_operation,
+)
 
 _WRITES = frozenset({"write", "put", "append", "enqueue", "w"})
 _READS = QUERY_OPERATIONS | {"r", "drain", "contains"}
@@ -25,7 +30,7 @@ _METADATA_NAME = re.compile(
 )
 
 
-def require_values(
+def check_values_present(
     operations: Sequence[Operation],
     ignored: Collection[str] = (),
     result_field: str = "result",
@@ -40,7 +45,7 @@ def require_values(
     """
     suspects = [name for name in ignored if not _METADATA_NAME.fullmatch(name)]
 
-    def refuse(found: Operation | None, what: str, field: str) -> None:
+    def raise_if_missing(found: Operation | None, what: str, field: str) -> None:
         if found is not None:
             problem = f"no {found.op} has a {what}"
             allowed = f"{'arguments' if what == 'value' else 'results'} under {field!r}"
@@ -53,19 +58,25 @@ def require_values(
     misplaced = (suspects and "value" in absent) or any(map(_ARGUMENT_NAME.fullmatch, suspects))
     if suspects or not explicit_nil:
         updates = _WRITES | {"add"} if misplaced else _WRITES  # a counter's add needs no value
-        refuse(_first_if_all_nil(attempted, updates, "value", bool(suspects)), "value", "value")
+        raise_if_missing(
+            _first_op_if_field_always_nil(attempted, updates, "value", bool(suspects)),
+            "value",
+            "value",
+        )
     if suspects and all(o.op == TRANSACTION and not o.value for o in attempted):
-        refuse(next(iter(attempted), None), "value", "value")
+        raise_if_missing(next(iter(attempted), None), "value", "value")
     done = [o for o in attempted if o.kind == "ok"]
     named = any(map(RESULT_NAME.fullmatch, suspects))
     if named or ("result" in absent and (suspects or "value" in absent)):
-        refuse(_first_if_all_nil(done, _READS, "result", True), "result", result_field)
+        raise_if_missing(
+            _first_op_if_field_always_nil(done, _READS, "result", True), "result", result_field
+        )
     if named and result_field in absent:
         unread = (o for o in done if o.op in _UPDATES_WITH_RESULTS)
-        refuse(next(unread, None), "result", result_field)
+        raise_if_missing(next(unread, None), "result", result_field)
 
 
-def _first_if_all_nil(
+def _first_op_if_field_always_nil(
     operations: Sequence[Operation], names: Collection[str], field: str, nested: bool
 ) -> Operation | None:
     """Detect that ``field`` is nil in every operation whose name is in ``names``.
@@ -75,7 +86,7 @@ def _first_if_all_nil(
     first = None
     for o in operations:
         held = getattr(o, field)
-        for name, value in _nested_values(o, held) if nested else [(o.op, held)]:
+        for name, value in _unpack_operation_values(o, held) if nested else [(o.op, held)]:
             if name in names:
                 if value is not None:
                     return None
@@ -83,9 +94,9 @@ def _first_if_all_nil(
     return first
 
 
-def _nested_values(operation: Operation, held: Any) -> Iterator[tuple[str, Any]]:
+def _unpack_operation_values(operation: Operation, held: Any) -> Iterator[tuple[str, Any]]:
     """Yield the names and values of operations, unpacking transactions and ``[key nil]`` pairs."""
-    if type(held) is tuple and held and all(map(is_step, held)):
+    if type(held) is tuple and held and all(map(is_micro_operation, held)):
         yield from ((name.lstrip(":"), value) for name, _, value in held)
     else:
         yield operation.op, None if type(held) is tuple and held[1:] == (None,) else held

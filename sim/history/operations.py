@@ -26,7 +26,7 @@ STEPS = frozenset({"r", "w", "append"})
 """The micro-operations of a transaction: read, write and list append."""
 
 
-def is_step(step: Any) -> bool:
+def is_micro_operation(step: Any) -> bool:
     """Return whether ``step`` is a transaction micro-operation, ``(function, key, value)``."""
     known = type(step) is tuple and len(step) == 3 and isinstance(step[0], str)
     return known and step[0].lstrip(":") in STEPS

@@ -13,18 +13,23 @@ from typing import Any, Final, Literal, TypeAlias, get_args
 
 from splitbrain.sim.history import event_pairing as events
 from splitbrain.sim.history.alternative_parses import (
-    are_transactions,
-    as_transactions,
+    has_keys_in_values,
     ignore_nil_reads,
     is_nil_read,
-    looks_keyed,
+    looks_like_transactions,
     normalize_types,
-    split_keys,
+    rename_operations_to_txn,
+    split_keys_from_values,
 )
-from splitbrain.sim.history.csv_format import is_table, missing_columns, read_table
+from splitbrain.sim.history.csv_format import has_csv_header, missing_columns, parse_csv_history
 from splitbrain.sim.history.errors import HistoryError, short_repr
-from splitbrain.sim.history.jepsen import LOG_EVENT, PLAIN_EVENT, read_edn, read_lines
-from splitbrain.sim.history.jsonl import HEADER, read_events, read_jsonl
+from splitbrain.sim.history.jepsen import (
+    LOG_EVENT,
+    PLAIN_EVENT,
+    parse_edn_history,
+    parse_jepsen_log,
+)
+from splitbrain.sim.history.jsonl import HEADER, parse_json_event_history, parse_jsonl_history
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.history.text_encoding import decode_text
 
@@ -112,11 +117,11 @@ def parse_history(
             raise HistoryError(f"unknown format {short_repr(format)}", ", ".join(FORMATS))
         reader, mark = _READERS[format]
         if text.count(mark) > events.MAX_OPERATIONS:  # fail before minutes of parsing
-            raise events.too_long_error()
+            raise events.history_too_long_error()
         history = replace(reader(text), source=name)
         return _apply_options(history, keyed, initial, nil, untyped)
     except HistoryError as error:
-        raise error.within(name) from None
+        raise error.with_path(name) from None
 
 
 def detect_format(text: str) -> Format:
@@ -138,7 +143,7 @@ def detect_format(text: str) -> Format:
     like_edn = start[:1] in ("[", "(", "{", ";", "#")
     if like_edn and ":process" in text:
         return "edn"
-    if is_table(text):
+    if has_csv_header(text):
         return "csv"
     if start[:1] in ("{", "[") and _JSON_TYPE.search(start):
         return "json"
@@ -174,11 +179,11 @@ def _decompress(data: bytes) -> bytes:
 
 
 _READERS: dict[str, tuple[Callable[[str], History], str]] = {
-    "jsonl": (read_jsonl, '"start"'),
-    "edn": (read_edn, ":invoke"),
-    "log": (read_lines, ":invoke"),
-    "json": (read_events, '"invoke"'),
-    "csv": (read_table, ",invoke,"),
+    "jsonl": (parse_jsonl_history, '"start"'),
+    "edn": (parse_edn_history, ":invoke"),
+    "log": (parse_jepsen_log, ":invoke"),
+    "json": (parse_json_event_history, '"invoke"'),
+    "csv": (parse_csv_history, ",invoke,"),
 }
 """Each format's parser, and a substring that occurs once per operation in that format."""
 
@@ -193,11 +198,11 @@ def _apply_options(
     options = {"keyed": keyed, "nil": nil, "untyped": typeless}
     unclear = [name for name in history.unclear if options.get(name) is None]
     notes = [*history.notes]
-    if "keyed" in unclear and are_transactions(history):
-        history = as_transactions(history)
+    if "keyed" in unclear and looks_like_transactions(history):
+        history = rename_operations_to_txn(history)
         notes.append("lists of reads and writes are interpreted as transactions")
-    if keyed or (keyed is None and "keyed" in unclear and looks_keyed(history)):
-        history = split_keys(history)
+    if keyed or (keyed is None and "keyed" in unclear and has_keys_in_values(history)):
+        history = split_keys_from_values(history)
         if keyed is None:
             unclear.remove("keyed")
             notes.append(

@@ -117,7 +117,7 @@ class GilbertElliottState:
 _EXAMPLE = 'a probability such as "1%"'
 
 
-def parse_burst(value: object) -> GilbertElliott:
+def parse_burst_loss(value: object) -> GilbertElliott:
     """Parse burst loss: {p_good_to_bad, p_bad_to_good, loss_good, loss_bad} or {loss, length}.
 
     The second form gives the long-run loss rate and the mean burst length.
@@ -127,17 +127,19 @@ def parse_burst(value: object) -> GilbertElliott:
     if isinstance(value, Mapping) and ("loss" in value or "length" in value):
         fields = Fields(value, ("loss", "length"), "burst (by its loss and length)")
         loss = fields.require("loss", parse_probability, _EXAMPLE)
-        length = fields.require("length", _parse_length, "a mean number of messages, at least 1")
+        length = fields.require(
+            "length", _parse_burst_length, "a mean number of messages, at least 1"
+        )
         return fields.build(lambda: GilbertElliott.from_loss(loss, length))
     fields = Fields(value, ("p_good_to_bad", "p_bad_to_good", "loss_good", "loss_bad"), "burst")
     to_bad = fields.require("p_good_to_bad", parse_probability, _EXAMPLE)
     to_good = fields.require("p_bad_to_good", parse_probability, _EXAMPLE)
-    loss_good = fields.read("loss_good", parse_probability, 0.0)
-    loss_bad = fields.read("loss_bad", parse_probability, 1.0)
+    loss_good = fields.read_optional("loss_good", parse_probability, 0.0)
+    loss_bad = fields.read_optional("loss_bad", parse_probability, 1.0)
     return fields.build(lambda: GilbertElliott(to_bad, to_good, loss_good, loss_bad))
 
 
-def _parse_length(value: object) -> float:
+def _parse_burst_length(value: object) -> float:
     if isinstance(value, (int, float)) and not isinstance(value, bool):
         return float(value)
     raise FieldError(

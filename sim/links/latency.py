@@ -40,7 +40,7 @@ class Latency(ABC):
 
     @property
     @abstractmethod
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         """A lower bound on every sampled delay."""
 
     @abstractmethod
@@ -55,7 +55,7 @@ class Constant(Latency):
     us: int
 
     def __post_init__(self) -> None:
-        _check_whole("constant", self.us)
+        _check_whole_microseconds("constant", self.us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         us = self.us
@@ -66,7 +66,7 @@ class Constant(Latency):
         return float(self.us)
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return self.us
 
     def to_value(self) -> object:
@@ -81,8 +81,8 @@ class Uniform(Latency):
     high_us: int
 
     def __post_init__(self) -> None:
-        _check_whole("low", self.low_us)
-        _check_whole("high", self.high_us)
+        _check_whole_microseconds("low", self.low_us)
+        _check_whole_microseconds("high", self.high_us)
         if self.high_us < self.low_us:
             given = f"{format_duration(self.low_us)}..{format_duration(self.high_us)}"
             raise FieldError(given, "low..high with low <= high", hint="swap the two bounds")
@@ -97,7 +97,7 @@ class Uniform(Latency):
         return (self.low_us + self.high_us) / 2
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return self.low_us
 
     def to_value(self) -> object:
@@ -117,9 +117,9 @@ class Normal(Latency):
     min_us: int = 0
 
     def __post_init__(self) -> None:
-        _check_whole("mean", self.mean_us)
-        _check_whole("sd", self.sd_us)
-        _check_whole("min", self.min_us)
+        _check_whole_microseconds("mean", self.mean_us)
+        _check_whole_microseconds("sd", self.sd_us)
+        _check_whole_microseconds("min", self.min_us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         mean, sd, least, gauss = self.mean_us, self.sd_us, self.min_us, rng.gauss
@@ -140,7 +140,7 @@ class Normal(Latency):
 
     @property
     def expected_us(self) -> float:
-        accept, fallback = self._accept_probability(), self._fallback_probability()
+        accept, fallback = self._probability_at_least_min(), self._probability_all_draws_too_low()
         if self.sd_us == 0 or accept == 0.0:
             return float(max(self.mean_us, self.min_us))
         a = (self.min_us - self.mean_us) / self.sd_us
@@ -149,24 +149,24 @@ class Normal(Latency):
         return fallback * self.min_us + (1 - fallback) * truncated
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return self.min_us
 
     def to_value(self) -> object:
-        return _serialize("normal", self.min_us, mean=self.mean_us, sd=self.sd_us)
+        return _serialize_distribution("normal", self.min_us, mean=self.mean_us, sd=self.sd_us)
 
-    def _accept_probability(self) -> float:
+    def _probability_at_least_min(self) -> float:
         """Return the probability that a normally distributed delay is at least the minimum delay.
 
         Sampling rejects delays below that minimum, `min_us`.
         """
         if self.sd_us == 0:
             return float(self.mean_us >= self.min_us)
-        return _normal_tail((self.min_us - self.mean_us) / self.sd_us)
+        return _normal_tail_probability((self.min_us - self.mean_us) / self.sd_us)
 
-    def _fallback_probability(self) -> float:
+    def _probability_all_draws_too_low(self) -> float:
         """Return the probability that all `MAX_DRAWS` samples are below `min_us`."""
-        accept = self._accept_probability()
+        accept = self._probability_at_least_min()
         return 0.0 if accept == 1.0 else exp(MAX_DRAWS * log1p(-accept))
 
 
@@ -178,8 +178,8 @@ class Exponential(Latency):
     min_us: int = 0
 
     def __post_init__(self) -> None:
-        _check_whole("mean", self.mean_us, least=1)
-        _check_whole("min", self.min_us)
+        _check_whole_microseconds("mean", self.mean_us, least=1)
+        _check_whole_microseconds("min", self.min_us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         mean, start, random = self.mean_us, self.min_us + 0.5, rng.random
@@ -190,11 +190,11 @@ class Exponential(Latency):
         return float(self.min_us + self.mean_us)
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return self.min_us
 
     def to_value(self) -> object:
-        return _serialize("exponential", self.min_us, mean=self.mean_us)
+        return _serialize_distribution("exponential", self.min_us, mean=self.mean_us)
 
 
 @dataclass(frozen=True, slots=True)
@@ -212,9 +212,9 @@ class LogNormal(Latency):
     min_us: int = 0
 
     def __post_init__(self) -> None:
-        _check_whole("median", self.median_us, least=1)
-        _check_number("sigma", self.sigma, 0, 10)
-        _check_whole("min", self.min_us)
+        _check_whole_microseconds("median", self.median_us, least=1)
+        _check_number_in_range("sigma", self.sigma, 0, 10)
+        _check_whole_microseconds("min", self.min_us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         median, sigma, start, gauss = self.median_us, self.sigma, self.min_us + 0.5, rng.gauss
@@ -225,11 +225,13 @@ class LogNormal(Latency):
         return self.min_us + self.median_us * exp(self.sigma * self.sigma / 2)
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return self.min_us
 
     def to_value(self) -> object:
-        return _serialize("lognormal", self.min_us, median=self.median_us, sigma=self.sigma)
+        return _serialize_distribution(
+            "lognormal", self.min_us, median=self.median_us, sigma=self.sigma
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -244,10 +246,10 @@ class Pareto(Latency):
     cap_us: int | None = None
 
     def __post_init__(self) -> None:
-        _check_whole("scale", self.scale_us, least=1)
-        _check_number("alpha", self.alpha, 0.1, 1_000)
+        _check_whole_microseconds("scale", self.scale_us, least=1)
+        _check_number_in_range("alpha", self.alpha, 0.1, 1_000)
         if self.cap_us is not None:
-            _check_whole("cap", self.cap_us, least=self.scale_us)
+            _check_whole_microseconds("cap", self.cap_us, least=self.scale_us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         scale, power, random = self.scale_us, -1 / self.alpha, rng.random
@@ -268,7 +270,7 @@ class Pareto(Latency):
         return scale * (1 + expm1((1 - alpha) * stretch) / (1 - alpha))
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return self.scale_us
 
     def to_value(self) -> object:
@@ -288,7 +290,7 @@ class Empirical(Latency):
         if not self.samples_us:
             raise FieldError(self.samples_us, "at least one recorded sample")
         for index, sample_us in enumerate(self.samples_us):
-            _check_whole(index, sample_us)
+            _check_whole_microseconds(index, sample_us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         samples, count, random = self.samples_us, len(self.samples_us), rng.random
@@ -299,7 +301,7 @@ class Empirical(Latency):
         return sum(self.samples_us) / len(self.samples_us)
 
     @property
-    def least_us(self) -> int:
+    def lower_bound_us(self) -> int:
         return min(self.samples_us)
 
     def to_value(self) -> object:
@@ -319,7 +321,7 @@ class Shifted(Latency):
     def __post_init__(self) -> None:
         if not isinstance(self.base, Latency):
             raise FieldError(self.base, "a latency", path=("base",))
-        _check_whole("offset", self.offset_us, least=-self.base.least_us)
+        _check_whole_microseconds("offset", self.offset_us, least=-self.base.lower_bound_us)
 
     def sampler(self, rng: Random) -> Callable[[], int]:
         draw, offset = self.base.sampler(rng), self.offset_us
@@ -330,32 +332,34 @@ class Shifted(Latency):
         return self.base.expected_us + self.offset_us
 
     @property
-    def least_us(self) -> int:
-        return self.base.least_us + self.offset_us
+    def lower_bound_us(self) -> int:
+        return self.base.lower_bound_us + self.offset_us
 
     def to_value(self) -> object:
         offset = format_duration(self.offset_us)
         return {"shifted": {"base": self.base.to_value(), "offset": offset}}
 
 
-def _check_whole(name: str | int, value: object, least: int = 0) -> None:
+def _check_whole_microseconds(name: str | int, value: object, least: int = 0) -> None:
     if not isinstance(value, int) or isinstance(value, bool) or value < least:
         allowed = f"whole microseconds, at least {least} ({format_duration(least)})"
         raise FieldError(value, allowed, path=(name,))
 
 
-def _check_number(name: str, value: object, low: float, high: float) -> None:
+def _check_number_in_range(name: str, value: object, low: float, high: float) -> None:
     number = isinstance(value, (int, float)) and not isinstance(value, bool)
     if not number or not low <= value <= high:  # type: ignore[operator]
         raise FieldError(value, f"a number from {low} to {high}", path=(name,))
 
 
-def _normal_tail(z: float) -> float:
+def _normal_tail_probability(z: float) -> float:
     """Return P(Z > z) for a standard normal Z, accurately even far into the upper tail."""
     return erfc(z / sqrt(2)) / 2
 
 
-def _serialize(name: str, min_us: int, sigma: float | None = None, **durations_us: int) -> object:
+def _serialize_distribution(
+    name: str, min_us: int, sigma: float | None = None, **durations_us: int
+) -> object:
     fields: dict[str, object] = {key: format_duration(us) for key, us in durations_us.items()}
     if sigma is not None:
         fields["sigma"] = sigma

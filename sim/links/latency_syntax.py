@@ -22,7 +22,7 @@ from splitbrain.sim.links.latency import (
     Uniform,
 )
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, FieldErrors, Fields, unknown_name
+from splitbrain.sim.validation import FieldError, FieldErrors, Fields, unknown_name_error
 
 _LATENCY = (
     'a latency such as "10ms", "30ms..40ms", {exponential: {mean: 20ms}}; the distributions are '
@@ -43,7 +43,7 @@ def parse_latency(value: object) -> Latency:
     if isinstance(value, Latency):
         return value
     if isinstance(value, Mapping):
-        return _parse_form(value)
+        return _parse_distribution(value)
     if isinstance(value, str) and ".." in value:
         return _parse_range(value)
     if isinstance(value, (str, int, float)) and not isinstance(value, bool):
@@ -51,16 +51,16 @@ def parse_latency(value: object) -> Latency:
     raise FieldError(value, _LATENCY)
 
 
-def _parse_form(value: Mapping[object, object]) -> Latency:
+def _parse_distribution(value: Mapping[object, object]) -> Latency:
     if len(value) != 1:
         raise FieldError(dict(value), _LATENCY, hint="give exactly one distribution")
     ((name, parameters),) = value.items()
     if not isinstance(name, str) or name not in LATENCY_FORMS:
-        raise unknown_name(name, LATENCY_FORMS, "a latency distribution", (str(name),))
+        raise unknown_name_error(name, LATENCY_FORMS, "a latency distribution", (str(name),))
     try:
         return LATENCY_FORMS[name](parameters)
     except FieldError as error:
-        raise error.under(name) from None
+        raise error.with_path_prefix(name) from None
 
 
 def _parse_range(value: str) -> Latency:
@@ -93,7 +93,7 @@ def _parse_durations(values: list[object] | tuple[object, ...]) -> tuple[int, ..
         try:
             durations.append(parse_duration(value))
         except FieldError as error:
-            errors.append(error.under(index))
+            errors.append(error.with_path_prefix(index))
     if errors:
         raise FieldErrors(errors)
     return tuple(durations)
@@ -127,7 +127,9 @@ def _distribution_parser(
     def parse(value: object) -> Latency:
         fields = Fields(value, (*needed, *durations), name)
         given = [fields.require(key, *how) for key, how in needed.items()]
-        given += [fields.read(key, parse_duration, default) for key, default in durations.items()]
+        given += [
+            fields.read_optional(key, parse_duration, default) for key, default in durations.items()
+        ]
         return fields.build(lambda: distribution(*given))
 
     return parse

@@ -42,8 +42,8 @@ class Wire:
 
     def __post_init__(self, rng: Random) -> None:
         spec = self.spec
-        self.loss, self.plain = spec.loss, spec.is_plain
-        self.plain_per_copy = spec.is_plain_per_copy
+        self.loss, self.plain = spec.loss, spec.has_only_latency_and_loss
+        self.plain_per_copy = spec.has_only_latency_loss_and_dup
         if type(spec.latency) is Uniform:
             self.low = spec.latency.low_us
             self.width = spec.latency.high_us - self.low + 1
@@ -80,12 +80,12 @@ class BandwidthQueue:
         """
         now = now_us * self._bps
         start = max(now, self._free)
-        if self._limit is not None and not self._admit(now, start, size_bytes):
+        if self._limit is not None and not self._try_reserve_space(now, start, size_bytes):
             return None
         self._free = start + size_bytes * 8_000_000
         return -((now - self._free) // self._bps)
 
-    def _admit(self, now: int, start: int, size_bytes: int) -> bool:
+    def _try_reserve_space(self, now: int, start: int, size_bytes: int) -> bool:
         """Reserve queue space for a message if it has to wait. Return False if it does not fit."""
         starts = self._starts
         while starts and starts[0][0] <= now:
@@ -110,7 +110,7 @@ class FifoClock:
     def __init__(self) -> None:
         self._last_us = 0
 
-    def ordered_delay(self, now_us: int, delay_us: int) -> int:
+    def extend_delay_for_fifo(self, now_us: int, delay_us: int) -> int:
         """Return `delay_us`, extended if needed so that the message overtakes no earlier one."""
         due_us = now_us + delay_us
         if due_us < self._last_us:

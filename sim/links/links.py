@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal, cast
 
-from splitbrain.sim.links.burst_loss import GilbertElliott, parse_burst
+from splitbrain.sim.links.burst_loss import GilbertElliott, parse_burst_loss
 from splitbrain.sim.links.latency import Constant, Latency
 from splitbrain.sim.links.latency_syntax import LATENCY_FORMS, parse_latency
 from splitbrain.sim.links.playback import Playback, parse_playback
@@ -67,7 +67,7 @@ class LinkSpec:
         if self.bandwidth_bps is not None and self.bandwidth_bps < 1:
             raise FieldError(self.bandwidth_bps, "at least 1 bit/s", path=("bandwidth",))
         if self.queue_bytes is not None:
-            self._check_queue(self.queue_bytes)
+            self._check_queue_size(self.queue_bytes)
         if self.fifo and self.reorder:
             raise FieldError(
                 self.reorder,
@@ -76,7 +76,7 @@ class LinkSpec:
                 hint="drop either fifo: true or reorder",
             )
 
-    def _check_queue(self, queue_bytes: int) -> None:
+    def _check_queue_size(self, queue_bytes: int) -> None:
         if queue_bytes < 0:
             raise FieldError(queue_bytes, "at least 0 bytes", path=("queue",))
         if self.bandwidth_bps is None:
@@ -89,12 +89,12 @@ class LinkSpec:
             )
 
     @property
-    def is_plain(self) -> bool:
+    def has_only_latency_and_loss(self) -> bool:
         """Whether the link has nothing but latency and independent loss."""
-        return self.is_plain_per_copy and not self.duplicate
+        return self.has_only_latency_loss_and_dup and not self.duplicate
 
     @property
-    def is_plain_per_copy(self) -> bool:
+    def has_only_latency_loss_and_dup(self) -> bool:
         """Whether the link has nothing but latency, independent loss and duplication."""
         return (
             self.burst is None
@@ -110,7 +110,7 @@ class LinkSpec:
             "loss": self.loss or None,
             "burst": self.burst and self.burst.to_value(),
             "duplicate": self.duplicate or None,
-            "reorder": self._reorder_value(),
+            "reorder": self._serialize_reorder(),
             "corrupt": self.corrupt or None,
             "corrupt_mode": None if self.corrupt_mode == "drop" else self.corrupt_mode,
             "bandwidth": self.bandwidth_bps and format_bandwidth(self.bandwidth_bps),
@@ -120,7 +120,7 @@ class LinkSpec:
         }
         return {key: one for key, one in value.items() if one is not None}
 
-    def _reorder_value(self) -> object:
+    def _serialize_reorder(self) -> object:
         if self.reorder_extra is None:
             return self.reorder or None
         return {"probability": self.reorder, "extra": self.reorder_extra.to_value()}
@@ -138,12 +138,12 @@ def _parse_reorder(value: object) -> tuple[float, Latency | None]:
         return parse_probability(value), None
     fields = Fields(value, ("probability", "extra"), "reorder")
     probability = fields.require("probability", parse_probability, 'a probability such as "1%"')
-    extra = fields.read("extra", parse_latency, None)
+    extra = fields.read_optional("extra", parse_latency, None)
     fields.raise_errors()
     return probability, extra
 
 
-def _parse_mode(value: object) -> CorruptMode:
+def _parse_corrupt_mode(value: object) -> CorruptMode:
     if value not in _MODES:
         raise FieldError(value, _MODE)
     return cast(CorruptMode, value)
@@ -155,22 +155,22 @@ def _parse_flag(value: object) -> bool:
     raise FieldError(value, "true or false")
 
 
-def _or_none(parse: Callable[[object], object]) -> Callable[[object], object]:
+def _make_optional_parser(parse: Callable[[object], object]) -> Callable[[object], object]:
     return lambda value: None if value is None else parse(value)
 
 
 _PARSERS: Mapping[str, tuple[str, Callable[[object], object]]] = {
     "latency": ("latency", parse_latency),
     "loss": ("loss", parse_probability),
-    "burst": ("burst", _or_none(parse_burst)),
+    "burst": ("burst", _make_optional_parser(parse_burst_loss)),
     "duplicate": ("duplicate", parse_probability),
     "reorder": ("reorder", _parse_reorder),
     "corrupt": ("corrupt", parse_probability),
-    "corrupt_mode": ("corrupt_mode", _parse_mode),
-    "bandwidth": ("bandwidth_bps", _or_none(parse_bandwidth)),
-    "queue": ("queue_bytes", _or_none(parse_size)),
+    "corrupt_mode": ("corrupt_mode", _parse_corrupt_mode),
+    "bandwidth": ("bandwidth_bps", _make_optional_parser(parse_bandwidth)),
+    "queue": ("queue_bytes", _make_optional_parser(parse_size)),
     "fifo": ("fifo", _parse_flag),
-    "recording": ("recording", _or_none(parse_playback)),
+    "recording": ("recording", _make_optional_parser(parse_playback)),
 }
 LINK_KEYS = tuple(_PARSERS)
 """The keys of a link in a scenario file."""

@@ -25,7 +25,7 @@ class Playback:
     rtt_us: array[int] = field(repr=False, compare=False)
     median_rtt_us: int
 
-    def delay_us(self, now_us: int) -> int | None:
+    def one_way_delay_us(self, now_us: int) -> int | None:
         """Return half of the latest probe's round trip, or None if that probe was lost."""
         rtt_us = self.rtt_us[(self.start_us + now_us) // self.interval_us % len(self.rtt_us)]
         return None if rtt_us == LOST else rtt_us // 2
@@ -36,7 +36,7 @@ class Playback:
         return {"interval": interval, "start": start, "data": self.data}
 
 
-def pack(round_trips_us: Iterable[int]) -> str:
+def compress_round_trips(round_trips_us: Iterable[int]) -> str:
     """Compress round trips to text."""
     import bz2  # the text is part of a trace, and zlib's output varies between Python builds
 
@@ -44,7 +44,7 @@ def pack(round_trips_us: Iterable[int]) -> str:
 
 
 @lru_cache(maxsize=16)  # campaigns and shrinking parse a scenario many times
-def _unpack(data: str) -> tuple[array[int], int]:
+def _decompress_round_trips(data: str) -> tuple[array[int], int]:
     import bz2
 
     try:
@@ -60,8 +60,10 @@ def _unpack(data: str) -> tuple[array[int], int]:
 def parse_playback(value: object) -> Playback:
     """Parse ``{data, interval, start}``, which the scenario loader makes from a file name."""
     fields = Fields(value, ("data", "interval", "start"), "a recording")
-    unpacked = fields.require("data", lambda data: _unpack(str(data)), "data, or file: ping.txt")
+    unpacked = fields.require(
+        "data", lambda data: _decompress_round_trips(str(data)), "data, or file: ping.txt"
+    )
     interval_us = fields.require("interval", parse_positive_duration, 'a duration such as "1s"')
-    start_us = fields.read("start", parse_duration, 0)
+    start_us = fields.read_optional("start", parse_duration, 0)
     fields.raise_errors()
     return Playback(str(fields.value["data"]), interval_us, start_us, *unpacked)

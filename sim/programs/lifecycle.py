@@ -47,7 +47,7 @@ class AppUsage:
         self.assigned = self.read = False
 
 
-def guest_of(ctx: Context, create: Callable[[Node], G]) -> G:
+def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:
     """Return the guest of the node whose handler is running, creating it on first use.
 
     Raises:

@@ -20,7 +20,7 @@ class Output:
     text: str
 
 
-def without_colours(text: str) -> str:
+def strip_ansi_colours(text: str) -> str:
     """Remove the ANSI colour codes that many loggers write even to a pipe."""
     return _COLOUR.sub("", text)
 

@@ -18,7 +18,7 @@ TRUST_VARIABLE = "SPLITBRAIN_TRUST"
 
 
 @contextmanager
-def trusting_programs(trust: bool = True) -> Iterator[None]:
+def program_trust_scope(trust: bool = True) -> Iterator[None]:
     """Allow any command within this context, also in the workers that it starts."""
     before = os.environ.get(TRUST_VARIABLE)
     if trust:
@@ -32,35 +32,35 @@ def trusting_programs(trust: bool = True) -> Iterator[None]:
             os.environ[TRUST_VARIABLE] = before
 
 
-def _approval_path(command: Sequence[str]) -> Path:
+def _trust_marker_path(command: Sequence[str]) -> Path:
     # The same relative path names another file in another directory.
-    words = json.dumps([_absolute(command[0]), *map(_absolute_if_file, command[1:])])
+    words = json.dumps([_absolute_path(command[0]), *map(_absolute_path_if_exists, command[1:])])
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
     return cache / "splitbrain" / "trusted-programs" / hashlib.sha256(words.encode()).hexdigest()
 
 
-def approve(command: Sequence[str]) -> None:
+def mark_command_trusted(command: Sequence[str]) -> None:
     """Remember that the user gave this command. Rebuilding the program keeps it trusted."""
     with suppress(OSError):  # without a writable cache, later commands ask for --trust
-        marker = _approval_path(command)
+        marker = _trust_marker_path(command)
         marker.parent.mkdir(parents=True, exist_ok=True)
         marker.touch()
 
 
 def is_trusted(command: Sequence[str]) -> bool:
     """Return whether the command may be started."""
-    return os.environ.get(TRUST_VARIABLE) == "1" or os.path.isfile(_approval_path(command))
+    return os.environ.get(TRUST_VARIABLE) == "1" or os.path.isfile(_trust_marker_path(command))
 
 
-def _absolute(path: str) -> str:
+def _absolute_path(path: str) -> str:
     # abspath would reduce link/../node to node, which is another file. The last component stays
     # unresolved, because a rebuild may point that link elsewhere.
     directory, name = os.path.split(path)
     return os.path.join(os.path.realpath(directory), name)
 
 
-def _absolute_if_file(word: str) -> str:
-    return _absolute(word) if os.path.exists(word) else word
+def _absolute_path_if_exists(word: str) -> str:
+    return _absolute_path(word) if os.path.exists(word) else word
 
 
 def program_digest(command: Sequence[str]) -> str:

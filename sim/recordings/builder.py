@@ -37,7 +37,7 @@ class RecordingBuilder:
             self._segments.append(Segment())
         self._sequence, self._latest_us = None, _UNTIMED
 
-    def finish_run(self, sent: int, received: int) -> None:
+    def finish_ping_run(self, sent: int, received: int) -> None:
         """End a segment with ping's totals, the only sign of losses at its start and end."""
         segment = self._segments[-1]
         size = len(segment.rtt_us)
@@ -47,12 +47,14 @@ class RecordingBuilder:
             skipped = 0 if self._sequence is None else (self._sequence - size) % _SEQUENCES
             leading = skipped if skipped <= sent - size else 0  # macOS and BusyBox count from 0
             self.add_losses(sent - size - leading)
-            self._count_probes(leading)
+            self._add_to_probe_count(leading)
             segment.sent_us[:0] = array("q", [_UNTIMED]) * leading
             segment.rtt_us[:0] = array("q", [LOST]) * leading
         self.start_segment()
 
-    def add(self, rtt_us: int, sequence: int | None = None, sent_us: int | None = None) -> None:
+    def add_probe(
+        self, rtt_us: int, sequence: int | None = None, sent_us: int | None = None
+    ) -> None:
         """Add a reply, or a loss that a late reply may still replace."""
         sent = _UNTIMED if sent_us is None else sent_us
         step = 1 if sequence is None else self._sequence_distance(sequence, rtt_us, sent)
@@ -70,11 +72,11 @@ class RecordingBuilder:
 
     def add_losses(self, count: int) -> None:
         """Append ``count`` unanswered probes."""
-        self._count_probes(count)
+        self._add_to_probe_count(count)
         self._segments[-1].sent_us.extend([_UNTIMED] * count)
         self._segments[-1].rtt_us.extend([LOST] * count)
 
-    def _count_probes(self, count: int) -> None:
+    def _add_to_probe_count(self, count: int) -> None:
         self.probes += count
         if self.probes > MAX_PROBES:
             raise LineError(self.probes, f"at most {MAX_PROBES:,} probes, lost ones included")
@@ -120,12 +122,12 @@ class RecordingBuilder:
             segments = [_sorted_by_time(segment) for segment in segments]
         interval_us = self._estimate_interval(segments)
         if self.rows_omit_losses:
-            segments = [self._with_losses(segment, interval_us) for segment in segments]
+            segments = [self._fill_gaps_with_losses(segment, interval_us) for segment in segments]
         start_us = 0
         for segment in segments:
             pauses = sum(gap > 2 * interval_us + SECOND for gap in _probe_spacings(segment))
             self.counts["pauses of the recorder, which look like missing heartbeats"] += pauses
-            _assign_times(segment, start_us, interval_us)
+            _assign_send_times(segment, start_us, interval_us)
             start_us = max(start_us, segment.sent_us[-1]) + interval_us
         self.counts["restarts (the time between runs is left out)"] = len(segments) - 1
         counted = (f"{what}: {count:,}" for what, count in self.counts.items() if count)
@@ -146,13 +148,13 @@ class RecordingBuilder:
             raise LineError(f"{measured}us", "timestamps that are typically at least 1ms apart")
         return round(float(f"{measured:.2g}"))  # ping's 1 s is about 1.001 s
 
-    def _with_losses(self, rows: Segment, interval_us: int) -> Segment:
+    def _fill_gaps_with_losses(self, rows: Segment, interval_us: int) -> Segment:
         steps = (round((b - a) / interval_us) for a, b in pairwise(rows.sent_us))
         slots = array("q", accumulate(steps, initial=0))
         for at in reversed(range(len(slots) - 1)):  # delayed arrivals bunch up after their gap
             slots[at] = min(slots[at], slots[at + 1] - 1)
         size = slots[-1] - slots[0] + 1
-        self._count_probes(size - len(slots))
+        self._add_to_probe_count(size - len(slots))
         full = Segment(array("q", [_UNTIMED]) * size, array("q", [LOST]) * size)
         for slot, sent_us, rtt_us in zip(slots, rows.sent_us, rows.rtt_us, strict=True):
             full.sent_us[slot - slots[0]], full.rtt_us[slot - slots[0]] = sent_us, rtt_us
@@ -167,16 +169,16 @@ def _sorted_by_time(rows: Segment) -> Segment:
     )
 
 
-def _timed_probes(segment: Segment) -> Iterator[tuple[int, int]]:
+def _probes_with_send_times(segment: Segment) -> Iterator[tuple[int, int]]:
     return ((at, sent) for at, sent in enumerate(segment.sent_us) if sent != _UNTIMED)
 
 
 def _probe_spacings(segment: Segment) -> Iterator[int]:
-    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(_timed_probes(segment)))
+    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(_probes_with_send_times(segment)))
 
 
-def _assign_times(segment: Segment, start_us: int, interval_us: int) -> None:
-    first, first_us = next(_timed_probes(segment), (0, 0))
+def _assign_send_times(segment: Segment, start_us: int, interval_us: int) -> None:
+    first, first_us = next(_probes_with_send_times(segment), (0, 0))
     shift_us = start_us + first * interval_us - first_us
     now_us = start_us - interval_us
     for at, sent_us in enumerate(segment.sent_us):

@@ -28,7 +28,7 @@ _FAILURE = re.compile(
 _CHATTER = re.compile(r"^(ping6?:|\^c$|control-|#|warning|vr hl|4 +5 +\w\w |\d+/\d+ pack)|redirect")
 
 
-def is_ping(line: str) -> bool:
+def is_ping_output(line: str) -> bool:
     """Return whether a line identifies a file as ping output."""
     line = line.lower()
     reply = ("ttl=" in line or "reply from" in line) and _RTT.search(line)
@@ -54,7 +54,7 @@ class PingParser:
             rtt_us = round(float(reply[2].replace(",", ".")) * MS) // (2 if reply[1] == "<" else 1)
             stamp = _STAMP.match(line)
             sent_us = round(float(stamp[1].replace(",", ".")) * SECOND) - rtt_us if stamp else None
-            self._builder.add(rtt_us, sequence, sent_us)
+            self._builder.add_probe(rtt_us, sequence, sent_us)
             self._running, self._numbered = True, bool(numbered)
         elif _HEADER.search(line):
             self._builder.start_segment()
@@ -65,7 +65,7 @@ class PingParser:
         elif _SUMMARY.search(line):
             if totals := _TOTALS.search(line):
                 sent = int(totals[1])
-                self._builder.finish_run(sent, int(totals[2]))
+                self._builder.finish_ping_run(sent, int(totals[2]))
                 if totals[3] and sent > 1:
                     self._builder.summary_interval_us = int(totals[3]) * MS // (sent - 1)
             self._running = False
@@ -81,6 +81,6 @@ class PingParser:
         elif not (_FAILURE.search(line) or _TIMEOUT.search(line)):
             return False
         elif sequence is not None or not self._numbered:  # macOS also prints a numbered timeout
-            builder.add(LOST, sequence)
+            builder.add_probe(LOST, sequence)
             self._numbered = sequence is not None
         return True

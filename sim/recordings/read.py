@@ -9,7 +9,7 @@ from pathlib import Path
 
 from splitbrain.sim.history.text_encoding import detect_encoding
 from splitbrain.sim.recordings.builder import RecordingBuilder
-from splitbrain.sim.recordings.ping import WINDOWS_LOSS_US, PingParser, is_ping
+from splitbrain.sim.recordings.ping import WINDOWS_LOSS_US, PingParser, is_ping_output
 from splitbrain.sim.recordings.recording import LineError, Recording, RecordingError
 from splitbrain.sim.recordings.table import TableParser
 
@@ -36,10 +36,10 @@ def read_recording(
         encoding, _ = detect_encoding(file.peek(4))
         # Windows translates its messages in an OEM code page; the parts that matter are ASCII.
         with TextIOWrapper(file, encoding, errors="replace") as text:
-            return _parse(_lines(text, path), builder, loss_us, path)
+            return _parse_recording(_numbered_nonempty_lines(text, path), builder, loss_us, path)
 
 
-def _lines(text: TextIOWrapper, path: Path) -> Iterator[tuple[int, str, bool]]:
+def _numbered_nonempty_lines(text: TextIOWrapper, path: Path) -> Iterator[tuple[int, str, bool]]:
     """Yield (number, text, whether it has a line end) for each non-empty line."""
     for number, line in enumerate(iter(lambda: text.readline(_MAX_LINE), ""), 1):
         if len(line) == _MAX_LINE:
@@ -49,14 +49,14 @@ def _lines(text: TextIOWrapper, path: Path) -> Iterator[tuple[int, str, bool]]:
             yield number, line.strip("\ufeff \n"), line.endswith("\n")
 
 
-def _parse(
+def _parse_recording(
     lines: Iterator[tuple[int, str, bool]], builder: RecordingBuilder, loss_us: int, path: Path
 ) -> Recording:
     head = list(islice(lines, _HEAD_LINES))
     texts = [line for _, line, _ in head] or [""]
     position = head[0][0] if head else 1
     try:
-        ping = any(map(is_ping, texts))
+        ping = any(map(is_ping_output, texts))
         parser = PingParser(builder, loss_us) if ping else TableParser(builder, texts)
         for position, line, complete in chain(head, lines):
             try:

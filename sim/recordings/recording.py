@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from statistics import median_low
 
-from splitbrain.sim.validation import format_given
+from splitbrain.sim.validation import format_value_for_error
 
 LOST = -1
 """The round-trip time of a probe without a reply."""
@@ -23,7 +23,7 @@ class LineError(ValueError):
     """A line is invalid. The reader adds its position."""
 
     def __init__(self, given: object, expected: str) -> None:
-        super().__init__(f"given {format_given(given)}, expected {expected}")
+        super().__init__(f"given {format_value_for_error(given)}, expected {expected}")
 
 
 @dataclass(slots=True)
@@ -63,14 +63,14 @@ class Recording:
     @cached_property
     def median_rtt_us(self) -> int:
         """The median round-trip time; 0 if only arrival times were recorded."""
-        return median_low(rtt for rtt in self.round_trips() if rtt != LOST)
+        return median_low(rtt for rtt in self.round_trip_times() if rtt != LOST)
 
-    def round_trips(self) -> Iterator[int]:
+    def round_trip_times(self) -> Iterator[int]:
         """Yield the round-trip time of every probe."""
         for segment in self.segments:
             yield from segment.rtt_us
 
-    def sample(self, segment: Segment, period_us: int) -> Iterator[tuple[int, int]]:
+    def resample_at_period(self, segment: Segment, period_us: int) -> Iterator[tuple[int, int]]:
         """Yield (send time, round trip) of periodic messages, which fare as the latest probe."""
         for at_us in range(0, len(segment.rtt_us) * self.interval_us, period_us):
             index, offset_us = divmod(at_us, self.interval_us)

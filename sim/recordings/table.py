@@ -84,7 +84,7 @@ class TableParser:
                     raise LineError(text, "an arrival that is not before its send time")
             sent = arrival - max(rtt, 0) if sent is None else sent
         if sent is not None or not self._builder.rows_omit_losses:
-            self._builder.add(rtt, values.get("sequence"), sent)
+            self._builder.add_probe(rtt, values.get("sequence"), sent)
         elif rtt != LOST:
             raise LineError(text, "a time for every reply")
 

@@ -14,7 +14,7 @@ from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.targets import ALL
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 GRAIN_US = 50 * MS
 """Generated times are multiples of this, so that shrunk examples have round numbers."""
@@ -59,7 +59,7 @@ def _mid_step_crash_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return _node_fault_strategy(escape=st.integers(0, len(targets.nodes) - 1))(targets)
 
 
-def _hold_strategy(targets: _TargetStrategies) -> AnyStrategy:
+def _hold_messages_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return st.fixed_dictionaries({"src": targets.one, "dst": st.just((ALL,))})
 
 
@@ -74,7 +74,7 @@ def _partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     )
 
 
-def _one_way_strategy(targets: _TargetStrategies) -> AnyStrategy:
+def _one_way_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     ends = [
         (targets.as_targets([a]), targets.as_targets([b]))
         for a, b in permutations(targets.nodes, 2)
@@ -95,25 +95,25 @@ def _twin_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return st.sampled_from(sides)
 
 
-def _bridge_strategy(targets: _TargetStrategies) -> AnyStrategy:
+def _bridge_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return targets.node.map(lambda one: {"shape": "bridge", "groups": (one,)})
 
 
-def _signed_strategy(*sizes: int) -> AnyStrategy:
+def _plus_or_minus_strategy(*sizes: int) -> AnyStrategy:
     return st.sampled_from([sign * size for size in sizes for sign in (1, -1)])
 
 
 _SHARE = st.sampled_from([1.0, 0.5, 0.1])
 _BEHIND = st.sampled_from([10 * MS, 100 * MS, 500 * MS])
-_CLOCK = _node_fault_strategy(by_us=_signed_strategy(10 * MS, 100 * MS, 1000 * MS))
+_CLOCK = _node_fault_strategy(by_us=_plus_or_minus_strategy(10 * MS, 100 * MS, 1000 * MS))
 
 _FAULTS: Mapping[str, tuple[type[f.Fault], Draw]] = {
     "crash": (f.Crash, _node_fault_strategy()),
     "crash:escape": (f.Crash, _mid_step_crash_strategy),
     "pause": (f.Pause, _node_fault_strategy()),
     "partition": (f.Partition, _partition_strategy),
-    "partition:one-way": (f.Partition, _one_way_strategy),
-    "partition:bridge": (f.Partition, _bridge_strategy),
+    "partition:one-way": (f.Partition, _one_way_partition_strategy),
+    "partition:bridge": (f.Partition, _bridge_partition_strategy),
     "link:loss": (f.Link, _link_fault_strategy(loss=st.sampled_from([1.0, 0.5, 0.2, 0.1]))),
     "link:delay": (
         f.Link,
@@ -121,10 +121,13 @@ _FAULTS: Mapping[str, tuple[type[f.Fault], Draw]] = {
     ),
     "link:duplicate": (f.Link, _link_fault_strategy(duplicate=_SHARE, reorder_us=_BEHIND)),
     "link:reorder": (f.Link, _link_fault_strategy(reorder=_SHARE, reorder_us=_BEHIND)),
-    "hold": (f.Hold, _hold_strategy),
+    "hold": (f.Hold, _hold_messages_strategy),
     "slow": (f.Slow, _node_fault_strategy(factor=st.integers(2, 100))),
     "clock_offset": (f.ClockOffset, _CLOCK),
-    "clock_drift": (f.ClockDrift, _node_fault_strategy(ppm=_signed_strategy(100, 1_000, 10_000))),
+    "clock_drift": (
+        f.ClockDrift,
+        _node_fault_strategy(ppm=_plus_or_minus_strategy(100, 1_000, 10_000)),
+    ),
     "clock_step": (f.ClockStep, _CLOCK),
     "disk:lose-unsynced": (f.Disk, _node_fault_strategy(kind=st.just("lose-unsynced"))),
     "disk:torn": (f.Disk, _node_fault_strategy(kind=st.just("torn"))),
@@ -164,7 +167,7 @@ def fault_plans(
     Raises:
         FieldError: If an argument is invalid.
     """
-    chosen = _expand_kinds(_DEFAULT_KINDS if kinds is None else kinds)
+    chosen = _expand_fault_kinds(_DEFAULT_KINDS if kinds is None else kinds)
     first, last = (_to_us(moment) // GRAIN_US for moment in (start, until))
     if isinstance(nodes, str) or not nodes or len(dict.fromkeys(nodes)) < len(nodes):
         raise FieldError(nodes, 'a list of nodes, such as ["n1", "n2"]', path=("nodes",))
@@ -207,7 +210,7 @@ def _to_us(moment: str | int) -> int:
     return moment if isinstance(moment, int) else parse_duration(moment)
 
 
-def _expand_kinds(kinds: Sequence[str]) -> list[str]:
+def _expand_fault_kinds(kinds: Sequence[str]) -> list[str]:
     """Expand names such as ``partition`` to all fault kinds that they cover.
 
     Raises FieldError for an unknown name.
@@ -216,7 +219,7 @@ def _expand_kinds(kinds: Sequence[str]) -> list[str]:
     for kind in kinds:
         fitting = [w for w in FAULT_WORDS if w == kind or w.startswith(f"{kind}:")]
         if not fitting:
-            raise unknown_name(kind, FAULT_WORDS, "a kind of fault")
+            raise unknown_name_error(kind, FAULT_WORDS, "a kind of fault")
         words += [word for word in fitting if word not in words]
     if not words:
         raise FieldError(list(kinds), "at least one kind of fault")
@@ -228,15 +231,15 @@ def _fault_strategy(
 ) -> st.SearchStrategy[f.Fault]:
     cls, draw = _FAULTS[word]
 
-    def without_end(at: int, parts: Parts) -> f.Fault:
+    def make_fault_without_end(at: int, parts: Parts) -> f.Fault:
         return cls(at_us=at * GRAIN_US, **parts)
 
-    def with_duration(at: int, length: int, parts: Parts, endless: bool) -> f.Fault:
+    def make_fault_with_duration(at: int, length: int, parts: Parts, endless: bool) -> f.Fault:
         until_us = None if endless else min(at + length, last) * GRAIN_US
         return cls(at_us=at * GRAIN_US, until_us=until_us, **parts)
 
     at, parts = st.integers(first, last - 1), draw(targets)
     if cls is f.ClockStep:
-        return st.builds(without_end, at, parts)
+        return st.builds(make_fault_without_end, at, parts)
     endless = st.just(False) if heal else st.booleans()
-    return st.builds(with_duration, at, st.integers(1, last - first), parts, endless)
+    return st.builds(make_fault_with_duration, at, st.integers(1, last - first), parts, endless)

@@ -97,7 +97,7 @@ class ClusterMachine(RuleBasedStateMachine):
         """Partition one node from all others."""
         node = self.nodes[index % len(self.nodes)]
         rng = self.cluster.streams["nemesis"]
-        cut = PartitionRule.of_shape("isolate", [[node]], self.nodes, rng)
+        cut = PartitionRule.from_shape("isolate", [[node]], self.nodes, rng)
         self.cluster.network.rules.append(cut)
         self.cuts.append(cut)
         self.tell(f"{node} is cut off from all others")

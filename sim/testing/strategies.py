@@ -10,7 +10,7 @@ from typing import Any
 from hypothesis import strategies as st
 
 from splitbrain.protocols.values import SECOND, NodeId
-from splitbrain.sim.faults.plan import Plan, to_values
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.testing.fault_strategies import fault_plans, time_bound_of, with_time_bound
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
@@ -83,7 +83,7 @@ def workloads(
     first, last = parse_duration(start), parse_duration(until)
     if last < first:
         raise FieldError(until, f"a time at or after start ({start})", path=("until",))
-    at = _clustered_times(first // GRAIN_US, last // GRAIN_US)
+    at = _clustered_times_strategy(first // GRAIN_US, last // GRAIN_US)
     one = st.one_of(
         [
             st.tuples(at, st.integers(1, clients), st.just(word), st.tuples(*values).map(list))
@@ -99,7 +99,7 @@ def workloads(
         raw: Raw = {"clients": clients, "machine": machine}
         if waits := draw(policy):
             raw["client"] = dict(waits)
-        return {**raw, "calls": _call_entries([draw(one), *filter(None, draw(more))])}
+        return {**raw, "calls": _to_scenario_calls([draw(one), *filter(None, draw(more))])}
 
     return with_time_bound(draw_workload(), last)
 
@@ -108,7 +108,7 @@ _POLICIES: Sequence[Mapping[str, Any]] = ({}, {"timeout": "100ms"}, {"timeout": 
 """Client policies to sample. Short timeouts cause retries at other, possibly stale, servers."""
 
 
-def _clustered_times(first: int, last: int) -> st.SearchStrategy[int]:
+def _clustered_times_strategy(first: int, last: int) -> st.SearchStrategy[int]:
     """Generate times from ``first`` to ``last``, biased to coincide or lie close together."""
     second = SECOND // GRAIN_US
     whole = st.sampled_from(range(-(-first // second) * second, last + 1, second) or [first])
@@ -136,7 +136,7 @@ _DEFAULT_COMMANDS: Mapping[str, Commands] = {
 """The default commands to generate for each state machine."""
 
 
-def _call_entries(calls: Sequence[tuple[int, int, str, list[Any]]]) -> list[Raw]:
+def _to_scenario_calls(calls: Sequence[tuple[int, int, str, list[Any]]]) -> list[Raw]:
     return [
         {"at": format_duration(at * GRAIN_US), "client": f"c{client}", word: arguments}
         for at, client, word, arguments in sorted(calls, key=lambda call: call[0])
@@ -214,7 +214,7 @@ def scenarios(
 
     @st.composite
     def draw_scenario(draw: st.DrawFn) -> Raw:
-        raw = {**head, "link": draw(links), "faults": to_values(draw(drawn_faults))}
+        raw = {**head, "link": draw(links), "faults": serialize_plan(draw(drawn_faults))}
         if traffic is not None:
             raw["traffic"] = {**draw(traffic)}
         return {**raw, "checks": list(checks), "duration": duration, **keys}

@@ -18,7 +18,7 @@ from splitbrain.sim.topology.topology import (
     Topology,
     latency_cost,
 )
-from splitbrain.sim.validation import FieldError, FieldErrors, Fields, unknown_name
+from splitbrain.sim.validation import FieldError, FieldErrors, Fields, unknown_name_error
 
 Links = list[tuple[str, str, LinkSpec]]
 Places = dict[str, dict[str, str]]
@@ -46,13 +46,13 @@ def parse_topology(
     if value is None or isinstance(value, str):
         value = {value or "full": None}
     fields = Fields(value, (*_SHAPES, *_OPTIONS), "a topology (shapes and options)")
-    shape = _select_shape(fields)
-    base = fields.read("link", partial(parse_link, base=link), link)
+    shape = _parse_shape_name(fields)
+    base = fields.read_optional("link", partial(parse_link, base=link), link)
     if fields.errors:  # the rest is read only to find what else is wrong
         base = link
     none: dict[str, str] = {}
-    zones = fields.read("zones", partial(_parse_groups, nodes=nodes), none) or none
-    racks = fields.read("racks", partial(_parse_groups, nodes=nodes), none) or none
+    zones = fields.read_optional("zones", partial(_parse_node_groups, nodes=nodes), none) or none
+    racks = fields.read_optional("racks", partial(_parse_node_groups, nodes=nodes), none) or none
     places = _domains_by_node(zones=zones, racks=racks)
     if shape == "full":
         return fields.build(lambda: Topology.full_mesh(nodes, base, places))
@@ -62,7 +62,7 @@ def parse_topology(
     return _build_graph(fields, shape, nodes, base, places)
 
 
-def _select_shape(fields: Fields) -> str:
+def _parse_shape_name(fields: Fields) -> str:
     """Return the topology's shape, such as ring, recording errors for unsupported options."""
     shapes = [name for name in _SHAPES if name in fields.value]
     if len(shapes) > 1:
@@ -83,12 +83,12 @@ def _select_shape(fields: Fields) -> str:
 def _build_graph(
     fields: Fields, shape: str, nodes: tuple[str, ...], base: LinkSpec, places: Places
 ) -> Topology:
-    mode = fields.read("mode", _parse_mode, _LINKS)
-    by_latency = fields.read("weight", _parse_weight, False)
+    mode = fields.read_optional("mode", _parse_routing_mode, _LINKS)
+    by_latency = fields.read_optional("weight", _parse_weight_by_latency, False)
     parse: Callable[[object], Links] = (
         partial(_parse_edges, nodes=nodes, base=base)
         if shape == "edges"
-        else partial(_parse_shape, shape=shape, nodes=nodes, base=base)
+        else partial(_links_for_shape, shape=shape, nodes=nodes, base=base)
     )
     links = fields.read_or_raise(shape, parse)
 
@@ -100,7 +100,7 @@ def _build_graph(
     return fields.build(build)
 
 
-def _parse_shape(value: object, shape: str, nodes: tuple[str, ...], base: LinkSpec) -> Links:
+def _links_for_shape(value: object, shape: str, nodes: tuple[str, ...], base: LinkSpec) -> Links:
     pairs = SHAPES[shape](value, len(nodes))
     return [(nodes[src], nodes[dst], base) for a, b in pairs for src, dst in ((a, b), (b, a))]
 
@@ -115,7 +115,7 @@ def _parse_edges(value: object, nodes: tuple[str, ...], base: LinkSpec) -> Links
         try:
             _add_edge(edge, known, base, links)
         except FieldError as error:
-            errors.append(error.under(index))
+            errors.append(error.with_path_prefix(index))
     if errors:
         raise FieldErrors(errors)
     return [(a, b, link) for (a, b), link in links.items()]
@@ -130,8 +130,8 @@ def _add_edge(
     if not isinstance(edge, (list, tuple)) or len(edge) not in (2, 3):
         raise FieldError(edge, "[n1, n2] or [n1, n2, {latency: 5ms}]")
     for at in (0, 1):
-        if not _is_one_of(nodes, edge[at]):
-            raise unknown_name(edge[at], nodes, "the nodes", (at,))
+        if not _is_known_node(nodes, edge[at]):
+            raise unknown_name_error(edge[at], nodes, "the nodes", (at,))
     a, b = edge[0], edge[1]
     if a == b:
         raise FieldError(edge, "two different nodes")
@@ -142,10 +142,10 @@ def _add_edge(
     try:
         links[a, b] = links[b, a] = parse_link(edge[2], base) if len(edge) == 3 else base
     except FieldError as error:
-        raise error.under(2) from None
+        raise error.with_path_prefix(2) from None
 
 
-def _parse_mode(value: object) -> Mode:
+def _parse_routing_mode(value: object) -> Mode:
     if value == "links":
         return "links"
     if value == "hops":
@@ -153,7 +153,7 @@ def _parse_mode(value: object) -> Mode:
     raise FieldError(value, '"links" (only neighbours communicate) or "hops" (messages are routed)')
 
 
-def _parse_weight(value: object) -> bool:
+def _parse_weight_by_latency(value: object) -> bool:
     if value == "latency":
         return True
     if value in (None, "hops"):
@@ -161,7 +161,7 @@ def _parse_weight(value: object) -> bool:
     raise FieldError(value, '"latency" (least mean delay) or "hops" (fewest links)')
 
 
-def _parse_groups(value: object, nodes: tuple[str, ...]) -> dict[str, str]:
+def _parse_node_groups(value: object, nodes: tuple[str, ...]) -> dict[str, str]:
     """Parse {group: [nodes]} into a mapping from node to group."""
     if not isinstance(value, Mapping):
         raise FieldError(value, "a mapping such as {z1: [n1, n2], z2: [n3]}")
@@ -173,8 +173,8 @@ def _parse_groups(value: object, nodes: tuple[str, ...]) -> dict[str, str]:
             errors.append(FieldError(members, "a list of nodes", path=(str(name),)))
             continue
         for at, node in enumerate(members):
-            if not _is_one_of(known, node):
-                errors.append(unknown_name(node, nodes, "the nodes", (str(name), at)))
+            if not _is_known_node(known, node):
+                errors.append(unknown_name_error(node, nodes, "the nodes", (str(name), at)))
             elif group_of.setdefault(node, str(name)) != str(name):
                 once = f"each node once; this one is already in {group_of[node]}"
                 errors.append(FieldError(node, once, path=(str(name), at)))
@@ -183,7 +183,7 @@ def _parse_groups(value: object, nodes: tuple[str, ...]) -> dict[str, str]:
     return group_of
 
 
-def _is_one_of(nodes: Mapping[str, None], node: object) -> bool:
+def _is_known_node(nodes: Mapping[str, None], node: object) -> bool:
     return isinstance(node, str) and node in nodes
 
 
@@ -202,22 +202,24 @@ def _parse_regions(
         value = {"place": value}
     fields = Fields(value, ("matrix", "place", "jitter", "clients"), "regions")
     no_matrix: RttMatrix | None = None
-    matrix = fields.read("matrix", parse_rtt_matrix, no_matrix) or parse_rtt_matrix(_PRESET)
-    jitter = fields.read("jitter", parse_jitter, Jitter())
+    matrix = fields.read_optional("matrix", parse_rtt_matrix, no_matrix) or parse_rtt_matrix(
+        _PRESET
+    )
+    jitter = fields.read_optional("jitter", parse_jitter, Jitter())
     placed = fields.require(
         "place",
-        partial(_parse_place, nodes=nodes, clients=clients),
+        partial(_parse_node_placement, nodes=nodes, clients=clients),
         "{n1: Dallas, ...} or [Dallas, Frankfurt]",
     )
-    homes = fields.read("clients", partial(_parse_client_regions, matrix=matrix), None)
+    homes = fields.read_optional("clients", partial(_parse_client_regions, matrix=matrix), None)
     fields.raise_errors()
     located = dict(zip(clients, cycle(homes or ())))
     located |= {name: placed.pop(name) for name in clients if name in placed and name not in nodes}
-    _check_once(placed, places)
+    _check_no_double_placement(placed, places)
     try:
         return RegionTopology(placed, matrix, jitter, link, places, located)
     except FieldError as error:
-        raise error.under("place") from None
+        raise error.with_path_prefix("place") from None
 
 
 def _parse_client_regions(value: object, matrix: RttMatrix) -> list[str]:
@@ -225,18 +227,20 @@ def _parse_client_regions(value: object, matrix: RttMatrix) -> list[str]:
         raise FieldError(value, "a list of regions such as [Dallas, Frankfurt/z1]")
     for at, place in enumerate(value):
         if (region := str(place).partition("/")[0]) not in matrix.names:
-            raise unknown_name(region, matrix.names, "a region of the matrix", (at,))
+            raise unknown_name_error(region, matrix.names, "a region of the matrix", (at,))
     return [str(place) for place in value]
 
 
-def _parse_place(value: object, nodes: tuple[str, ...], clients: Sequence[str]) -> dict[str, str]:
+def _parse_node_placement(
+    value: object, nodes: tuple[str, ...], clients: Sequence[str]
+) -> dict[str, str]:
     if isinstance(value, (list, tuple)) and value:
         return {node: str(value[at % len(value)]) for at, node in enumerate(nodes)}
     if not isinstance(value, Mapping):
         raise FieldError(value, "{n1: Dallas, n2: Frankfurt/z1} or [Dallas, Frankfurt]")
     known = dict.fromkeys((*nodes, *clients))
     unknown = [node for node in value if node not in known]
-    errors = [unknown_name(node, known, "the nodes", (str(node),)) for node in unknown]
+    errors = [unknown_name_error(node, known, "the nodes", (str(node),)) for node in unknown]
     left: Sequence[str] = [node for node in nodes if node not in value]
     if left:
         errors.append(FieldError(None, f"a region for every node; missing: {', '.join(left[:9])}"))
@@ -245,7 +249,7 @@ def _parse_place(value: object, nodes: tuple[str, ...], clients: Sequence[str]) 
     return {node: str(value[node]) for node in known if node in value}
 
 
-def _check_once(placed: Mapping[str, str], places: Places) -> None:
+def _check_no_double_placement(placed: Mapping[str, str], places: Places) -> None:
     """Reject a topology that assigns a node's zone or rack twice.
 
     The assignment may be under the key ``place`` or under ``zones`` or ``racks``, but not both.

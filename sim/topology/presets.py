@@ -15,7 +15,7 @@ from functools import cache
 
 from splitbrain.sim.topology.rtt import RttMatrix
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, Fields, unknown_name
+from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
 
 RTT_PRESETS = ("ibm-cloud-2024",)
 """The names of the bundled round-trip time matrices."""
@@ -41,7 +41,7 @@ ROUND_TRIPS_MS: dict[str, tuple[int | None, ...]] = {
 
 
 @cache
-def _ibm_cloud_2024() -> RttMatrix:
+def _ibm_cloud_2024_rtt_matrix() -> RttMatrix:
     rows = tuple(
         tuple(BETWEEN_ZONES_US if ms is None else 1_000 * ms for ms in row)
         for row in ROUND_TRIPS_MS.values()
@@ -55,12 +55,14 @@ def parse_rtt_matrix(value: object) -> RttMatrix:
         return value
     if isinstance(value, str):
         if value not in RTT_PRESETS:
-            raise unknown_name(value, RTT_PRESETS, "a .csv file, {names, rtt}, or a preset matrix")
-        return _ibm_cloud_2024()
+            raise unknown_name_error(
+                value, RTT_PRESETS, "a .csv file, {names, rtt}, or a preset matrix"
+            )
+        return _ibm_cloud_2024_rtt_matrix()
     fields = Fields(value, ("names", "rtt", "zone"), "matrix")
-    names = fields.require("names", _parse_names, "a list of region names")
-    rtt_us = fields.require("rtt", _parse_rows, "a list of rows of durations")
-    zone_us = fields.read("zone", parse_duration, None)
+    names = fields.require("names", _parse_region_names, "a list of region names")
+    rtt_us = fields.require("rtt", _parse_rtt_rows, "a list of rows of durations")
+    zone_us = fields.read_optional("zone", parse_duration, None)
     return fields.build(lambda: RttMatrix(names, rtt_us, zone_us))
 
 
@@ -70,22 +72,22 @@ def _require_list(value: object, allowed: str) -> Sequence[object]:
     raise FieldError(value, allowed)
 
 
-def _parse_names(value: object) -> tuple[str, ...]:
+def _parse_region_names(value: object) -> tuple[str, ...]:
     return tuple(map(str, _require_list(value, "a list of region names")))
 
 
-def _parse_rows(value: object) -> tuple[tuple[int, ...], ...]:
+def _parse_rtt_rows(value: object) -> tuple[tuple[int, ...], ...]:
     return tuple(
         tuple(
-            _parse_cell(cell, i, j)
+            _parse_rtt_cell(cell, i, j)
             for j, cell in enumerate(_require_list(row, "a row of durations"))
         )
         for i, row in enumerate(_require_list(value, "a list of rows of durations"))
     )
 
 
-def _parse_cell(value: object, i: int, j: int) -> int:
+def _parse_rtt_cell(value: object, i: int, j: int) -> int:
     try:
         return parse_duration(value)
     except FieldError as error:
-        raise error.under(i, j) from None
+        raise error.with_path_prefix(i, j) from None

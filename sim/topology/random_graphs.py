@@ -42,12 +42,12 @@ def random_regular(n: int, degree: int, seed: int) -> list[Edge]:
     """
     rng = Random(seed)
     while True:
-        edges = _try_pairing(n, degree, rng)
+        edges = _try_random_stub_pairing(n, degree, rng)
         if edges is not None:
             return edges
 
 
-def _try_pairing(n: int, degree: int, rng: Random) -> list[Edge] | None:
+def _try_random_stub_pairing(n: int, degree: int, rng: Random) -> list[Edge] | None:
     edges: dict[Edge, None] = {}
     ends = [node for node in range(n) for _ in range(degree)]
     while ends:
@@ -59,13 +59,13 @@ def _try_pairing(n: int, degree: int, rng: Random) -> list[Edge] | None:
                 left += (a, b)
             else:
                 edges[edge] = None
-        if left and not _can_pair(left, edges):
+        if left and not _can_pair_remaining_stubs(left, edges):
             return None
         ends = left
     return list(edges)
 
 
-def _can_pair(ends: list[int], edges: dict[Edge, None]) -> bool:
+def _can_pair_remaining_stubs(ends: list[int], edges: dict[Edge, None]) -> bool:
     nodes = sorted(dict.fromkeys(ends))
     return any((low, high) not in edges for at, high in enumerate(nodes) for low in nodes[:at])
 

@@ -74,11 +74,11 @@ class Routes:
         return table
 
     def _next_hops_by_cost(self, dst: int) -> array[int]:
-        distance = self._distances(dst)
+        distance = self._shortest_distances_to(dst)
         table = array(self._code, [self._none]) * len(self._successors)
         for node, after in enumerate(self._successors):
             if node in distance and node != dst:
-                costs = self._cost_of(node)
+                costs = self._outgoing_edge_costs(node)
                 table[node] = next(
                     slot
                     for slot, successor in enumerate(after)
@@ -86,7 +86,7 @@ class Routes:
                 )
         return table
 
-    def _distances(self, dst: int) -> dict[int, Cost]:
+    def _shortest_distances_to(self, dst: int) -> dict[int, Cost]:
         """Compute all distances to `dst` with Dijkstra's algorithm (1959) on reversed edges."""
         distance: dict[int, Cost] = {}
         heap: list[tuple[Cost, int]] = [(0, dst)]
@@ -97,10 +97,10 @@ class Routes:
             distance[node] = cost
             for before, slot in self._predecessors[node]:
                 if before not in distance:
-                    heappush(heap, (cost + self._cost_of(before)[slot], before))
+                    heappush(heap, (cost + self._outgoing_edge_costs(before)[slot], before))
         return distance
 
-    def _cost_of(self, node: int) -> Sequence[Cost]:
+    def _outgoing_edge_costs(self, node: int) -> Sequence[Cost]:
         assert self._costs is not None
         return self._costs[node]
 

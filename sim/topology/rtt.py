@@ -8,7 +8,7 @@ from typing import Literal, cast
 
 from splitbrain.sim.links.latency import Constant, Exponential, Latency, LogNormal, Normal
 from splitbrain.sim.units import parse_probability
-from splitbrain.sim.validation import FieldError, Fields, Path, parse_whole, unknown_name
+from splitbrain.sim.validation import FieldError, Fields, Path, parse_integer, unknown_name_error
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,9 +40,9 @@ class RttMatrix:
             cells["zone",] = self.zone_rtt_us
         for path, us in cells.items():
             try:
-                parse_whole(us)
+                parse_integer(us)
             except FieldError as error:
-                raise error.under(*path) from None
+                raise error.with_path_prefix(*path) from None
 
     def one_way_us(self, src: str, dst: str, *, same_zone: bool = False) -> int:
         """Return half the round-trip time from region `src` to `dst`, rounded half up."""
@@ -53,7 +53,7 @@ class RttMatrix:
 
     def _index_of(self, name: str) -> int:
         if name not in self.names:
-            raise unknown_name(name, self.names, "a region of the matrix")
+            raise unknown_name_error(name, self.names, "a region of the matrix")
         return self.names.index(name)
 
 
@@ -82,9 +82,9 @@ class Jitter:
                 self.share, "a fraction from 0 to 1 (the jitter relative to the link's base delay)"
             )
         if self.form not in _JITTER_FORMS:
-            raise unknown_name(self.form, _JITTER_FORMS, "a jitter distribution")
+            raise unknown_name_error(self.form, _JITTER_FORMS, "a jitter distribution")
 
-    def latency_around(self, one_way_us: int) -> Latency:
+    def latency_distribution(self, one_way_us: int) -> Latency:
         """Return the latency distribution for `one_way_us` with this jitter applied."""
         spread_us = round(self.share * one_way_us)
         if spread_us == 0:
@@ -118,7 +118,7 @@ def parse_jitter(value: object) -> Jitter:
 def _parse_lognormal(value: object) -> Jitter:
     fields = Fields(value, ("median", "sigma"), "lognormal")
     share = fields.require("median", parse_probability, 'a percentage such as "5%"')
-    sigma = fields.read("sigma", _parse_sigma, 1.0)
+    sigma = fields.read_optional("sigma", _parse_sigma, 1.0)
     return fields.build(lambda: Jitter(share, "lognormal", sigma))
 
 

@@ -18,31 +18,31 @@ from splitbrain.sim.topology.random_graphs import (
     watts_strogatz,
 )
 from splitbrain.sim.units import parse_probability
-from splitbrain.sim.validation import FieldError, Fields, parse_whole
+from splitbrain.sim.validation import FieldError, Fields, parse_integer
 
 
-def line(n: int) -> list[Edge]:
+def line_edges(n: int) -> list[Edge]:
     """Return the edges of a path through `n` nodes."""
     return [(node, node + 1) for node in range(n - 1)]
 
 
-def ring(n: int) -> list[Edge]:
+def ring_edges(n: int) -> list[Edge]:
     """Return the edges of a cycle through `n` nodes (a single edge for two nodes)."""
-    return line(n) + ([(0, n - 1)] if n > 2 else [])
+    return line_edges(n) + ([(0, n - 1)] if n > 2 else [])
 
 
-def star(n: int) -> list[Edge]:
+def star_edges(n: int) -> list[Edge]:
     """Return the edges of a star with node 0 at its centre."""
     return [(0, leaf) for leaf in range(1, n)]
 
 
-def grid(n: int, width: int) -> list[Edge]:
+def grid_edges(n: int, width: int) -> list[Edge]:
     """Return the edges of a grid with `width` columns; the last row may be shorter."""
     across = [(node, node + 1) for node in range(n - 1) if (node + 1) % width]
     return across + [(node, node + width) for node in range(n - width)]
 
 
-def tree(n: int, branching: int) -> list[Edge]:
+def tree_edges(n: int, branching: int) -> list[Edge]:
     """Return the edges of a complete `branching`-ary tree rooted at node 0."""
     return [((child - 1) // branching, child) for child in range(1, n)]
 
@@ -58,7 +58,7 @@ MAX_EDGES = 1_000_000
 """Maximum number of edges in a generated graph. Building 100,000 takes about a second."""
 
 
-def _shape_parser(
+def _make_shape_parser(
     name: str,
     make: Callable[..., list[Edge]],
     needed: RequiredParameters = lambda n: {},
@@ -74,7 +74,7 @@ def _shape_parser(
         must, may = needed(n), optional(n)
         fields = Fields({} if value is None and not must else value, (*must, *may), name)
         given = [fields.require(key, *how) for key, how in must.items()]
-        given += [fields.read(key, *how) for key, how in may.items()]
+        given += [fields.read_optional(key, *how) for key, how in may.items()]
         return fields.build(lambda: build_edges(n, *given))
 
     def build_edges(n: int, *given: Any) -> list[Edge]:
@@ -102,8 +102,8 @@ def _random_regular_edges(n: int, degree: int, seed: int) -> list[Edge]:
     return random_regular(n, degree, seed)
 
 
-def _parse_near(value: object, n: int) -> int:
-    k = parse_whole(value, minimum=2, maximum=n - 1)
+def _parse_neighbour_count(value: object, n: int) -> int:
+    k = parse_integer(value, minimum=2, maximum=n - 1)
     if k % 2:
         raise FieldError(
             k,
@@ -113,51 +113,58 @@ def _parse_near(value: object, n: int) -> int:
     return k
 
 
-def _seed_option(n: int) -> Mapping[str, tuple[Parser, int]]:
-    return {"seed": (parse_whole, 0)}
+def _optional_seed_parameter(n: int) -> Mapping[str, tuple[Parser, int]]:
+    return {"seed": (parse_integer, 0)}
 
 
-_COUNT = partial(parse_whole, minimum=1)
+_COUNT = partial(parse_integer, minimum=1)
 _P = (parse_probability, 'a probability such as "1%"')
 
 SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
-    "ring": _shape_parser("ring", ring),
-    "line": _shape_parser("line", line),
-    "star": _shape_parser("star", star),
-    "grid": _shape_parser(
-        "grid", grid, optional=lambda n: {"width": (_COUNT, isqrt(max(n - 1, 0)) + 1)}
+    "ring": _make_shape_parser("ring", ring_edges),
+    "line": _make_shape_parser("line", line_edges),
+    "star": _make_shape_parser("star", star_edges),
+    "grid": _make_shape_parser(
+        "grid", grid_edges, optional=lambda n: {"width": (_COUNT, isqrt(max(n - 1, 0)) + 1)}
     ),
-    "tree": _shape_parser("tree", tree, optional=lambda n: {"branching": (_COUNT, 2)}),
-    "random_regular": _shape_parser(
+    "tree": _make_shape_parser("tree", tree_edges, optional=lambda n: {"branching": (_COUNT, 2)}),
+    "random_regular": _make_shape_parser(
         "random_regular",
         _random_regular_edges,
-        lambda n: {"degree": (partial(parse_whole, maximum=max(n - 1, 0)), "a whole number")},
-        _seed_option,
+        lambda n: {"degree": (partial(parse_integer, maximum=max(n - 1, 0)), "a whole number")},
+        _optional_seed_parameter,
         lambda n, degree, seed: degree,
     ),
-    "erdos_renyi": _shape_parser(
-        "erdos_renyi", erdos_renyi, lambda n: {"p": _P}, _seed_option, lambda n, p, seed: n * p
+    "erdos_renyi": _make_shape_parser(
+        "erdos_renyi",
+        erdos_renyi,
+        lambda n: {"p": _P},
+        _optional_seed_parameter,
+        lambda n, p, seed: n * p,
     ),
-    "watts_strogatz": _shape_parser(
+    "watts_strogatz": _make_shape_parser(
         "watts_strogatz",
         watts_strogatz,
         lambda n: {
             "k": (
-                partial(_parse_near, n=n),
+                partial(_parse_neighbour_count, n=n),
                 "an even number of nearest nodes to link each node to",
             ),
             "p": _P,
         },
-        _seed_option,
+        _optional_seed_parameter,
         lambda n, k, p, seed: k,
     ),
-    "barabasi_albert": _shape_parser(
+    "barabasi_albert": _make_shape_parser(
         "barabasi_albert",
         barabasi_albert,
         lambda n: {
-            "m": (partial(parse_whole, minimum=1, maximum=n - 1), "a number of edges per new node")
+            "m": (
+                partial(parse_integer, minimum=1, maximum=n - 1),
+                "a number of edges per new node",
+            )
         },
-        _seed_option,
+        _optional_seed_parameter,
         lambda n, m, seed: 2 * m,
     ),
 }

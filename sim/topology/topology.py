@@ -20,7 +20,7 @@ from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LINK_KEYS, LinkSpec, parse_link
 from splitbrain.sim.topology.routes import Cost, Routes
 from splitbrain.sim.topology.rtt import Jitter, RttMatrix
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -47,7 +47,8 @@ class Topology(ABC):
             twice = next(n for at, n in enumerate(self.nodes) if self._index[n] != at)
             raise FieldError(twice, "a list that names each node once", path=("nodes",))
         self._attributes = {
-            node: _ordered_domains(domains) for node, domains in (attributes or {}).items()
+            node: _validate_and_order_domains(domains)
+            for node, domains in (attributes or {}).items()
         }
         for node in self._attributes:
             self._index_of(node)
@@ -106,10 +107,12 @@ class Topology(ABC):
         )
         edges: dict[tuple[str, str], tuple[LinkSpec, Mapping[str, Any]]] = {}
         for a, b, data in graph.edges(data=True):
-            weighed = (_edge_link(data, link, (at[a], at[b])), data)
+            weighed = (_parse_edge_link(data, link, (at[a], at[b])), data)
             pairs = [(a, b)] if graph.is_directed() else [(a, b), (b, a)]
             for pair in ((at[src], at[dst]) for src, dst in pairs if src != dst):
-                if pair not in edges or _mean_us(weighed) < _mean_us(edges[pair]):
+                if pair not in edges or _mean_edge_latency_us(weighed) < _mean_edge_latency_us(
+                    edges[pair]
+                ):
                     edges[pair] = weighed
         links = ((src, dst, weighed[0]) for (src, dst), weighed in edges.items())
         costs = _edge_weights(edges, weight)
@@ -136,7 +139,7 @@ class Topology(ABC):
             return (src,)
         return None if self.link(src, dst) is None else (src, dst)
 
-    def route(self, src: str, dst: str) -> tuple[LinkSpec, ...] | None:
+    def links_on_route(self, src: str, dst: str) -> tuple[LinkSpec, ...] | None:
         """Return the links on the route from `src` to `dst`, in order.
 
         Return () if both are the same node, and None if `dst` is unreachable.
@@ -146,26 +149,26 @@ class Topology(ABC):
             return None
         return tuple(link for a, b in pairwise(path) if (link := self.link(a, b)))
 
-    def attributes(self, node: str) -> Mapping[str, str]:
+    def failure_domains_of(self, node: str) -> Mapping[str, str]:
         """Return the region, zone and rack of `node`, omitting those that are not set."""
         self._index_of(node)
         return MappingProxyType(self._attributes.get(node, {}))
 
     def domain_names(self, kind: str) -> tuple[str, ...]:
         """Return the names of all regions, zones or racks, in order of first appearance."""
-        key = self._domains_of_kind(kind)
+        key = self._check_domain_kind(kind)
         placed = (self._attributes.get(node, {}) for node in self.nodes)
         return tuple(dict.fromkeys(domains[key] for domains in placed if key in domains))
 
-    def members(self, kind: str, name: str) -> tuple[str, ...]:
+    def nodes_in_domain(self, kind: str, name: str) -> tuple[str, ...]:
         """Return the nodes of one region, zone or rack, in node order.
 
         Zones of different regions may share a name: "z1" selects the zone z1 in every region, while
         "Dallas/z1" selects it only in Dallas.
         """
-        groups = self._members[self._domains_of_kind(kind)]
+        groups = self._members[self._check_domain_kind(kind)]
         if name not in groups:
-            raise unknown_name(name, groups, f"a {kind} of this topology")
+            raise unknown_name_error(name, groups, f"a {kind} of this topology")
         return tuple(groups[name])
 
     def _nodes_by_domain(self) -> dict[str, dict[str, list[str]]]:
@@ -177,9 +180,9 @@ class Topology(ABC):
                     groups[kind].setdefault(name, []).append(node)
         return groups
 
-    def _domains_of_kind(self, kind: str) -> str:
+    def _check_domain_kind(self, kind: str) -> str:
         if kind not in DOMAINS:
-            raise unknown_name(kind, DOMAINS, "a kind of failure domain")
+            raise unknown_name_error(kind, DOMAINS, "a kind of failure domain")
         return kind
 
     def client_link(self, src: str, dst: str) -> LinkSpec | None:
@@ -189,7 +192,7 @@ class Topology(ABC):
     def _index_of(self, node: str) -> int:
         at = self._index.get(node)
         if at is None:
-            raise unknown_name(node, self.nodes, "a node of this topology")
+            raise unknown_name_error(node, self.nodes, "a node of this topology")
         return at
 
 
@@ -251,7 +254,9 @@ class RegionTopology(Topology):
         key = (a["region"], b["region"], same)
         if key not in self._links:
             one_way_us = self._matrix.one_way_us(*key[:2], same_zone=same)
-            self._links[key] = replace(self._base, latency=self._jitter.latency_around(one_way_us))
+            self._links[key] = replace(
+                self._base, latency=self._jitter.latency_distribution(one_way_us)
+            )
         return self._links[key]
 
 
@@ -322,10 +327,10 @@ def _merge_attributes(places: Attributes, more: Attributes | None) -> Attributes
     )
 
 
-def _ordered_domains(domains: Mapping[str, str]) -> dict[str, str]:
+def _validate_and_order_domains(domains: Mapping[str, str]) -> dict[str, str]:
     for kind in domains:
         if kind not in DOMAINS:
-            raise unknown_name(kind, DOMAINS, "an attribute of a node")
+            raise unknown_name_error(kind, DOMAINS, "an attribute of a node")
     return {kind: domains[kind] for kind in DOMAINS if kind in domains}
 
 
@@ -344,7 +349,7 @@ def _parse_placement(node: str, place: str, matrix: RttMatrix) -> dict[str, str]
         allowed = '"region", "region/zone" or "region/zone/rack"'
         raise FieldError(place, allowed, path=(node,))
     if parts[0] not in matrix.names:
-        raise unknown_name(parts[0], matrix.names, "a region of the matrix", (node,))
+        raise unknown_name_error(parts[0], matrix.names, "a region of the matrix", (node,))
     return dict(zip(DOMAINS, parts, strict=False))
 
 
@@ -352,16 +357,16 @@ def _domain_attributes(data: Mapping[str, object]) -> dict[str, str]:
     return {kind: str(data[kind]) for kind in DOMAINS if data.get(kind) is not None}
 
 
-def _edge_link(data: Mapping[str, Any], base: LinkSpec, pair: tuple[str, str]) -> LinkSpec:
+def _parse_edge_link(data: Mapping[str, Any], base: LinkSpec, pair: tuple[str, str]) -> LinkSpec:
     given = {key: data[key] for key in LINK_KEYS if key in data}
     base = data.get("link", base)
     try:
         return parse_link(given, base) if given else base
     except FieldError as error:
-        raise error.under("edges", *pair) from None
+        raise error.with_path_prefix("edges", *pair) from None
 
 
-def _mean_us(made: tuple[LinkSpec, Mapping[str, Any]]) -> float:
+def _mean_edge_latency_us(made: tuple[LinkSpec, Mapping[str, Any]]) -> float:
     return made[0].latency.expected_us
 
 
@@ -373,7 +378,8 @@ def _edge_weights(
     if weight == "latency":
         return {pair: latency_cost(link, pair) for pair, (link, _) in edges.items()}
     return {
-        pair: _exact_weight(data.get(weight), weight, pair) for pair, (_, data) in edges.items()
+        pair: _parse_edge_weight(data.get(weight), weight, pair)
+        for pair, (_, data) in edges.items()
     }
 
 
@@ -386,7 +392,7 @@ def latency_cost(link: LinkSpec, pair: tuple[str, str]) -> int:
     return max(1, round(mean_us))
 
 
-def _exact_weight(value: object, weight: str, pair: tuple[str, str]) -> Cost:
+def _parse_edge_weight(value: object, weight: str, pair: tuple[str, str]) -> Cost:
     if isinstance(value, int) and not isinstance(value, bool) and value > 0:
         return value
     if isinstance(value, float) and 0 < value < float("inf"):

@@ -53,20 +53,20 @@ class PackedEvents(Sequence[Event]):
         places = range(self._count)[index]
         if isinstance(places, range):
             return [self[place] for place in places]
-        event: Event = _decode(self._block_lines(places // BLOCK)[places % BLOCK])
+        event: Event = _decode(self._decompress_block(places // BLOCK)[places % BLOCK])
         return event
 
     def __iter__(self) -> Iterator[Event]:
-        return self.since(0)
+        return self.iter_from(0)
 
-    def since(self, first: int) -> Iterator[Event]:
+    def iter_from(self, first: int) -> Iterator[Event]:
         """Iterate over the events starting at id ``first``."""
         start = first % BLOCK
         for number in range(first // BLOCK, len(self.blocks) + bool(self._rest)):
-            yield from map(_decode, self._block_lines(number)[start:])
+            yield from map(_decode, self._decompress_block(number)[start:])
             start = 0
 
-    def _block_lines(self, number: int) -> list[bytes]:
+    def _decompress_block(self, number: int) -> list[bytes]:
         """Return the lines of a block, decompressing it unless it is cached."""
         if number == len(self.blocks):
             return self._rest
@@ -90,8 +90,8 @@ class PackedEvents(Sequence[Event]):
         )
 
 
-def events_from(events: Sequence[Event], first: int) -> Iterator[Event]:
+def iter_events_from(events: Sequence[Event], first: int) -> Iterator[Event]:
     """Iterate over ``events`` starting at id ``first``."""
     if isinstance(events, PackedEvents):
-        return events.since(first)
+        return events.iter_from(first)
     return (events[number] for number in range(first, len(events)))

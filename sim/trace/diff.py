@@ -13,7 +13,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.trace.compressed_events import PackedEvents, events_from
+from splitbrain.sim.trace.compressed_events import PackedEvents, iter_events_from
 from splitbrain.sim.trace.divergence_cause import explain_divergence
 from splitbrain.sim.trace.format_events import format_chain, format_event, format_value
 from splitbrain.sim.trace.query import causal_chain
@@ -77,17 +77,17 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     Values are compared by their JSON encoding, so ``1``, ``1.0`` and ``true`` differ, and key order
     matters. ``context`` is the number of preceding common events to include.
     """
-    header = (*differences(a.header, b.header), *_end_differences(a, b))
-    at = _first_difference(a.events, b.events)
+    header = (*json_differences(a.header, b.header), *_end_time_differences(a, b))
+    at = _first_differing_event_id(a.events, b.events)
     if at is None:
         same = not header and a.digest == b.digest
         return (
             None
             if same
-            else Divergence(header, None, None, None, (), (), (), (), _equal_events_reason(header))
+            else Divergence(header, None, None, None, (), (), (), (), _explain_equal_events(header))
         )
     one, other = (trace.events[at] if at < len(trace.events) else None for trace in (a, b))
-    fields = differences(one, other) if one is not None and other is not None else ()
+    fields = json_differences(one, other) if one is not None and other is not None else ()
     before = tuple(a.events[max(0, at - context) : at])
     reason = explain_divergence(a, b, at, [difference.path for difference in fields])
     chains = (
@@ -97,23 +97,23 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     return Divergence(header, at, one, other, tuple(fields), before, *chains, reason)
 
 
-def _end_differences(a: Trace, b: Trace) -> Iterator[Difference]:
+def _end_time_differences(a: Trace, b: Trace) -> Iterator[Difference]:
     if a.end_us != b.end_us:
         yield Difference("end.t", *(MISSING if t.end_us is None else t.end_us for t in (a, b)))
 
 
-def _equal_events_reason(header: Sequence[Difference]) -> str:
+def _explain_equal_events(header: Sequence[Difference]) -> str:
     if header:
         return "all events are the same"
     return "the same content in different bytes (spaces, escapes)"
 
 
-def _first_difference(a: Sequence[Event], b: Sequence[Event]) -> int | None:
+def _first_differing_event_id(a: Sequence[Event], b: Sequence[Event]) -> int | None:
     same = 0
     if isinstance(a, PackedEvents) and isinstance(b, PackedEvents):
         same = a.common_prefix_length(b)
     for number, (one, other) in enumerate(
-        zip(events_from(a, same), events_from(b, same), strict=False), same
+        zip(iter_events_from(a, same), iter_events_from(b, same), strict=False), same
     ):
         if one is not other and _encode(one) != _encode(other):
             return number
@@ -123,21 +123,21 @@ def _first_difference(a: Sequence[Event], b: Sequence[Event]) -> int | None:
 # -- values -----------------------------------------------------------------------------------
 
 
-def differences(a: Any, b: Any, path: str = "") -> tuple[Difference, ...]:
+def json_differences(a: Any, b: Any, path: str = "") -> tuple[Difference, ...]:
     """Compare two JSON values recursively and list the nested fields that differ.
 
     Differences are listed in the key order of ``a``.
     """
-    return tuple(_differences(a, b, path))
+    return tuple(_iter_json_differences(a, b, path))
 
 
-def _differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
+def _iter_json_differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
     if isinstance(a, Mapping) and isinstance(b, Mapping):
         yield from _object_differences(a, b, path)
     elif isinstance(a, list) and isinstance(b, list):
         for index in range(max(len(a), len(b))):
             one, other = (x[index] if index < len(x) else MISSING for x in (a, b))
-            yield from _differences(one, other, f"{path}[{index}]")
+            yield from _iter_json_differences(one, other, f"{path}[{index}]")
     elif type(a) is not type(b) or repr(a) != repr(b):
         yield Difference(path, a, b)
 
@@ -150,7 +150,9 @@ def _object_differences(
     parts = [
         part
         for key in keys
-        for part in _differences(a.get(key, MISSING), b.get(key, MISSING), f"{prefix}{key}")
+        for part in _iter_json_differences(
+            a.get(key, MISSING), b.get(key, MISSING), f"{prefix}{key}"
+        )
     ]
     if not parts and list(a) != list(b):
         name = f"{path} (order of keys)" if path else "(order of keys)"
@@ -187,10 +189,10 @@ def format_divergence(
     return "\n".join(lines)
 
 
-def divergence_json(found: Divergence) -> Mapping[str, Any]:
+def divergence_to_json(found: Divergence) -> Mapping[str, Any]:
     """Convert a divergence to JSON data, omitting values that are missing on one side."""
 
-    def difference(one: Difference) -> dict[str, Any]:
+    def difference_to_json(one: Difference) -> dict[str, Any]:
         sides = {"a": one.a, "b": one.b}
         return {"path": one.path, **{k: v for k, v in sides.items() if v is not MISSING}}
 
@@ -199,8 +201,8 @@ def divergence_json(found: Divergence) -> Mapping[str, Any]:
         "event": found.at,
         "a": found.a,
         "b": found.b,
-        "header": list(map(difference, found.header)),
-        "fields": list(map(difference, found.fields)),
+        "header": list(map(difference_to_json, found.header)),
+        "fields": list(map(difference_to_json, found.fields)),
     }
 
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.trace.compressed_events import events_from
+from splitbrain.sim.trace.compressed_events import iter_events_from
 from splitbrain.sim.trace.format_events import format_value
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import ENVIRONMENT, STEPS, WIRE, Event
@@ -26,7 +26,7 @@ def explain_divergence(a: Trace, b: Trace, at: int, fields: Sequence[str]) -> st
     ``fields`` names the fields that differ. All earlier events must be equal, and at least one
     trace must have an event ``at``.
     """
-    one, other = (next(events_from(t.events, at), None) for t in (a, b))
+    one, other = (next(iter_events_from(t.events, at), None) for t in (a, b))
     if one is None or other is None:
         return _explain_early_end(one, other)
     if _event_key(one) == _event_key(other):
@@ -129,8 +129,12 @@ def _explain_different_triggers(a: Trace, b: Trace, one: Event, other: Event, at
             f"both at {_format_time(one)}, occur in a different order"
         )
     if ranks[0] <= ranks[1]:
-        return _explain_outcome(one, later_one, ("a", "b"), a, _find_message_event(b, one, at))
-    return _explain_outcome(other, later_other, ("b", "a"), b, _find_message_event(a, other, at))
+        return _explain_different_outcome(
+            one, later_one, ("a", "b"), a, _find_message_event(b, one, at)
+        )
+    return _explain_different_outcome(
+        other, later_other, ("b", "a"), b, _find_message_event(a, other, at)
+    )
 
 
 def _explanation_rank(event: Event, later: Event | None) -> tuple[bool, int, bool]:
@@ -149,7 +153,7 @@ def _find_counterpart(trace: Trace, event: Event, at: int) -> Event | None:
     The search starts at event id ``at``.
     """
     wanted = _event_key(event)
-    return next((e for e in events_from(trace.events, at) if _event_key(e) == wanted), None)
+    return next((e for e in iter_events_from(trace.events, at) if _event_key(e) == wanted), None)
 
 
 def _find_message_event(trace: Trace, event: Event, at: int) -> Event | None:
@@ -158,12 +162,12 @@ def _find_message_event(trace: Trace, event: Event, at: int) -> Event | None:
         return None
     wanted = _event_key(event)[1:]
     on_wire = (
-        e for e in events_from(trace.events, at) if e["kind"] == "message" or e["kind"] in WIRE
+        e for e in iter_events_from(trace.events, at) if e["kind"] == "message" or e["kind"] in WIRE
     )
     return next((e for e in on_wire if _event_key(e)[1:] == wanted), None)
 
 
-def _explain_outcome(
+def _explain_different_outcome(
     event: Event, later: Event | None, names: tuple[str, str], trace: Trace, wire: Event | None
 ) -> str:
     """Describe an event of ``trace`` and what happened instead in the other trace."""

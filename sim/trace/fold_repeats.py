@@ -32,7 +32,7 @@ class Repetition(NamedTuple):
         return f"{what} {self.times:,} times before, back to {back}"
 
 
-def fold_chain(chain: Sequence[Event]) -> Iterator[Event | Repetition]:
+def collapse_chain_repeats(chain: Sequence[Event]) -> Iterator[Event | Repetition]:
     """Yield a causal chain, keeping only the most recent occurrence of each repeating pattern."""
     names = [_pattern_key(event) for event in chain]
     index = 0

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from splitbrain.sim.trace.fold_repeats import Repetition, fold_chain
+from splitbrain.sim.trace.fold_repeats import Repetition, collapse_chain_repeats
 from splitbrain.sim.trace.validate import ENVIRONMENT, STEPS, WIRE, Event
 from splitbrain.sim.units import format_duration
 
@@ -38,7 +38,7 @@ def format_chain(events: Iterable[Event], width: int | None = None) -> str:
     """Format a causal chain, most recent event first, with repetitions collapsed."""
     lines = [
         f"  ({one})" if isinstance(one, Repetition) else f"  because {format_event(one, width)}"
-        for one in fold_chain(tuple(events))
+        for one in collapse_chain_repeats(tuple(events))
     ]
     return "\n".join([lines[0].removeprefix("  because "), *lines[1:]]) if lines else ""
 
@@ -49,21 +49,25 @@ def _format_details(event: Event) -> list[str]:
     if kind in ENVIRONMENT:
         return [f"{event['fault']}: {event['text']}"]
     if kind == "message" or kind in WIRE:
-        return [format_value(event["value"]), f"from {event['src']}", *_network_details(event)]
+        return [
+            format_value(event["value"]),
+            f"from {event['src']}",
+            *_format_network_details(event),
+        ]
     if kind in STEPS:
         number = [f"{event['operation']}:"] if "operation" in event else []
         return number + ([format_value(event["value"])] if "value" in event else [])
-    return _node_details(event)
+    return _format_node_details(event)
 
 
-def _network_details(event: Event) -> list[str]:
+def _format_network_details(event: Event) -> list[str]:
     words = [f"by {format_duration(event['by'])}"] if "by" in event else []
     if event["kind"] == "duplicate" and words:
         words = [f"{format_duration(event['by'])} later"]
     return words + ([f"({event['reason']})"] if "reason" in event else _format_reason(event))
 
 
-def _node_details(event: Event) -> list[str]:
+def _format_node_details(event: Event) -> list[str]:
     extra = [f"{name}={format_value(event[name])}" for name in event if name not in _PLAIN_KEYS]
     return extra + _format_reason(event)
 
@@ -133,13 +137,15 @@ def _format_object(value: dict[str, Any], depth: int) -> str:
 
 def _format_map_change(value: dict[str, Any], depth: int) -> str:
     gone = value.get("~del")
-    parts = [_format_pairs(((k, _new_value(v)) for k, v in value["~set"].items()), ": ", depth)]
+    parts = [
+        _format_pairs(((k, _value_after_change(v)) for k, v in value["~set"].items()), ": ", depth)
+    ]
     if isinstance(gone, list):
         parts.extend(f"-{format_value(key, depth)}" for key in gone)
     return f"{{{', '.join(filter(None, parts))}}}"
 
 
-def _new_value(part: Any) -> Any:
+def _value_after_change(part: Any) -> Any:
     if isinstance(part, dict) and len(part) == 1:
         return part.get("=", part.get("~", part))
     return part

@@ -75,7 +75,7 @@ def happens_before_graph(
     return order
 
 
-def light_cone(
+def causal_past_and_future(
     trace: Trace, number: int, *, forget_at_crash: bool = False
 ) -> tuple[list[int], list[int]]:
     """Return the ids of an event's causal past and causal future, in ascending order.

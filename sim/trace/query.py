@@ -15,7 +15,7 @@ from splitbrain.sim.trace.format_events import format_event
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import KINDS, Event
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, did_you_mean, unknown_name
+from splitbrain.sim.validation import FieldError, did_you_mean, unknown_name_error
 
 Test = Callable[[Event], bool]
 
@@ -131,7 +131,7 @@ def _syntax_hint(rest: str) -> str:
 def _term_predicate(term: _Term) -> Test:
     make = _TESTS.get(term.key)
     if make is None:
-        error: FieldError = unknown_name(term.key, _TESTS, "the keys of a filter")
+        error: FieldError = unknown_name_error(term.key, _TESTS, "the keys of a filter")
         raise FilterError(error.given, error.allowed, hint=error.hint)
     try:
         test = make(term.value)
@@ -161,7 +161,7 @@ def _kind_predicate(value: str) -> Test:
     names = _parse_names(value)
     for name in value.split(","):
         if name not in KINDS:
-            raise unknown_name(name, KINDS, "kinds of events")
+            raise unknown_name_error(name, KINDS, "kinds of events")
     return lambda event: event["kind"] in names
 
 
@@ -170,7 +170,7 @@ def _type_predicate(value: str) -> Test:
 
     def matches(event: Event) -> bool:
         value = event.get("value")
-        return type_of(value) in names or ("Inner" in names and _is_envelope(value))
+        return value_type_name(value) in names or ("Inner" in names and _is_envelope(value))
 
     return matches
 
@@ -179,7 +179,7 @@ def _is_envelope(value: object) -> TypeGuard[dict[str, object]]:
     return isinstance(value, dict) and value.get("$") == "Inner" and "part" in value
 
 
-def type_of(value: object) -> str | None:
+def value_type_name(value: object) -> str | None:
     """Return the class name of a trace value, looking inside ``Inner`` envelopes, or None."""
     while _is_envelope(value):
         value = value.get("value")
@@ -190,13 +190,13 @@ def type_of(value: object) -> str | None:
 _NAME_GETTERS: dict[str, Callable[[Event], Iterable[str]]] = {
     "node": lambda event: [event["node"]] if event["node"] else [],
     "src": lambda event: [event["src"]] if "src" in event else [],
-    "type": lambda event: [name] if (name := type_of(event.get("value"))) else [],
+    "type": lambda event: [name] if (name := value_type_name(event.get("value"))) else [],
     "field": lambda event: event.get("delta", ()),
 }
 """For each filter key, a function that extracts the corresponding names from an event."""
 
 
-def _field_predicate(value: str) -> Test:
+def _changed_field_predicate(value: str) -> Test:
     names = _parse_names(value)
     return lambda event: any(name in names for name in event.get("delta", ()))
 
@@ -245,7 +245,7 @@ _TESTS: dict[str, Callable[[str], Test]] = {
     "src": _source_predicate,
     "kind": _kind_predicate,
     "type": _type_predicate,
-    "field": _field_predicate,
+    "field": _changed_field_predicate,
     "t": _time_predicate,
     "id": _id_predicate,
     "text": _text_predicate,

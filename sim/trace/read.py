@@ -23,7 +23,7 @@ from splitbrain.sim.trace.validate import (
     Event,
     EventChecker,
     TraceError,
-    check_end,
+    check_end_line,
     check_header,
     summarize_json,
 )
@@ -83,12 +83,12 @@ def read_trace(path: PathLike) -> Trace:
         TraceError: For any failure to open, decompress, decode or validate the file.
     """
     with _open(path) as file:
-        return _Reader(_file_lines(file), _printable(path)).trace()
+        return _Reader(_iter_file_lines(file), _printable_path(path)).read_all()
 
 
 def parse_trace(lines: Iterable[bytes], name: str = "") -> Trace:
     """Parse a trace from newline-terminated lines. ``name`` appears in error messages."""
-    return _Reader(lines, name).trace()
+    return _Reader(lines, name).read_all()
 
 
 def iter_events(path: PathLike) -> Iterator[Event]:
@@ -97,13 +97,13 @@ def iter_events(path: PathLike) -> Iterator[Event]:
     The digest is verified at the end, so TraceError may be raised after the last event.
     """
     with _open(path) as file:
-        yield from _Reader(_file_lines(file), _printable(path)).events()
+        yield from _Reader(_iter_file_lines(file), _printable_path(path)).iter_events()
 
 
 def iter_lines(path: PathLike) -> Iterator[bytes]:
     """Stream the raw lines of a trace file; raise TraceError if it cannot be read."""
     with _open(path) as file:
-        yield from _file_lines(file)
+        yield from _iter_file_lines(file)
 
 
 # -- bytes ------------------------------------------------------------------------------------
@@ -115,14 +115,14 @@ def _open(path: PathLike) -> BufferedReader:
     except (OSError, ValueError) as why:
         hint = "give the path of a .jsonl or .jsonl.gz file"
         error = TraceError(f"cannot open the trace ({_error_reason(why)})", hint=hint)
-        raise error.at(0, _printable(path)) from None
+        raise error.with_location(0, _printable_path(path)) from None
 
 
-def _printable(path: PathLike) -> str:
+def _printable_path(path: PathLike) -> str:
     return "".join(c if c.isprintable() else "?" for c in str(path))
 
 
-def _file_lines(file: BufferedReader) -> Iterator[bytes]:
+def _iter_file_lines(file: BufferedReader) -> Iterator[bytes]:
     """Yield the lines of a trace file, with bounded memory use.
 
     An overlong line is cut one byte past the maximum line length, so that the caller can detect it.
@@ -132,7 +132,9 @@ def _file_lines(file: BufferedReader) -> Iterator[bytes]:
         limit, given = MAX_PACKED_BYTES if packed else MAX_BYTES, os.fstat(file.fileno()).st_size
         if given > limit:
             raise _too_long_error(f"{given:,} bytes", limit)
-        yield from _bounded_lines(gzip.GzipFile(fileobj=file, mode="rb") if packed else file)
+        yield from _iter_size_limited_lines(
+            gzip.GzipFile(fileobj=file, mode="rb") if packed else file
+        )
     except EOFError:
         raise TraceError("the gzip data is truncated", hint="copy or record it again") from None
     except (gzip.BadGzipFile, zlib.error) as why:
@@ -147,7 +149,7 @@ def _error_reason(why: Exception) -> str:
     return (why.strerror if isinstance(why, OSError) else None) or str(why)
 
 
-def _bounded_lines(file: BufferedReader | gzip.GzipFile) -> Iterator[bytes]:
+def _iter_size_limited_lines(file: BufferedReader | gzip.GzipFile) -> Iterator[bytes]:
     left = MAX_BYTES
     while line := file.readline(MAX_LINE_BYTES + 1):
         yield line
@@ -177,7 +179,7 @@ class _Reader:
         self._at = b""  # the line of the event that was read last
         self.end_us: int | None = None
 
-    def trace(self) -> Trace:
+    def read_all(self) -> Trace:
         """Read the entire trace into memory."""
         events: list[Event] = []
         lines: list[bytes] = []
@@ -194,16 +196,16 @@ class _Reader:
                     lines.clear()
                     events.clear()
         except TraceError as error:
-            raise error.at(self._line, self._path) from None
+            raise error.with_location(self._line, self._path) from None
         return Trace(header, packed or events, self._hash.hexdigest(), self.end_us)
 
-    def events(self) -> Iterator[Event]:
+    def iter_events(self) -> Iterator[Event]:
         """Validate the header, then yield each event as it is read."""
         try:
             self._read_header()
             yield from self._read_events()
         except TraceError as error:
-            raise error.at(self._line, self._path) from None
+            raise error.with_location(self._line, self._path) from None
 
     def _next_line(self) -> bytes | None:
         """Return the next raw line, or None at the end of the input."""
@@ -219,7 +221,7 @@ class _Reader:
             allowed = "a header, events and an end line"
             raise TraceError("the trace is empty", "", "no line", allowed)
         header = check_header(_decode_line(line))
-        _check_terminated(line)
+        _check_ends_with_newline(line)
         self._hash.update(line)
         return header
 
@@ -229,17 +231,17 @@ class _Reader:
         while (line := self._next_line()) is not None:
             value = _decode_line(line)
             if isinstance(value, dict) and "end" in value and "id" not in value:
-                self._check_end(value["end"], checker)
+                self._check_end_line(value["end"], checker)
                 return
-            _check_terminated(line)
+            _check_ends_with_newline(line)
             event = check(value)
             update(line)
             self._at = line
             yield event
 
-    def _check_end(self, end: object, checker: EventChecker) -> None:
+    def _check_end_line(self, end: object, checker: EventChecker) -> None:
         digest = self._hash.hexdigest()
-        self.end_us = check_end(end, events=checker.count, t=checker.t, digest=digest)
+        self.end_us = check_end_line(end, events=checker.count, t=checker.t, digest=digest)
         if self._next_line() is not None:
             hint = "are these two traces in one file?"
             raise TraceError(
@@ -248,7 +250,7 @@ class _Reader:
             )
 
 
-def _check_terminated(line: bytes) -> None:
+def _check_ends_with_newline(line: bytes) -> None:
     if not line.endswith(b"\n"):
         raise _truncation_error(line)
 
@@ -291,13 +293,13 @@ def _exceeds_depth(value: object, limit: int) -> bool:
     """Return whether ``value`` is nested more than ``limit`` levels deep, without recursing."""
     level: list[Any] = [value]
     for _ in range(limit):
-        level = [part for outer in level for part in _children(outer)]
+        level = [part for outer in level for part in _json_children(outer)]
         if not level:
             return False
     return any(isinstance(part, (dict, list)) for part in level)
 
 
-def _children(value: object) -> Iterable[Any]:
+def _json_children(value: object) -> Iterable[Any]:
     if isinstance(value, dict):
         return value.values()
     return value if isinstance(value, list) else ()

@@ -30,14 +30,14 @@ PARSER = r"(?<time>\d+) (?<host>\S+) (?<clock>\{.*\})\n(?<event>.*)"
 _LANES = {**dict.fromkeys(WIRE, "(network)"), **dict.fromkeys(ENVIRONMENT, "(nemesis)")}
 
 
-def shiviz_text(trace: Trace, *, environment: bool = False) -> Iterator[str]:
+def format_shiviz_file(trace: Trace, *, environment: bool = False) -> Iterator[str]:
     """Yield a ShiViz upload file in chunks: the parser regex, an empty delimiter and the log."""
     yield f"{PARSER}\n\n"
-    for line in shiviz_log(trace, environment=environment):
+    for line in format_shiviz_log(trace, environment=environment):
         yield f"{line}\n"
 
 
-def shiviz_log(trace: Trace, *, environment: bool = False) -> Iterator[str]:
+def format_shiviz_log(trace: Trace, *, environment: bool = False) -> Iterator[str]:
     """Yield two ShiViz log lines per event. A node that rejoins becomes a new host (``n1#2``).
 
     If ``environment`` is true, network events and faults are included under the hosts ``(network)``

@@ -2,7 +2,8 @@
 
 The tables in this module encode the format that ``docs/trace.md`` specifies.
 :mod:`splitbrain.sim.trace.read` calls :func:`check_header`, :class:`EventChecker` and
-:func:`check_end`; each raises :class:`TraceError` without a line number, which the reader adds.
+:func:`check_end_line`; each raises :class:`TraceError` without a line number, which the reader
+adds.
 """
 
 from __future__ import annotations
@@ -55,13 +56,13 @@ class TraceError(ValueError):
         self.allowed, self.hint = allowed, hint
         self.line, self.path = line, path
         self._parts = (problem, field, given, allowed, hint)
-        super().__init__(self._message())
+        super().__init__(self._format_message())
 
-    def at(self, line: int, path: str) -> TraceError:
+    def with_location(self, line: int, path: str) -> TraceError:
         """Return a copy of this error with a line number and file path."""
         return TraceError(*self._parts, line=line, path=path)
 
-    def _message(self) -> str:
+    def _format_message(self) -> str:
         place = ", ".join(filter(None, [self.path, f"line {self.line}" if self.line else ""]))
         parts = [": ".join(filter(None, [place, self.problem]))]
         if self.field:
@@ -102,11 +103,11 @@ class Rule(NamedTuple):
     optional: bool = False
 
 
-def _all_objects(value: list[Any]) -> bool:
+def _are_all_dicts(value: list[Any]) -> bool:
     return all(type(part) is dict for part in value)
 
 
-def _are_names(value: list[Any]) -> bool:
+def _are_unique_strings(value: list[Any]) -> bool:
     return all(type(name) is str for name in value) and len(dict.fromkeys(value)) == len(value)
 
 
@@ -115,8 +116,8 @@ INTEGER = Rule(int, "a whole number")
 TEXT = Rule(str, "a string")
 OBJECT = Rule(dict, "an object")
 OBJECT_OR_NULL = Rule(None, "an object or null", lambda v: v is None or type(v) is dict)
-OBJECTS = Rule(list, "a list of objects", _all_objects)
-NAMES = Rule(list, "a list of distinct names", _are_names)
+OBJECTS = Rule(list, "a list of objects", _are_all_dicts)
+NAMES = Rule(list, "a list of distinct names", _are_unique_strings)
 ANYTHING = Rule(None, "any value")
 OUTCOME = Rule(str, "ok, fail or info", lambda v: v in ("ok", "fail", "info"))
 
@@ -194,7 +195,7 @@ def check_header(value: object) -> dict[str, Any]:
     return value
 
 
-def check_end(end: object, *, events: int, t: int, digest: str) -> int:
+def check_end_line(end: object, *, events: int, t: int, digest: str) -> int:
     """Check that the trace's final summary line agrees with the events that were read.
 
     Return the run's end time, or raise TraceError.
@@ -278,11 +279,11 @@ class EventChecker:
             allowed = before if self.count else "null, as there is no earlier event"
             raise TraceError(what, "cause", summarize_json(cause), allowed)
         if kind == "timer":
-            self._check_step(event, what, event["node"], "set the timer")
+            self._check_caused_by_own_step(event, what, event["node"], "set the timer")
         elif kind == "message" or kind in WIRE:
-            self._check_step(event, what, event["src"], "sent the message")
+            self._check_caused_by_own_step(event, what, event["src"], "sent the message")
 
-    def _check_step(self, event: Event, what: str, node: str, did: str) -> None:
+    def _check_caused_by_own_step(self, event: Event, what: str, node: str, did: str) -> None:
         stepped = self._stepped[event["cause"]]
         if stepped != node and self._twins.get(stepped) != node:
             given = "no step" if stepped is None else f"a step of {summarize_json(stepped)}"

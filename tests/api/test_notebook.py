@@ -86,8 +86,8 @@ def test_strings_from_a_run_are_escaped() -> None:
     for text in (
         bad._repr_html_(),
         Ok(HOSTILE)._repr_html_(),
-        html.table((HOSTILE,), [[HOSTILE]]),
-        html.preformatted(HOSTILE),
+        html.render_table((HOSTILE,), [[HOSTILE]]),
+        html.render_preformatted(HOSTILE),
     ):
         shown = Reader(text)
         assert not {"img", "script"} & set(shown.tags)

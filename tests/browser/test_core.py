@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from splitbrain.protocols.canonical import plain
-from splitbrain.protocols.step import field_names, flat, snapshot
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.step import field_names, flatten_snapshot, snapshot
 from splitbrain.scenarios.runs.result import RunResult
 from tests.browser.conftest import Open, run_first_seed
 from tests.tiers import long_except
@@ -45,7 +45,7 @@ def states_at_the_end(run: RunResult) -> dict[str, Any]:
         name: dict(
             zip(
                 field_names(node.process),
-                map(plain, flat(node.process, snapshot(node.process))),
+                map(to_json_data, flatten_snapshot(node.process, snapshot(node.process))),
                 strict=True,
             )
         )

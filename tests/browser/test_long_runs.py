@@ -21,13 +21,13 @@ def source(events: int) -> Source:
     cluster = talkers(mesh(5), 1)
     header = {"version": "1", "scenario": None, "name": "talkers", "seed": 1, "code": ""}
     recorder = Recorder({**header, "nodes": list(cluster.nodes), "parameters": {}, "plan": []})
-    cluster.record(recorder)
+    cluster.attach_recorder(recorder)
     cluster.start()
     until_us = 0
     while recorder.next_id < events:
         until_us += SECOND
         cluster.run_until(until_us)
-    return Source(b"".join((*recorder.lines(), recorder.end_line(until_us))))
+    return Source(b"".join((*recorder.lines(), recorder.footer_line(until_us))))
 
 
 @pytest.mark.long

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.sim.check.consistency_models import models_of
+from splitbrain.sim.check.consistency_models import models_for_history_kind
 from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
 
@@ -119,7 +119,7 @@ def test_each_consistency_has_its_verdict(splitbrain: Splitbrain, folder: Path) 
     assert done.exit_code == 1
     verdicts = dict(line.split()[:2] for line in done.stdout.splitlines()[1:10])
     assert verdicts.pop("linearizable") == "violated"
-    assert {*verdicts} == {*models_of("operations")} - {"linearizable"}
+    assert {*verdicts} == {*models_for_history_kind("operations")} - {"linearizable"}
     assert {*verdicts.values()} == {"ok"}
     assert "\nstrongest that holds: sequential, eventual\n" in done.stdout
     found = json.loads(splitbrain("check", "stale.jsonl", "--consistency", "all", "--json").stdout)

@@ -8,8 +8,8 @@ from random import Random
 
 import pytest
 
-from splitbrain.sim.history import HistoryError, history_lines, parse_history
-from splitbrain.sim.history.edn import read_forms
+from splitbrain.sim.history import HistoryError, parse_history, serialize_history_lines
+from splitbrain.sim.history.edn import parse_top_level_forms
 from tests.cli.conftest import Splitbrain
 
 WRITE, READ, STALE = "[[:append 7 3]]", "[[:r 7 [3]]]", "[[:r 7 []]]"
@@ -77,14 +77,14 @@ def test_json_names_the_checked_property(splitbrain: Splitbrain, folder: Path) -
 
 
 def test_omissions_survive_conversion_to_json_lines() -> None:
-    lines = history_lines(parse_history(edn(("ok", WRITE), fields="").encode()))
+    lines = serialize_history_lines(parse_history(edn(("ok", WRITE), fields="").encode()))
     assert parse_history("".join(lines).encode()).missing == ("invocations", "processes")
 
 
 def test_the_edn_fast_path_agrees_with_the_tokenizer() -> None:
     def parse(text: str) -> object:
         try:
-            return list(read_forms(text))
+            return list(parse_top_level_forms(text))
         except HistoryError as error:
             return str(error)
 

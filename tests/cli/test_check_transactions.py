@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.sim.check.consistency_models import models_of
+from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.transactions.anomalies import ISOLATIONS, RULED_OUT_BY
 from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
@@ -50,7 +50,7 @@ def test_json_has_a_verdict_per_isolation_level(splitbrain: Splitbrain, folder: 
     assert done.exit_code == 1
     output = json.loads(done.stdout)["consistency"]
     verdicts = {name: result["verdict"] for name, result in output.items()}
-    assert verdicts == dict.fromkeys(models_of("transactions"), "ok") | {
+    assert verdicts == dict.fromkeys(models_for_history_kind("transactions"), "ok") | {
         "strict-serializable": "violated"
     }
     assert "T1 had ended before T2 began" in str(output["strict-serializable"])

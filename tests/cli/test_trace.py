@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.sim.trace.happens_before import light_cone
+from splitbrain.sim.trace.happens_before import causal_past_and_future
 from splitbrain.sim.trace.query import causal_chain
 from splitbrain.sim.trace.read import Trace, read_trace
-from splitbrain.sim.trace.shiviz import shiviz_text
+from splitbrain.sim.trace.shiviz import format_shiviz_file
 from tests.cli.conftest import Splitbrain
 
 
@@ -86,7 +86,7 @@ def test_why_shows_the_causes(splitbrain: Splitbrain, run: Path, trace: Trace) -
 
 def test_a_cone_shows_past_and_future(splitbrain: Splitbrain, run: Path, trace: Trace) -> None:
     middle = next(e["id"] for e in trace.events if e["kind"] == "operation")
-    past, future = light_cone(trace, middle)
+    past, future = causal_past_and_future(trace, middle)
     lines = splitbrain("trace", run, "--cone", middle).stdout.splitlines()
     assert ids("\n".join(lines)) == [*past, middle, *future]
     words = [line.split()[0] for line in lines]
@@ -119,8 +119,8 @@ def test_shiviz_export_goes_to_a_file_or_stdout(
     splitbrain: Splitbrain, run: Path, trace: Trace
 ) -> None:
     assert splitbrain("trace", run, "--shiviz", "run.log").exit_code == 0
-    assert Path("run.log").read_text() == "".join(shiviz_text(trace))
-    assert splitbrain("trace", run, "--shiviz", "-").stdout == "".join(shiviz_text(trace))
+    assert Path("run.log").read_text() == "".join(format_shiviz_file(trace))
+    assert splitbrain("trace", run, "--shiviz", "-").stdout == "".join(format_shiviz_file(trace))
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ def examples(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def virtual_time(examples: Path) -> None:
     for script in examples.glob("*.py"):
         script.chmod(0o644)  # run with this Python: the one on the PATH may be a shim that forks
-    if not (runtime := choose_runtime(Program(("echo.py",)))).replayable:
+    if not (runtime := choose_runtime(Program(("echo.py",)))).is_replayable:
         pytest.skip(runtime.reason)
 
 

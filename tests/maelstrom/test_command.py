@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.sim.history.edn import read_value
-from splitbrain.sim.programs.program_files import approve, is_trusted, program_digest
+from splitbrain.sim.history.edn import parse_first_value
+from splitbrain.sim.programs.program_files import is_trusted, mark_command_trusted, program_digest
 from tests.maelstrom.conftest import cli, maelstrom
 
 ECHO = "-w echo --node-count 1 --time-limit 1 --bin echo.py"
@@ -94,7 +94,7 @@ def test_files_and_logs_describe_the_run(virtual_time: None) -> None:
     for text in ("write --nemesis", "n0 learned [0]", 'send {"id"', 'recv {"id"', "msgs-per-op"):
         assert text in result.output
     assert "learned [0]" in Path("run/node-logs/n0.log").read_text(encoding="utf-8")
-    results = read_value(Path("run/results.edn").read_text(encoding="utf-8"))
+    results = parse_first_value(Path("run/results.edn").read_text(encoding="utf-8"))
     assert results[":valid?"] is True
     broadcasts = results[":stats"][":by-f"][":broadcast"][":count"]
     assert results[":net"][":servers"][":msg-count"] == 2 * broadcasts > 0  # gossip and ack
@@ -145,7 +145,7 @@ def test_campaign_does_not_reuse_results_of_a_changed_program(virtual_time: None
 def test_trust_covers_one_command_in_one_place(
     examples: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    approve(["echo.py", "a"])
+    mark_command_trusted(["echo.py", "a"])
     assert is_trusted(["./echo.py", "a"]) and not is_trusted(["echo.py", "b"])
     shutil.copy("echo.py", "go")
     monkeypatch.chdir("go")
@@ -184,7 +184,7 @@ def test_digest_follows_imports_into_directories(tmp_path, module, covered):
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows resolves .. before links")
 def test_trust_does_not_extend_to_another_file_behind_a_link(examples: Path) -> None:
-    approve(["echo.py", "node.py"])
+    mark_command_trusted(["echo.py", "node.py"])
     Path("go/inner").mkdir()
     Path("link").symlink_to("go/inner")
     for name in ("echo.py", "node.py"):

@@ -16,8 +16,12 @@ from splitbrain.scenarios.traffic.parse import parse_traffic
 from splitbrain.scenarios.traffic.spec import ScriptedCall
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import parse_nemesis
-from splitbrain.sim.programs.maelstrom.client import outcome_of
-from splitbrain.sim.programs.maelstrom.messages import format_line, message_of, parse_line
+from splitbrain.sim.programs.maelstrom.client import outcome_of_reply
+from splitbrain.sim.programs.maelstrom.messages import (
+    format_message_line,
+    message_from_body,
+    parse_message_line,
+)
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS, Add, Cas, Poll, Read, Txn
 from splitbrain.sim.programs.maelstrom.services import SERVICES
 from splitbrain.sim.programs.maelstrom.topologies import neighbours
@@ -35,16 +39,18 @@ JSON = st.recursive(
 def test_line_survives_the_network_and_a_truncated_one_is_rejected(kind, value, src, cut):
     sent = {"id": 3, "src": src, "dest": "n1", "body": {"type": kind, "from": value}}
     line = json.dumps(sent, sort_keys=True)
-    received = json.loads(format_line(3, "n0", *parse_line("n0", line)))
+    received = json.loads(format_message_line(3, "n0", *parse_message_line("n0", line)))
     assert json.dumps(received, sort_keys=True) == line
     with pytest.raises(ValueError, match=r"truncated|malformed"):
-        parse_line("n0", line[:cut])
+        parse_message_line("n0", line[:cut])
 
 
 @pytest.mark.parametrize("depth", [100, 100_000])
 def test_deep_nesting_is_rejected(depth):
     with pytest.raises(ValueError, match=r"(?i)deep|recursion|stack"):
-        parse_line("n0", '{"src":"n0","dest":"n1","body":{"x":' + "[" * depth + "]" * depth + "}}")
+        parse_message_line(
+            "n0", '{"src":"n0","dest":"n1","body":{"x":' + "[" * depth + "]" * depth + "}}"
+        )
 
 
 @pytest.mark.parametrize(
@@ -63,13 +69,16 @@ def test_deep_nesting_is_rejected(depth):
     ],
 )
 def test_reply_determines_the_outcome(workload, call, body, kind):
-    assert outcome_of(WORKLOADS[workload][type(call)], call, message_of(body)).kind == kind
+    assert (
+        outcome_of_reply(WORKLOADS[workload][type(call)], call, message_from_body(body)).kind
+        == kind
+    )
 
 
 def service(name, seed=0):
     process, ctx = SERVICES[name](me=name), Recording(choose=Random(seed).choice)
     return lambda caller, type, **body: process.execute(
-        ctx, caller, message_of({"type": type, **body})
+        ctx, caller, message_from_body({"type": type, **body})
     )
 
 

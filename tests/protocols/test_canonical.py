@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.protocols.api import message
-from splitbrain.protocols.canonical import digest, encode, plain, why_mutable
+from splitbrain.protocols.canonical import describe_mutability, digest, encode, to_json_data
 from splitbrain.protocols.values import Log, Map
 
 
@@ -70,15 +70,15 @@ def test_same_bytes_exactly_if_same_value(a: object, b: object) -> None:
 
 @given(VALUES)
 def test_every_allowed_value_is_immutable_and_shown(value: object) -> None:
-    assert why_mutable(value) is None
-    plain(value)
+    assert describe_mutability(value) is None
+    to_json_data(value)
 
 
 def test_plain_names_the_class() -> None:
-    assert plain(Vote(3, True)) == {"$": "Vote", "term": 3, "granted": True}
-    assert plain((Colour.RED, frozenset({2, 1}))) == ["red", [1, 2]]
-    assert plain(Map({"b": (1,), "a": None})) == {"a": None, "b": [1]}
-    assert plain(Log("ab")) == {"first": 1, "entries": ["a", "b"]}
+    assert to_json_data(Vote(3, True)) == {"$": "Vote", "term": 3, "granted": True}
+    assert to_json_data((Colour.RED, frozenset({2, 1}))) == ["red", [1, 2]]
+    assert to_json_data(Map({"b": (1,), "a": None})) == {"a": None, "b": [1]}
+    assert to_json_data(Log("ab")) == {"first": 1, "entries": ["a", "b"]}
 
 
 @dataclass
@@ -88,7 +88,7 @@ class Loose:
 
 @pytest.mark.parametrize("value", [[1], {1: 2}, {1}, Loose(), (1, [2]), Vote([], True)])  # type: ignore[arg-type]
 def test_mutable_values_are_named(value: object) -> None:
-    assert "mutable" in (why_mutable(value) or "")
+    assert "mutable" in (describe_mutability(value) or "")
 
 
 def test_mutable_values_cannot_be_encoded() -> None:

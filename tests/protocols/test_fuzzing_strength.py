@@ -53,8 +53,8 @@ class PaxosAcceptKeepsOldBallot(PaxosServer):
 class TpcRecoveryDropsReadLocks(TwoPhaseCommit):
     """Reacquires only the write locks on recovery."""
 
-    def resume_in_doubt(self, ctx: Context) -> None:
-        super().resume_in_doubt(ctx)
+    def resume_in_doubt_transactions(self, ctx: Context) -> None:
+        super().resume_in_doubt_transactions(ctx)
         for tx, r in self.prepared.items():
             self.locks = self.locks.acquire(tx, (), dict(r.writes))
 

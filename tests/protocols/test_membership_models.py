@@ -100,7 +100,7 @@ def test_rumor_stays_hot_until_another_site_knows_it() -> None:
 def test_anti_entropy_never_goes_back_to_an_older_entry(exchange) -> None:
     def monotonic(before, after, step) -> bool:
         return all(
-            entry.stamp <= after[node].store[key].stamp
+            entry.ordering_key <= after[node].store[key].ordering_key
             for node in PAIR
             for key, entry in before[node].store.items()
         )

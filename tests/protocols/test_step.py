@@ -47,7 +47,7 @@ from splitbrain.protocols.step import (
     state_digest,
     step,
 )
-from splitbrain.protocols.values import signed
+from splitbrain.protocols.values import make_signed
 
 
 @message
@@ -310,8 +310,8 @@ class Signs:
 
 def test_a_node_signs_as_itself_and_as_nobody_else() -> None:
     (sent,) = step(Signer(me="n1"), Receive("n2", Ping(7)))
-    assert sent == Send("n2", Ping(0, signed("n1", Ping(7))))
-    assert sent != Send("n2", Ping(0, signed("n2", Ping(7))))
+    assert sent == Send("n2", Ping(0, make_signed("n1", Ping(7))))
+    assert sent != Send("n2", Ping(0, make_signed("n2", Ping(7))))
     (within,) = step(Signs(me="n1"), Receive("n2", Inner("part", Ping(7))))
     assert within == Send("n2", Inner("part", sent.message))
     with pytest.raises(TypeError, match="a forgery"):

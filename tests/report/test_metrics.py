@@ -58,29 +58,33 @@ def test_elections_table_reports_a_run_without_leaders() -> None:
 
 
 def test_long_tables_are_truncated(splitbrain: Splitbrain) -> None:
-    from splitbrain.sim.check.elections import elections
+    from splitbrain.sim.check.elections import summarize_elections
 
-    found = elections([(t, "a", "BecameLeader", t) for t in range(1, 31)], [], 100)
+    found = summarize_elections([(t, "a", "BecameLeader", t) for t in range(1, 31)], [], 100)
     assert found is not None
     lines = list(metric_lines({"elections": found.to_json()}))
     assert "  and 10 more leaders in result.json" in lines
 
 
 def test_reasons_are_listed_with_their_operations() -> None:
-    from splitbrain.sim.check.availability import ClientOperation, summary, unavailable
+    from splitbrain.sim.check.availability import (
+        ClientOperation,
+        find_outages,
+        summarize_operations,
+    )
 
     made = [ClientOperation("c1", name, 0, 9, "fail", "timeout") for name in ("get", "get", "put")]
-    found = {**summary(made), "unavailable": unavailable(made, 10).to_json()}
+    found = {**summarize_operations(made), "unavailable": find_outages(made, 10).to_json()}
     lines = list(metric_lines({"operations": found}))
     assert "  fail, timeout: 2 get, 1 put" in lines
     assert "  no operation succeeded" in lines
 
 
 def test_unfinished_false_suspicion_is_counted_as_censored() -> None:
-    from splitbrain.sim.check.qos import summarise
+    from splitbrain.sim.check.qos import summarise_pair_qos
     from splitbrain.sim.check.suspicion_timeline import PairRecord
 
-    found = summarise(PairRecord("a", "b", 0, 100, ((50, True),))).to_json()
+    found = summarise_pair_qos(PairRecord("a", "b", 0, 100, ((50, True),))).to_json()
     lines = list(metric_lines({"qos": {"phi": found}}))
     (row,) = [line for line in lines if "T_M " in line]
     assert row.split()[-2:] == ["0", "1"]

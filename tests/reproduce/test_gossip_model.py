@@ -19,7 +19,7 @@ from splitbrain.protocols.dissemination.rumor import (
     Pull,
     Push,
     RumorMongering,
-    updates_in,
+    count_rumors,
 )
 from splitbrain.reproduce.gossip_exact import expected_rounds
 from splitbrain.reproduce.gossip_model import (
@@ -72,7 +72,7 @@ def driven(n: int, seed: int, **parameters: Any) -> tuple[Epidemic, dict[tuple[i
         cycle += 1
         driver.run_until((cycle + 1) * SECOND - 1)
         curve.append(sum("r" in site.known for site in sites.values()))
-    updates = sum(updates_in(message) for _, _, message in driver.sends)
+    updates = sum(count_rumors(message) for _, _, message in driver.sends)
     calls = {
         (m.cycle, int(src[1:])): int(dst[1:])
         for src, dst, m in driver.sends
@@ -132,7 +132,7 @@ def simulated(n: int, seed: int, **parameters: Any) -> Epidemic:
 
     def count(envelope: Envelope, stage: Stage) -> Verdict:
         nonlocal updates
-        updates += updates_in(envelope.message) if stage == "sent" else 0
+        updates += count_rumors(envelope.message) if stage == "sent" else 0
         return PASS
 
     def note(at_us: int, node: str, told: object) -> None:

@@ -38,7 +38,7 @@ def test_nobody_waits_for_two_seconds_though_messages_are_lost() -> None:
     waits = run_with_partitions(1, loss=0.2)
     assert waits.done() > 1_000
     assert 30 * MS < waits.longest_us() < 2 * SECOND
-    assert waits.cluster.network.drops()["loss"] > 10_000
+    assert waits.cluster.network.drop_counts_by_reason()["loss"] > 10_000
 
 
 def test_slow_timing_would_be_noticed() -> None:

@@ -27,7 +27,7 @@ from splitbrain.scenarios.loader import (
     read_raw,
 )
 from splitbrain.scenarios.model import Scenario
-from splitbrain.sim.faults.plan import to_values
+from splitbrain.sim.faults.plan import serialize_plan
 
 SMALL = b"""\
 name: small
@@ -206,7 +206,7 @@ def test_read_raw_rejects_a_malformed_file(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", library())
 def test_a_plan_reads_back_as_it_was_written(name: str) -> None:
     scenario = load(name)
-    assert parse_scenario_plan(to_values(scenario.faults), scenario) == scenario.faults
+    assert parse_scenario_plan(serialize_plan(scenario.faults), scenario) == scenario.faults
 
 
 def test_a_wrong_plan_is_refused() -> None:

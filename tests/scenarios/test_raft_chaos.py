@@ -16,7 +16,7 @@ from splitbrain.scenarios.loader import load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.nemesis_kinds import KINDS
-from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS, kinds_named
+from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS, find_kinds_by_name
 
 CHAOS = ("raft-chaos-safety", "raft-chaos-liveness")
 OUTSIDE = {"disk:lose-unsynced", "disk:wipe", "disk:corrupt", "link:corrupt-deliver", "twin"}
@@ -31,7 +31,7 @@ def ran(name: str, seed: int) -> RunResult:
 def kinds_of(name: str) -> set[str]:
     nemesis = load(name).nemesis
     assert nemesis is not None and nemesis.kinds is not None
-    return {kind.name for word in nemesis.kinds for kind in kinds_named(word)}
+    return {kind.name for word in nemesis.kinds for kind in find_kinds_by_name(word)}
 
 
 @pytest.mark.parametrize("name", CHAOS)
@@ -64,7 +64,7 @@ def test_chaos_scenarios_exercise_every_enabled_feature(name: str) -> None:
             if isinstance(observation, SnapshotTaken):
                 seen["installed" if observation.installed else "taken"] += 1
             elif isinstance(observation, ConfigurationChanged):
-                seen["joint" if observation.configuration.joint else "simple"] += 1
+                seen["joint" if observation.configuration.is_joint else "simple"] += 1
     for operation in ("ChangeMembership", "TransferLeadership", "TakeSnapshot", "Get", "Put"):
         assert calls[operation, "ok"] >= 2, operation
     assert min(seen[what] for what in ("taken", "installed", "joint", "simple")) >= 1, seen

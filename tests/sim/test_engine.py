@@ -88,9 +88,9 @@ def test_a_call_without_delay_made_by_a_call_is_last_of_its_instant() -> None:
 def test_reserved_key_keeps_its_order() -> None:
     engine, log = Engine(), []
     engine.call_later(9, log.append, "first")
-    key = engine.next_key()
+    key = engine.reserve_ordering_key()
     engine.call_later(9, log.append, "third")
-    engine.call_later(4, lambda _: engine.call_at_key(9, key, log.append, "second"), None)
+    engine.call_later(4, lambda _: engine.call_at_with_key(9, key, log.append, "second"), None)
     engine.run()
     assert log == ["first", "second", "third"]
 
@@ -98,20 +98,20 @@ def test_reserved_key_keeps_its_order() -> None:
 @pytest.mark.parametrize("ties", [None, random.Random(1)])
 def test_call_first_precedes_simultaneous_entries(ties: random.Random | None) -> None:
     engine, log = Engine(tie_break=ties), []
-    engine.call_first(5, 7, log.append, "second")
+    engine.call_at_with_priority(5, 7, log.append, "second")
     engine.call_later(5, log.append, "late")
-    engine.call_first(5, 8, log.append, "third")
+    engine.call_at_with_priority(5, 8, log.append, "third")
     urgent(engine, log, "urgent", 5)
     engine.run_until_us(4)
-    engine.call_first(5, 2, log.append, "first")
-    assert (engine.events_processed, engine.pending()) == (0, 5)
+    engine.call_at_with_priority(5, 2, log.append, "first")
+    assert (engine.events_processed, engine.pending_count()) == (0, 5)
     assert engine.run_until_us(5) == 5
     assert log == ["urgent", "first", "second", "third", "late"]
     for rank in (-1, 2**30):
         with pytest.raises(
             ValueError, match=f"rank must be an integer from 0 to 1073741823, got {rank}"
         ):
-            engine.call_first(9, rank, log.append, "never")
+            engine.call_at_with_priority(9, rank, log.append, "never")
 
 
 @pytest.mark.parametrize("ties", [None, random.Random(1)])
@@ -142,17 +142,17 @@ def test_times_beyond_the_precision_of_floats_stay_exact() -> None:
 @pytest.mark.parametrize("bad", [1.0, True, False, "1", None, inf, float("nan")], ids=repr)
 def test_a_time_that_is_no_int_is_a_type_error(bad: object, ties: int | None) -> None:
     engine = Engine(tie_break=None if ties is None else random.Random(ties))
-    key = engine.next_key()
+    key = engine.reserve_ordering_key()
     for call in (
         lambda: engine.call_later(bad, print, 0),  # type: ignore[arg-type]
         lambda: engine.call_at(bad, print, 0),  # type: ignore[arg-type]
-        lambda: engine.call_at_key(bad, key, print, 0),  # type: ignore[arg-type]
+        lambda: engine.call_at_with_key(bad, key, print, 0),  # type: ignore[arg-type]
         lambda: engine.run_until_us(bad),  # type: ignore[arg-type]
         lambda: Engine(bad),  # type: ignore[arg-type]
     ):
         with pytest.raises(TypeError, match="an int in microseconds"):
             call()
-    assert engine.pending() == engine.events_processed == engine.now == 0
+    assert engine.pending_count() == engine.events_processed == engine.now == 0
 
 
 @pytest.mark.parametrize("ties", [None, 1], ids=["fifo", "random ties"])
@@ -160,16 +160,16 @@ def test_past_time_raises_value_error_with_the_minimum(
     ties: int | None,
 ) -> None:
     engine = Engine(100, tie_break=None if ties is None else random.Random(ties))
-    key = engine.next_key()
+    key = engine.reserve_ordering_key()
     with pytest.raises(ValueError, match=r"delay must be at least 0 µs, got -1"):
         engine.call_later(-1, print, 0)
     with pytest.raises(ValueError, match=r"time must be at least 100 µs, got 99"):
         engine.call_at(99, print, 0)
     with pytest.raises(ValueError, match=r"time must be at least 100 µs, got 99"):
-        engine.call_at_key(99, key, print, 0)
+        engine.call_at_with_key(99, key, print, 0)
     with pytest.raises(ValueError, match=r"end must be at least 100 µs, got 99"):
         engine.run_until_us(99)
-    assert engine.pending() == engine.events_processed == 0
+    assert engine.pending_count() == engine.events_processed == 0
 
 
 @pytest.mark.parametrize("bad", [-1, 1.0, True, "3"], ids=repr)
@@ -180,10 +180,10 @@ def test_a_bad_bound_is_a_value_error(bad: object) -> None:
 
 def test_a_key_used_twice_at_one_instant_is_refused() -> None:
     engine = Engine()
-    key = engine.next_key()
-    engine.call_at_key(1, key, print, 0)
+    key = engine.reserve_ordering_key()
+    engine.call_at_with_key(1, key, print, 0)
     with pytest.raises(TypeError):
-        engine.call_at_key(1, key, len, 0)
+        engine.call_at_with_key(1, key, len, 0)
 
 
 # -- what is waiting --------------------------------------------------------------------------
@@ -191,19 +191,19 @@ def test_a_key_used_twice_at_one_instant_is_refused() -> None:
 
 def test_peek_pending_and_events_processed() -> None:
     engine = Engine(100)
-    assert (engine.peek(), engine.pending(), engine.events_processed) == (inf, 0, 0)
+    assert (engine.peek(), engine.pending_count(), engine.events_processed) == (inf, 0, 0)
     engine.call_later(7, id, None)
     engine.timeout(3)
-    assert (engine.peek(), engine.pending(), engine.events_processed) == (103, 2, 0)
+    assert (engine.peek(), engine.pending_count(), engine.events_processed) == (103, 2, 0)
     engine.step()
-    assert (engine.now, engine.peek(), engine.pending(), engine.events_processed) == (
+    assert (engine.now, engine.peek(), engine.pending_count(), engine.events_processed) == (
         103,
         107,
         1,
         1,
     )
     engine.step()
-    assert (engine.now, engine.peek(), engine.pending(), engine.events_processed) == (
+    assert (engine.now, engine.peek(), engine.pending_count(), engine.events_processed) == (
         107,
         inf,
         0,
@@ -213,8 +213,8 @@ def test_peek_pending_and_events_processed() -> None:
 
 def test_a_key_that_waits_for_its_call_is_not_counted_as_processed() -> None:
     engine = Engine()
-    key = engine.next_key()
+    key = engine.reserve_ordering_key()
     assert engine.events_processed == 0
-    engine.call_at_key(5, key, id, None)
+    engine.call_at_with_key(5, key, id, None)
     assert engine.events_processed == 0
     assert engine.run_until_us(5) == 1

@@ -59,7 +59,7 @@ def test_max_events_ends_a_livelock_at_one_instant() -> None:
 
     again(None)
     assert engine.run_until_us(5, max_events=1000) == 1000
-    assert (engine.now, engine.pending()) == (0, 1)
+    assert (engine.now, engine.pending_count()) == (0, 1)
 
 
 @given(st.lists(st.integers(0, 20)), st.lists(st.integers(0, 20)), st.integers(1, 4))
@@ -146,7 +146,12 @@ def test_a_failing_call_is_seen_and_the_rest_can_go_on(
     engine.call_later(7, log.append, "after")
     with pytest.raises(failure, match="of the call"):
         runs(engine)[way]()
-    assert (log, engine.now, engine.pending(), engine.events_processed) == (["before"], 7, 1, 2)
+    assert (log, engine.now, engine.pending_count(), engine.events_processed) == (
+        ["before"],
+        7,
+        1,
+        2,
+    )
     runs(engine)[way]()
     assert log == ["before", "after"]
 
@@ -178,7 +183,7 @@ def test_timers_of_a_large_cluster_go_off_as_in_a_small_one(delays, stops) -> No
             engine.call_at(delay, ring, -name)
         for pause, most in stops:
             log.append(engine.run_until_us(engine.now + pause, max_events=most))
-            log.append((engine.now, engine.peek(), engine.pending(), engine.events_processed))
+            log.append((engine.now, engine.peek(), engine.pending_count(), engine.events_processed))
         engine.run_until_us(500 * MS)
         return log
 
@@ -197,7 +202,7 @@ def test_a_run_inside_of_a_call_keeps_the_order_of_a_large_queue() -> None:
         engine.call_at(at, log.append, at)
     engine.call_at(7, lambda _: engine.run_until_us(220 * MS), None)
     engine.run()
-    assert log == sorted(log) and engine.pending() == 0
+    assert log == sorted(log) and engine.pending_count() == 0
 
 
 @pytest.mark.parametrize("waiting", [1, 3_000])

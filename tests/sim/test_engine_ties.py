@@ -80,9 +80,9 @@ def test_each_normal_entry_takes_one_draw_and_urgent_ones_none() -> None:
     engine.call_later(1, id, None)
     engine.call_at(1, id, None)
     engine.timeout(1)
-    key = engine.next_key()
+    key = engine.reserve_ordering_key()
     assert stream.draws == 4
-    engine.call_at_key(1, key, id, None)
+    engine.call_at_with_key(1, key, id, None)
     urgent(engine, [], None)
     engine.run()
     assert stream.draws == 4
@@ -105,12 +105,12 @@ def test_an_interrupt_never_overtakes_the_start_of_its_process() -> None:
 def test_postponed_timer_keeps_its_tie_break() -> None:
     def order(seed: int, moved: bool) -> list:
         engine, log = Engine(tie_break=random.Random(seed)), []
-        key = engine.next_key()
+        key = engine.reserve_ordering_key()
         for i in range(4):
             engine.call_at(9, log.append, i)
         if moved:
             engine.run_until_us(5)
-        engine.call_at_key(9, key, log.append, "timer")
+        engine.call_at_with_key(9, key, log.append, "timer")
         engine.run()
         return log
 

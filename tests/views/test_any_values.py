@@ -7,7 +7,7 @@ from hypothesis import Phase, example, given, settings
 from hypothesis import strategies as st
 
 import splitbrain as sb
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.artifacts import write_run
 from splitbrain.views.plots.errors import PlotError
@@ -25,7 +25,7 @@ def test_run_folder_and_sql_keep_any_values(tmp_path_factory, values):
     write_run(run, folder, view=True)
     assert (folder / "view.html").is_file()
     rows = sb.ask(run, "SELECT answer FROM operations ORDER BY called_s").rows
-    assert [answer for (answer,) in rows] == [cell(plain(value)) for value in values]
+    assert [answer for (answer,) in rows] == [cell(to_json_data(value)) for value in values]
 
 
 @pytest.mark.slow

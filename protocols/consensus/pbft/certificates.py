@@ -26,12 +26,12 @@ def primary_of(view: int, members: tuple[NodeId, ...]) -> NodeId:
     return members[view % len(members)]
 
 
-def last_stable(proof: Proof) -> int:
+def stable_sequence_number(proof: Proof) -> int:
     """Return the sequence number of the stable checkpoint in a certificate, or 0 if it is empty."""
     return proof[0].value.sequence if proof else 0
 
 
-def is_stable(proof: Proof, members: tuple[NodeId, ...], quorum: int) -> bool:
+def is_valid_checkpoint_proof(proof: Proof, members: tuple[NodeId, ...], quorum: int) -> bool:
     """Return whether a checkpoint certificate is valid (the set C in §4.4).
 
     It must be empty, or hold a quorum of signatures on the same checkpoint.
@@ -40,7 +40,7 @@ def is_stable(proof: Proof, members: tuple[NodeId, ...], quorum: int) -> bool:
     return not proof or len(signers.intersection(members)) >= quorum
 
 
-def is_prepared(votes: Votes, members: tuple[NodeId, ...], quorum: int) -> bool:
+def is_valid_prepared_certificate(votes: Votes, members: tuple[NodeId, ...], quorum: int) -> bool:
     """Return whether ``votes`` is a valid prepared certificate (Pm in §4.4).
 
     That is a PRE-PREPARE plus 2f matching PREPAREs from backups.
@@ -56,8 +56,10 @@ def is_prepared(votes: Votes, members: tuple[NodeId, ...], quorum: int) -> bool:
 
 def is_valid_view_change(report: Report, members: tuple[NodeId, ...], quorum: int) -> bool:
     """Return whether all certificates in a VIEW-CHANGE message are valid."""
-    return is_stable(report.stable, members, quorum) and all(
-        votes and is_prepared(votes, members, quorum) and votes[0].value.view < report.view
+    return is_valid_checkpoint_proof(report.stable, members, quorum) and all(
+        votes
+        and is_valid_prepared_certificate(votes, members, quorum)
+        and votes[0].value.view < report.view
         for votes in report.prepared
     )
 
@@ -74,14 +76,14 @@ def new_view_proposals(reports: tuple[Signed[Report], ...]) -> Iterator[tuple[in
             vote = votes[0].value
             if vote.sequence not in highest or highest[vote.sequence].view < vote.view:
                 highest[vote.sequence] = vote
-    stable = last_stable(latest_stable(reports))
+    stable = stable_sequence_number(latest_checkpoint_proof(reports))
     for sequence in range(stable + 1, max(highest, default=0) + 1):
         yield sequence, highest[sequence].proposal if sequence in highest else Proposal(None)
 
 
-def latest_stable(reports: tuple[Signed[Report], ...]) -> Proof:
+def latest_checkpoint_proof(reports: tuple[Signed[Report], ...]) -> Proof:
     """Return the proof of the latest stable checkpoint in the VIEW-CHANGE messages."""
-    return max((report.value.stable for report in reports), key=last_stable)
+    return max((report.value.stable for report in reports), key=stable_sequence_number)
 
 
 def is_valid_new_view(signed: Signed[Opening], members: tuple[NodeId, ...], quorum: int) -> bool:

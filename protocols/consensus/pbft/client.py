@@ -29,7 +29,7 @@ class PbftClient(SessionClient):
     replies: Map[NodeId, Reply] = volatile(Map())
 
     @property
-    def reply_quorum(self) -> int:
+    def reply_quorum_size(self) -> int:
         """The number of matching replies needed: f + 1, so at least one replier is correct."""
         return (len(self.servers) - 1) // 3 + 1
 
@@ -51,8 +51,8 @@ class PbftClient(SessionClient):
     @on_timer(RequestTimeout)
     def on_request_timeout(self, ctx: Context, t: RequestTimeout) -> None:
         """Multicast the request after a timeout, or abandon it if no attempts remain."""
-        if self.attempts_used_up():
-            self.give_up(ctx)
+        if self.is_out_of_attempts():
+            self.abandon_call(ctx)
         else:
             self.multicast_request(ctx)
 
@@ -67,10 +67,10 @@ class PbftClient(SessionClient):
         self.attempts = attempts
         ctx.set_timer(RequestTimeout(), after=self.options.timeout_us)
 
-    def give_up(self, ctx: Context) -> None:
+    def abandon_call(self, ctx: Context) -> None:
         """Abandon the current call and suspect the primary."""
         self.doubts = True
-        super().give_up(ctx)
+        super().abandon_call(ctx)
 
     @on(Reply)
     def receive_reply(self, ctx: Context, src: NodeId, m: Reply) -> None:
@@ -78,11 +78,14 @@ class PbftClient(SessionClient):
         if not self.ticket or (m.session, m.sequence) != (self.session, self.sequence):
             return
         self.replies = self.replies.set(src, m)
-        if sum(reply.result == m.result for reply in self.replies.values()) >= self.reply_quorum:
+        if (
+            sum(reply.result == m.result for reply in self.replies.values())
+            >= self.reply_quorum_size
+        ):
             self.view, self.doubts = m.view, False
-            self.complete(ctx, ok(m.result))
+            self.complete_call(ctx, ok(m.result))
 
-    def complete(self, ctx: Context, outcome: Outcome) -> None:
+    def complete_call(self, ctx: Context, outcome: Outcome) -> None:
         """Complete the current call and start the next."""
         self.replies = Map()
-        super().complete(ctx, outcome)
+        super().complete_call(ctx, outcome)

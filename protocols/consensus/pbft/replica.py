@@ -13,9 +13,11 @@ The paper's parts
   The client (§4.1)          :mod:`splitbrain.protocols.consensus.pbft.client`
   The messages               :mod:`splitbrain.protocols.consensus.pbft.messages`
   Pre-prepare (§4.2)         ``send_pre_prepares``, ``receive_pre_prepare``
-  Prepare (§4.2)             ``accept_pre_prepare``, ``receive_prepare``, ``count_prepares``
+  Prepare (§4.2)             ``accept_pre_prepare``, ``receive_prepare``,
+                             ``send_commit_if_prepared``
   Commit (§4.2)              ``receive_commit``, ``execute_committed``
-  Checkpoints (§4.3)         ``take_checkpoint``, ``receive_checkpoint``, ``make_stable``
+  Checkpoints (§4.3)         ``take_checkpoint``, ``receive_checkpoint``,
+                             ``adopt_stable_checkpoint``
   Watermarks (§4.3)          ``low_watermark``, ``high_watermark``
   View change (§4.4)         ``suspect_primary``, ``start_view_change``, ``receive_view_change``
   New view (§4.4)            ``send_new_view``, ``receive_new_view``, ``enter_view``
@@ -53,13 +55,13 @@ from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.consensus.pbft.certificates import (
     Proof,
     Votes,
-    is_stable,
+    is_valid_checkpoint_proof,
     is_valid_new_view,
     is_valid_view_change,
-    last_stable,
-    latest_stable,
+    latest_checkpoint_proof,
     new_view_proposals,
     primary_of,
+    stable_sequence_number,
 )
 from splitbrain.protocols.consensus.pbft.client import PbftClient
 from splitbrain.protocols.consensus.pbft.messages import (
@@ -81,12 +83,17 @@ from splitbrain.protocols.consensus.pbft.messages import (
     ViewChange,
     Vote,
 )
-from splitbrain.protocols.consensus.raft.sessions import FRESH, Session, classify_request, execute
+from splitbrain.protocols.consensus.raft.sessions import (
+    FRESH,
+    Session,
+    classify_request,
+    execute_unless_duplicate,
+)
 from splitbrain.protocols.election.leading import Role
 from splitbrain.protocols.election.observations import BecameLeader, SteppedDown
 from splitbrain.protocols.machines.kv import KeyValueStore
 from splitbrain.protocols.machines.machine import Machine
-from splitbrain.protocols.spec import check_minimums
+from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Pbft", "check_parameters", "shared_parameters"]
 
@@ -158,9 +165,9 @@ class Pbft:
         """Start in view 0, or resume from stable storage."""
         if not self.last_applied:
             self.machine = self.initial
-        if self.active:
-            self.take_role(ctx)
-        self.count_view_changes(ctx)
+        if self.is_in_normal_operation:
+            self.become_primary_or_backup(ctx)
+        self.act_on_view_changes(ctx)
         ctx.set_timer(StatusDue(), after=self.status_us)
 
     @property
@@ -175,7 +182,7 @@ class Pbft:
         return primary_of(self.view, self.members)
 
     @property
-    def active(self) -> bool:
+    def is_in_normal_operation(self) -> bool:
         """Whether the replica is in normal operation rather than in a view change."""
         return self.role is not Role.CANDIDATE
 
@@ -187,7 +194,7 @@ class Pbft:
     @property
     def low_watermark(self) -> int:
         """The low watermark: the last stable checkpoint."""
-        return last_stable(self.stable)
+        return stable_sequence_number(self.stable)
 
     @property
     def high_watermark(self) -> int:
@@ -216,7 +223,7 @@ class Pbft:
         if verdict.kind == "known":
             self.reply(ctx, request, verdict.answer)
         elif verdict is FRESH:
-            self.await_execution(ctx, m.signed)
+            self.add_pending_request(ctx, m.signed)
             if src == request.client and self.primary != self.me:
                 ctx.send(self.primary, m)
             self.send_pre_prepares(ctx)
@@ -225,13 +232,13 @@ class Pbft:
         """Send a request's result to its client."""
         ctx.send(request.client, Reply(self.view, request.session, request.sequence, result))
 
-    def await_execution(self, ctx: Context, request: Signed[Request]) -> None:
+    def add_pending_request(self, ctx: Context, request: Signed[Request]) -> None:
         """Record a pending request; if it is the only one, start the view-change timer.
 
         See the PBFT paper, §4.4.
         """
         new, before = request.value, self.waiting.get(request.value.client)
-        if self.active and not self.waiting:
+        if self.is_in_normal_operation and not self.waiting:
             self.start_view_change_timer(ctx)
         if before is None:
             self.queue = (*self.queue, new)
@@ -239,7 +246,7 @@ class Pbft:
             return
         self.waiting = self.waiting.set(new.client, request)
 
-    def is_fresh(self, request: Request) -> bool:
+    def is_new_request(self, request: Request) -> bool:
         """Return whether ``request`` is neither executed nor acknowledged by its client."""
         return classify_request(self.sessions, request, 0, 0) is FRESH
 
@@ -261,7 +268,7 @@ class Pbft:
             if (
                 self.numbered < self.high_watermark
                 and request not in ordered
-                and self.is_fresh(request.value)
+                and self.is_new_request(request.value)
             ):
                 proposal = Proposal(request, ctx.now())
                 vote = Vote(Phase.PRE_PREPARE, self.view, self.numbered + 1, proposal)
@@ -274,7 +281,7 @@ class Pbft:
         """Accept the primary's first pre-prepare for a sequence number between the watermarks."""
         vote, request = m.signed.value, m.signed.value.proposal.request
         if (
-            (self.active, self.view, self.primary) == (True, vote.view, m.signed.by)
+            (self.is_in_normal_operation, self.view, self.primary) == (True, vote.view, m.signed.by)
             and vote.phase is Phase.PRE_PREPARE
             and self.low_watermark < vote.sequence <= self.high_watermark
             and vote.sequence not in self.orders
@@ -287,20 +294,20 @@ class Pbft:
         vote, request = order.value, order.value.proposal.request
         self.orders = self.orders.set(vote.sequence, order)
         self.numbered = max(self.numbered, vote.sequence)
-        if request is not None and self.is_fresh(request.value):
-            self.await_execution(ctx, request)
+        if request is not None and self.is_new_request(request.value):
+            self.add_pending_request(ctx, request)
         if order.by != self.me:
             mine = ctx.sign(Vote(Phase.PREPARE, vote.view, vote.sequence, vote.proposal))
-            self.prepares = with_vote(self.prepares, mine)
+            self.prepares = ballots_with_vote(self.prepares, mine)
             self.multicast(ctx, Prepare(mine))
-        self.count_prepares(ctx, vote.sequence)
+        self.send_commit_if_prepared(ctx, vote.sequence)
 
     @on(Prepare)
     def receive_prepare(self, ctx: Context, src: NodeId, m: Prepare) -> None:
         """Log a valid PREPARE and check whether its request has prepared."""
         if self.is_valid_vote(m.signed, Phase.PREPARE) and not self.has_prepared(m.signed.value):
-            self.prepares = with_vote(self.prepares, m.signed)
-            self.count_prepares(ctx, m.signed.value.sequence)
+            self.prepares = ballots_with_vote(self.prepares, m.signed)
+            self.send_commit_if_prepared(ctx, m.signed.value.sequence)
 
     def is_valid_vote(self, signed: Signed[Vote], phase: Phase) -> bool:
         """Return whether a vote is signed by a member, in ``phase`` and between the watermarks."""
@@ -315,13 +322,13 @@ class Pbft:
         votes = self.prepared.get(vote.sequence)
         return votes is not None and votes[0].value.view >= vote.view
 
-    def count_prepares(self, ctx: Context, sequence: int) -> None:
+    def send_commit_if_prepared(self, ctx: Context, sequence: int) -> None:
         """Enter the commit phase for ``sequence`` when 2f PREPAREs match its PRE-PREPARE.
 
         Do nothing if the request has already prepared.
         """
         order = self.orders.get(sequence)
-        if not self.active or order is None or self.has_prepared(order.value):
+        if not self.is_in_normal_operation or order is None or self.has_prepared(order.value):
             return
         match = Vote(Phase.PREPARE, self.view, sequence, order.value.proposal)
         votes = self.prepares.get(sequence, NO_VOTES).values()
@@ -334,7 +341,7 @@ class Pbft:
         """Multicast a COMMIT for a prepared request."""
         commit = ctx.sign(Vote(Phase.COMMIT, vote.view, vote.sequence, vote.proposal))
         self.multicast(ctx, Commit(commit))
-        self.count_commits(ctx, commit)
+        self.commit_if_quorum(ctx, commit)
 
     @on(Commit)
     def receive_commit(self, ctx: Context, src: NodeId, m: Commit) -> None:
@@ -343,15 +350,15 @@ class Pbft:
             self.is_valid_vote(m.signed, Phase.COMMIT)
             and m.signed.value.sequence > self.last_applied
         ):
-            self.count_commits(ctx, m.signed)
+            self.commit_if_quorum(ctx, m.signed)
 
-    def count_commits(self, ctx: Context, commit: Signed[Vote]) -> None:
+    def commit_if_quorum(self, ctx: Context, commit: Signed[Vote]) -> None:
         """Commit a request once 2f + 1 replicas have sent matching COMMIT messages.
 
         This applies even if the messages are from another view, or the request has not prepared at
         this replica.
         """
-        self.commits = with_vote(self.commits, commit)
+        self.commits = ballots_with_vote(self.commits, commit)
         sequence = commit.value.sequence
         votes = self.commits[sequence].values()
         if sequence > self.last_applied and (
@@ -370,7 +377,7 @@ class Pbft:
             self.time_us = max(self.time_us, proposal.time_us)
             if proposal.request is not None:
                 request = proposal.request.value
-                self.machine, self.sessions, outcome = execute(
+                self.machine, self.sessions, outcome = execute_unless_duplicate(
                     self.machine, self.sessions, request, self.time_us, 0
                 )
                 if outcome is not None and outcome.kind == "ok":
@@ -386,17 +393,19 @@ class Pbft:
         Restart the view-change timer only if the oldest pending request was executed (Castro's
         thesis, §2.3.5). Otherwise a primary could starve one client by serving the others.
         """
-        self.waiting = Map(item for item in self.waiting.items() if self.is_fresh(item[1].value))
+        self.waiting = Map(
+            item for item in self.waiting.items() if self.is_new_request(item[1].value)
+        )
         queue = {
             first.client: first
             for first in self.queue
-            if first.client in self.waiting and self.is_fresh(first)
+            if first.client in self.waiting and self.is_new_request(first)
         }
         served = not self.queue or self.queue[0].client not in queue
         for client, request in self.waiting.items():
             queue.setdefault(client, request.value)
         self.queue = tuple(queue.values())
-        if self.active and served:
+        if self.is_in_normal_operation and served:
             self.idle_views = 0
             if self.waiting:
                 self.start_view_change_timer(ctx)
@@ -411,25 +420,25 @@ class Pbft:
         self.states = self.states.set(state.sequence, state)
         mark = ctx.sign(Mark(state.sequence, digest(state)))
         self.multicast(ctx, Checkpoint(mark))
-        self.count_checkpoints(ctx, mark)
+        self.record_checkpoint_vote(ctx, mark)
 
     @on(Checkpoint)
     def receive_checkpoint(self, ctx: Context, src: NodeId, m: Checkpoint) -> None:
         """Count a CHECKPOINT that is newer than its signer's previous one."""
         before = self.marks.get(m.signed.by)
         if before is None or before.value.sequence < m.signed.value.sequence:
-            self.count_checkpoints(ctx, m.signed)
+            self.record_checkpoint_vote(ctx, m.signed)
 
-    def count_checkpoints(self, ctx: Context, mark: Signed[Mark]) -> None:
+    def record_checkpoint_vote(self, ctx: Context, mark: Signed[Mark]) -> None:
         """Record a CHECKPOINT, which becomes stable once 2f + 1 replicas sign the same digest."""
         self.marks = self.marks.set(mark.by, mark)
         proof = tuple(one for one in self.marks.values() if one.value == mark.value)
-        if is_stable(proof, self.members, self.quorum_size):
-            self.make_stable(ctx, proof)
+        if is_valid_checkpoint_proof(proof, self.members, self.quorum_size):
+            self.adopt_stable_checkpoint(ctx, proof)
 
-    def make_stable(self, ctx: Context, proof: Proof) -> None:
+    def adopt_stable_checkpoint(self, ctx: Context, proof: Proof) -> None:
         """Garbage-collect the log up to a stable checkpoint, if this replica has reached it."""
-        stable = last_stable(proof)
+        stable = stable_sequence_number(proof)
         if stable <= self.low_watermark or stable not in self.states:
             return
         self.stable = proof
@@ -449,16 +458,16 @@ class Pbft:
     def receive_state(self, ctx: Context, src: NodeId, m: Transfer) -> None:
         """Adopt a stable checkpoint, and install its state if that is ahead of this replica."""
         state = m.state
-        if not m.stable or not is_stable(m.stable, self.members, self.quorum_size):
+        if not m.stable or not is_valid_checkpoint_proof(m.stable, self.members, self.quorum_size):
             return
         if state.sequence <= self.last_applied:
-            self.make_stable(ctx, m.stable)
+            self.adopt_stable_checkpoint(ctx, m.stable)
         elif m.stable[0].value == Mark(state.sequence, digest(state)):
             self.chosen = Log(first=state.sequence + 1)
             self.time_us, self.machine, self.sessions = state.time_us, state.machine, state.sessions
             self.committed = entries_after(self.committed, state.sequence)
             self.states = self.states.set(state.sequence, state)
-            self.make_stable(ctx, m.stable)
+            self.adopt_stable_checkpoint(ctx, m.stable)
             self.drop_executed_requests(ctx)
             self.execute_committed(ctx)
 
@@ -478,7 +487,7 @@ class Pbft:
         report = ctx.sign(Report(view, self.stable, self.prepared_certificates()))
         self.reports = self.reports.set(self.me, report)
         self.multicast(ctx, ViewChange(report))
-        self.count_view_changes(ctx)
+        self.act_on_view_changes(ctx)
 
     def prepared_certificates(self) -> tuple[Votes, ...]:
         """Return P, the certificates of all requests prepared since the stable checkpoint."""
@@ -496,9 +505,9 @@ class Pbft:
             and is_valid_view_change(report, self.members, self.quorum_size)
         ):
             self.reports = self.reports.set(by, m.signed)
-            self.count_view_changes(ctx)
+            self.act_on_view_changes(ctx)
 
-    def count_view_changes(self, ctx: Context) -> None:
+    def act_on_view_changes(self, ctx: Context) -> None:
         """Count the VIEW-CHANGE messages received so far, and act on them (PBFT paper, §4.5.2).
 
         If f + 1 replicas have moved to later views, join their view change. Once 2f + 1 replicas
@@ -508,7 +517,7 @@ class Pbft:
         ahead = sorted(view for view in views if view > self.view)
         if len(ahead) > len(self.members) - self.quorum_size:
             self.start_view_change(ctx, ahead[0])
-        elif not self.active:
+        elif not self.is_in_normal_operation:
             # Start the timer once, or a Byzantine replica could postpone it with every report.
             if self.timed_view < self.view and self.has_view_change_quorum(views):
                 self.timed_view = self.view
@@ -539,7 +548,7 @@ class Pbft:
     def receive_new_view(self, ctx: Context, src: NodeId, m: NewView) -> None:
         """Enter a newer view if its NEW-VIEW message is valid."""
         new = m.signed.value.view > self.view or (
-            m.signed.value.view == self.view and not self.active
+            m.signed.value.view == self.view and not self.is_in_normal_operation
         )
         if new and is_valid_new_view(m.signed, self.members, self.quorum_size):
             self.enter_view(ctx, m.signed)
@@ -548,11 +557,11 @@ class Pbft:
         """Enter the view and process the pre-prepares of its NEW-VIEW message."""
         self.step_down(ctx)
         self.view, self.opening = opening.value.view, opening
-        self.take_role(ctx)
-        stable = latest_stable(opening.value.reports)
+        self.become_primary_or_backup(ctx)
+        stable = latest_checkpoint_proof(opening.value.reports)
         self.orders = Map((order.value.sequence, order) for order in opening.value.orders)
-        self.numbered = max(self.orders, default=last_stable(stable))
-        self.make_stable(ctx, stable)
+        self.numbered = max(self.orders, default=stable_sequence_number(stable))
+        self.adopt_stable_checkpoint(ctx, stable)
         if self.waiting:
             self.start_view_change_timer(ctx)
         else:
@@ -566,7 +575,7 @@ class Pbft:
         if self.role is Role.LEADER:
             ctx.observe(SteppedDown(self.view))
 
-    def take_role(self, ctx: Context) -> None:
+    def become_primary_or_backup(self, ctx: Context) -> None:
         """Become the primary or a backup, as the current view dictates."""
         self.role = Role.LEADER if self.primary == self.me else Role.FOLLOWER
         if self.role is Role.LEADER:
@@ -579,7 +588,9 @@ class Pbft:
         """Multicast a status message if nothing was executed during the last interval."""
         ctx.set_timer(t, after=self.status_us)
         if self.last_applied == self.told:
-            status = Status(self.view, self.active, self.last_applied, self.low_watermark)
+            status = Status(
+                self.view, self.is_in_normal_operation, self.last_applied, self.low_watermark
+            )
             self.multicast(ctx, status)
         self.told = self.last_applied
 
@@ -592,9 +603,12 @@ class Pbft:
             ctx.send(src, Transfer(self.stable, self.states[self.low_watermark]))
         if self.me in self.marks and self.marks[self.me].value.sequence > m.stable:
             ctx.send(src, Checkpoint(self.marks[self.me]))
-        if not self.active and m.view <= self.view:
+        if not self.is_in_normal_operation and m.view <= self.view:
             ctx.send(src, ViewChange(self.reports[self.me]))
-        elif self.opening is not None and (m.view, m.active) < (self.view, self.active):
+        elif self.opening is not None and (m.view, m.active) < (
+            self.view,
+            self.is_in_normal_operation,
+        ):
             ctx.send(src, NewView(self.opening))
         if self.role is Role.LEADER:
             for order in entries_after(self.orders, m.executed).values():
@@ -605,7 +619,7 @@ class Pbft:
                     ctx.send(src, kind(votes[self.me]))
 
 
-def with_vote(ballots: Ballots, signed: Signed[Vote]) -> Ballots:
+def ballots_with_vote(ballots: Ballots, signed: Signed[Vote]) -> Ballots:
     """Return ``ballots`` with a signed vote added.
 
     The vote is ignored if its signer has already voted in the same view or a later view.
@@ -632,4 +646,4 @@ def check_parameters(process: Pbft) -> None:
     size = len(process.members)
     if process.quorum is not None and not 0 < process.quorum <= size:
         raise ValueError(f"quorum {process.quorum} is invalid, expected: from 1 to {size} replicas")
-    check_minimums(process, checkpoint_every=1, view_timeout_us=1, status_us=1)
+    check_parameter_minimums(process, checkpoint_every=1, view_timeout_us=1, status_us=1)

@@ -48,7 +48,7 @@ class Asker:
     node: NodeId | None = None
 
 
-def answer(ctx: Context, asker: Asker, outcome: Outcome) -> None:
+def send_admin_outcome(ctx: Context, asker: Asker, outcome: Outcome) -> None:
     """Send the outcome of an administrative request to its requester."""
     if asker.node is None:
         ctx.reply(asker.number, outcome)

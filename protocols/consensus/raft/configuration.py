@@ -98,30 +98,32 @@ class Configuration:
     ) -> None:
         """Normalize the node groups. Raise ConfigurationError if they are inconsistent."""
         put = object.__setattr__
-        put(self, "voters", _group("voters", voters))
-        put(self, "learners", _group("learners", learners))
-        put(self, "voters_outgoing", _group("voters_outgoing", voters_outgoing))
-        put(self, "learners_next", _group("learners_next", learners_next))
+        put(self, "voters", _normalize_node_names("voters", voters))
+        put(self, "learners", _normalize_node_names("learners", learners))
+        put(self, "voters_outgoing", _normalize_node_names("voters_outgoing", voters_outgoing))
+        put(self, "learners_next", _normalize_node_names("learners_next", learners_next))
         put(self, "auto_leave", auto_leave)
-        self._check()
+        self._validate()
 
-    def _check(self) -> None:
-        if both := _common(self.learners, (*self.voters, *self.voters_outgoing)):
-            self._impossible(f"{both[0]} is a learner and a voter; it cannot have both roles")
-        if both := _common(self.learners_next, self.voters):
-            self._impossible(f"{both[0]} is in learners_next, but stays a voter")
+    def _validate(self) -> None:
+        if both := _sorted_intersection(self.learners, (*self.voters, *self.voters_outgoing)):
+            self._raise_invalid(f"{both[0]} is a learner and a voter; it cannot have both roles")
+        if both := _sorted_intersection(self.learners_next, self.voters):
+            self._raise_invalid(f"{both[0]} is in learners_next, but stays a voter")
         if not set(self.learners_next) <= set(self.voters_outgoing):
-            self._impossible("learners_next must be a subset of voters_outgoing")
-        if self.joint and not self.voters:
-            self._impossible("voters is empty, but a joint configuration needs at least one voter")
-        if self.auto_leave and not self.joint:
-            self._impossible("auto_leave is for a joint configuration; give voters_outgoing too")
+            self._raise_invalid("learners_next must be a subset of voters_outgoing")
+        if self.is_joint and not self.voters:
+            self._raise_invalid(
+                "voters is empty, but a joint configuration needs at least one voter"
+            )
+        if self.auto_leave and not self.is_joint:
+            self._raise_invalid("auto_leave is for a joint configuration; give voters_outgoing too")
 
-    def _impossible(self, why: str) -> NoReturn:
+    def _raise_invalid(self, why: str) -> NoReturn:
         raise ConfigurationError(f"configuration {self}: {why}")
 
     @property
-    def joint(self) -> bool:
+    def is_joint(self) -> bool:
         """Whether this is a joint configuration, which needs two majorities.
 
         See the Raft dissertation, §4.3.
@@ -138,7 +140,7 @@ class Configuration:
         """Return whether ``node`` is a voter, counting outgoing voters during joint consensus."""
         return node in self.voters or node in self.voters_outgoing
 
-    def reflects(self, change: Change) -> bool:
+    def already_includes_change(self, change: Change) -> bool:
         """Return whether this configuration already includes the effect of ``change``."""
         if isinstance(change, Remove):
             return change.node not in self
@@ -150,14 +152,14 @@ class Configuration:
 
     def __str__(self) -> str:
         text = f"({' '.join(self.voters)})"
-        if self.joint:
+        if self.is_joint:
             text += f"&&({' '.join(self.voters_outgoing)})"
         for name in ("learners", "learners_next"):
             if nodes := getattr(self, name):
                 text += f" {name}=({' '.join(nodes)})"
         return text + (" auto_leave" if self.auto_leave else "")
 
-    def simple(self, changes: Iterable[object]) -> Configuration:
+    def apply_simple_change(self, changes: Iterable[object]) -> Configuration:
         """Return the configuration after ``changes``, which may add or remove one voter.
 
         See the Raft dissertation, §4.1.
@@ -167,12 +169,12 @@ class Configuration:
                 would remain, or more than one voter would change (old and new quorums could then be
                 disjoint).
         """
-        if self.joint:
+        if self.is_joint:
             raise ConfigurationError(
                 f"configuration {self} is joint: no change may begin before leave_joint() "
                 "completes the membership change in progress"
             )
-        after = self._after(changes)
+        after = self._apply_changes(changes)
         differing = in_order(set(self.voters) ^ set(after.voters))
         if len(differing) > 1:
             # Clients receive this text as an outcome, so rewording it changes stored traces.
@@ -189,7 +191,7 @@ class Configuration:
 
         See the Raft dissertation, §4.3.
         """
-        if self.joint:
+        if self.is_joint:
             raise ConfigurationError(
                 f"configuration {self} is joint already: call leave_joint() first, to complete the "
                 "membership change in progress"
@@ -201,21 +203,21 @@ class Configuration:
                 "give the first voters to Configuration(…) or add one with simple()"
             )
         both = Configuration(self.voters, self.learners, self.voters)
-        return both._after(changes, auto_leave)
+        return both._apply_changes(changes, auto_leave)
 
     def leave_joint(self) -> Configuration:
         """Leave joint consensus and return the new configuration, C_new.
 
         Raises ConfigurationError if this configuration is not joint.
         """
-        if not self.joint:
+        if not self.is_joint:
             raise ConfigurationError(
                 f"configuration {self} is not joint: leave_joint() is valid only after "
                 f"enter_joint()"
             )
         return Configuration(self.voters, (*self.learners, *self.learners_next))
 
-    def _after(self, changes: Iterable[object], auto_leave: bool = False) -> Configuration:
+    def _apply_changes(self, changes: Iterable[object], auto_leave: bool = False) -> Configuration:
         """Apply all changes in order, validating only the final configuration."""
         voters, learners, staged = set(self.voters), set(self.learners), set(self.learners_next)
         for change in changes:
@@ -240,7 +242,7 @@ class Configuration:
         return Configuration(voters, learners, self.voters_outgoing, staged, auto_leave)
 
 
-def _group(name: str, nodes: Iterable[NodeId]) -> tuple[NodeId, ...]:
+def _normalize_node_names(name: str, nodes: Iterable[NodeId]) -> tuple[NodeId, ...]:
     if isinstance(nodes, str):
         raise ConfigurationError(
             f"{name}={nodes!r}: give a sequence of node names, such as ({nodes!r},)"
@@ -251,5 +253,5 @@ def _group(name: str, nodes: Iterable[NodeId]) -> tuple[NodeId, ...]:
     return group
 
 
-def _common(some: Iterable[NodeId], others: Iterable[NodeId]) -> tuple[NodeId, ...]:
+def _sorted_intersection(some: Iterable[NodeId], others: Iterable[NodeId]) -> tuple[NodeId, ...]:
     return in_order(set(some) & set(others))

@@ -17,7 +17,7 @@ from typing import Any
 from splitbrain.protocols.api import Context, operation
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.clients.messages import NOT_LEADER, STEPPED_DOWN
-from splitbrain.protocols.consensus.raft.admin import Asker, answer
+from splitbrain.protocols.consensus.raft.admin import Asker, send_admin_outcome
 from splitbrain.protocols.consensus.raft.check_quorum import CheckQuorum
 from splitbrain.protocols.consensus.raft.configuration import (
     AddLearner,
@@ -56,13 +56,13 @@ class ChangeMembership:
         """Parse scenario arguments like ``changes: [{add: n4}]``. Raise ValueError if malformed."""
         changes = given.get("changes", ())
         listed = changes if isinstance(changes, list | tuple) else (changes,)
-        return {**given, "changes": tuple(map(_change, listed))}
+        return {**given, "changes": tuple(map(_parse_change, listed))}
 
 
 _CHANGES: Mapping[str, type[Change]] = {"add": AddVoter, "learner": AddLearner, "remove": Remove}
 
 
-def _change(raw: object) -> Change:
+def _parse_change(raw: object) -> Change:
     if isinstance(raw, Change):
         return raw
     pairs = list(raw.items()) if isinstance(raw, Mapping) else []
@@ -158,12 +158,12 @@ class Membership(CheckQuorum):
         """Validate a membership change and submit it."""
         refused = self.reason_to_reject_change(operation)
         if refused:
-            answer(ctx, asker, fail(refused))
+            send_admin_outcome(ctx, asker, fail(refused))
             return
         try:
             change = self.next_configuration(operation)
         except ValueError as error:
-            answer(ctx, asker, fail(str(error)))
+            send_admin_outcome(ctx, asker, fail(str(error)))
             return
         self.submit_change(ctx, asker, change)
 
@@ -184,7 +184,7 @@ class Membership(CheckQuorum):
             return "the configuration is joint: leave it first (no changes)"
         # An earlier leader's uncommitted change may exist in a log that this leader has not seen.
         # Committing in this term ensures that it can never take over (Ongaro, raft-dev, July 2015).
-        if not self.committed_in_own_term:
+        if not self.has_committed_in_own_term:
             return NOTHING_COMMITTED
         return None
 
@@ -196,7 +196,7 @@ class Membership(CheckQuorum):
         joint = len(changes) > 1 if operation.joint is None else operation.joint
         if joint:
             return present.enter_joint(operation.auto_leave, changes)
-        return present.simple(changes)
+        return present.apply_simple_change(changes)
 
     def propose_change(self, ctx: Context, asker: Asker, change: Configuration) -> None:
         """Append the new configuration to the log, where it takes effect immediately."""
@@ -212,7 +212,7 @@ class Membership(CheckQuorum):
         leaves = configuration.voters_outgoing and configuration.auto_leave
         if asked is not None and asked[0] == index and not leaves:
             self.change_asker = None
-            answer(ctx, asked[1], ok())
+            send_admin_outcome(ctx, asked[1], ok())
         # A removed leader stays until now, because it has to commit its own removal (§6).
         leading = self.role is LEADER and index == self.configurations[-1][0]
         if leading and not configuration.is_voter(self.me):
@@ -238,5 +238,5 @@ class Membership(CheckQuorum):
     def abort_membership_change(self, ctx: Context) -> None:
         """Report a proposed change as indeterminate, because the next leader may commit it."""
         if self.change_asker is not None:
-            answer(ctx, self.change_asker[1], info(STEPPED_DOWN))
+            send_admin_outcome(ctx, self.change_asker[1], info(STEPPED_DOWN))
             self.change_asker = None

@@ -102,9 +102,9 @@ class RaftOptions:
                 f'reads {self.reads!r} is invalid, expected: "log", "index" or "lease"'
             )
         if self.reads == "lease":
-            self._check_lease()
+            self._validate_lease_options()
 
-    def _check_lease(self) -> None:
+    def _validate_lease_options(self) -> None:
         if self.clock_drift_ppm is None or self.clock_drift_ppm < 0:
             raise ValueError(
                 f"clock_drift_ppm {self.clock_drift_ppm} is invalid, expected: a clock drift bound "

@@ -41,13 +41,13 @@ def committed_index(configuration: Configuration, match: Mapping[NodeId, int]) -
     ``match`` gives the highest index known to be stored on a voter, 0 where it is missing. The
     index is committed only if its entry is of the leader's own term (§5.4.2): the caller checks.
     """
-    index = majority_index(configuration.voters, match)
+    index = majority_match_index(configuration.voters, match)
     if configuration.voters_outgoing:
-        return min(index, majority_index(configuration.voters_outgoing, match))
+        return min(index, majority_match_index(configuration.voters_outgoing, match))
     return index
 
 
-def majority_index(voters: Sequence[NodeId], match: Mapping[NodeId, int]) -> int:
+def majority_match_index(voters: Sequence[NodeId], match: Mapping[NodeId, int]) -> int:
     """Return the highest index stored on a majority of ``voters``, or UNBOUNDED if empty.
 
     With the n voters' indexes sorted in ascending order, this is the element at position (n - 1) //
@@ -66,14 +66,14 @@ def vote_result(configuration: Configuration, votes: Mapping[NodeId, bool]) -> V
 
     In a joint configuration it must be won in both halves, and is lost if lost in either.
     """
-    result = majority_vote(configuration.voters, votes)
+    result = majority_vote_result(configuration.voters, votes)
     if not configuration.voters_outgoing or result is VoteResult.LOST:
         return result
-    outgoing = majority_vote(configuration.voters_outgoing, votes)
+    outgoing = majority_vote_result(configuration.voters_outgoing, votes)
     return result if outgoing is VoteResult.WON else outgoing
 
 
-def majority_vote(voters: Sequence[NodeId], votes: Mapping[NodeId, bool]) -> VoteResult:
+def majority_vote_result(voters: Sequence[NodeId], votes: Mapping[NodeId, bool]) -> VoteResult:
     """Return the status of an election among ``voters``. With no voters it is won."""
     granted = missing = 0
     for voter in voters:

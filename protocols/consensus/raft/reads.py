@@ -40,7 +40,7 @@ class LeaderReads(Serving):
 
     def answer_read(self, ctx: Context, request: Request) -> None:
         """Answer a read from the local state machine."""
-        _, value = self.machine.apply(request.command, self.log_time_us)
+        _, value = self.machine.apply(request.command, self.last_entry_time_us)
         self.respond(ctx, request, ok(value))
 
     def step_down(self, ctx: Context) -> None:
@@ -77,7 +77,7 @@ class LeaderReads(Serving):
         if self.reads:  # the leader of a one-server cluster confirms its own round
             self.answer_confirmed_reads(ctx)
 
-    def record_round_ack(self, ctx: Context, peer: NodeId, number: int) -> None:
+    def record_heartbeat_ack(self, ctx: Context, peer: NodeId, number: int) -> None:
         """Record a follower's acknowledgement of heartbeat round ``number``."""
         if number <= self.acked.get(peer, 0):
             return
@@ -87,16 +87,16 @@ class LeaderReads(Serving):
         if self.reads:
             self.answer_confirmed_reads(ctx)
 
-    def confirmed_round(self) -> int:
+    def confirmed_heartbeat_round(self) -> int:
         """Return the latest heartbeat round that a majority has acknowledged."""
         return quorum.committed_index(self.configuration, self.acked.set(self.me, self.round))
 
     def answer_confirmed_reads(self, ctx: Context) -> None:
         """Answer the reads whose round is confirmed, and start one round for all the others."""
         # Until then the leader has all committed entries, but may not have applied them.
-        if not self.committed_in_own_term:
+        if not self.has_committed_in_own_term:
             return
-        confirmed = self.confirmed_round()
+        confirmed = self.confirmed_heartbeat_round()
         while self.reads and self.reads[self.reads.first].round <= confirmed:
             read = self.reads[self.reads.first]
             self.reads = self.reads.discard(self.reads.first)
@@ -121,13 +121,13 @@ class LeaderReads(Serving):
             return False
         # Check the clock as well, because the timer fires late in a process that was paused.
         unexpired = 0 <= ctx.now() - self.lease_from_us < self.options.lease_us
-        return unexpired and self.committed_in_own_term
+        return unexpired and self.has_committed_in_own_term
 
     def renew_lease(self) -> None:
         """Extend the lease to the latest confirmed heartbeat round."""
         # Count from when the heartbeats were sent. Each follower's promise not to vote began after
         # that moment, but possibly long before its reply arrived.
-        confirmed = self.confirmed_round()
+        confirmed = self.confirmed_heartbeat_round()
         if confirmed >= self.round_times.first:
             self.lease_from_us = self.round_times[confirmed]
             self.round_times = self.round_times.discard(confirmed)

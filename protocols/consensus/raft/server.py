@@ -34,7 +34,7 @@ from splitbrain.protocols.consensus.raft.admin import (
     Asker,
     TakeSnapshot,
     TransferLeadership,
-    answer,
+    send_admin_outcome,
 )
 from splitbrain.protocols.consensus.raft.batching import Batching
 from splitbrain.protocols.consensus.raft.check_quorum import CheckQuorum
@@ -97,7 +97,7 @@ class RaftServer(
         if peer not in self.active:
             self.active = self.active | {peer}
         if self.reads or self.options.reads == "lease":
-            self.record_round_ack(ctx, peer, number)
+            self.record_heartbeat_ack(ctx, peer, number)
 
     def on_match_index_advanced(self, ctx: Context, peer: NodeId, index: int) -> None:
         """Continue a leadership transfer or a catch-up that waits for this follower."""
@@ -134,12 +134,12 @@ class RaftServer(
     # -- administration -------------------------------------------------------------------
 
     @on_operation(ChangeMembership, TransferLeadership, TakeSnapshot)
-    def administer(self, ctx: Context, id: int, op: object) -> None:
+    def invoke_admin_operation(self, ctx: Context, id: int, op: object) -> None:
         """Handle an administrative operation invoked at this node."""
         self.run_admin_operation(ctx, Asker(id), op)
 
     @on(Admin)
-    def receive_admin(self, ctx: Context, src: NodeId, m: Admin) -> None:
+    def receive_admin_request(self, ctx: Context, src: NodeId, m: Admin) -> None:
         """Handle an administrative operation received as a message."""
         self.run_admin_operation(ctx, Asker(m.number, src), m.operation)
 
@@ -151,7 +151,7 @@ class RaftServer(
             self.transfer_leadership(ctx, asker, operation.to)
         elif isinstance(operation, TakeSnapshot):
             self.take_snapshot(ctx)
-            answer(ctx, asker, ok(self.snapshot_index))
+            send_admin_outcome(ctx, asker, ok(self.snapshot_index))
         else:
             raise TypeError(
                 f"expected ChangeMembership, TransferLeadership or TakeSnapshot, got {operation!r}"

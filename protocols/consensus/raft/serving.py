@@ -25,8 +25,8 @@ from splitbrain.protocols.consensus.raft.sessions import (
     FRESH,
     STALE,
     classify_request,
-    execute,
-    expire,
+    execute_unless_duplicate,
+    expire_sessions,
 )
 from splitbrain.protocols.consensus.raft.state import LEADER, HeartbeatDue
 
@@ -52,7 +52,7 @@ class Serving(Replication):
             self.respond(ctx, request, fail(NOT_LEADER))
 
     @on(Forward)
-    def receive_forward(self, ctx: Context, src: NodeId, m: Forward) -> None:
+    def receive_forwarded_request(self, ctx: Context, src: NodeId, m: Forward) -> None:
         """Serve a forwarded request. Forwarding it again could loop between stale followers."""
         if self.role is LEADER:
             self.serve_as_leader(ctx, m.request)
@@ -65,9 +65,10 @@ class Serving(Replication):
             self.respond(ctx, request, fail(NOT_LEADER))
             return
         # A cached response is final, because the table holds only committed commands. A command
-        # that looks fresh may still be in the log; `execute` finds that out when it is applied.
+        # that looks fresh may still be in the log; `execute_unless_duplicate` finds that out when
+        # it is applied.
         lifetime_us = self.options.session_lifetime_us
-        verdict = classify_request(self.sessions, request, self.log_time_us, lifetime_us)
+        verdict = classify_request(self.sessions, request, self.last_entry_time_us, lifetime_us)
         if verdict is FRESH:
             self.propose_request(ctx, request)
         elif verdict is EXPIRED:
@@ -91,21 +92,21 @@ class Serving(Replication):
             self.apply_request(ctx, entry, entry.command)
         lifetime_us = self.options.session_lifetime_us
         if lifetime_us and self.last_applied % self.options.session_sweep == 0:
-            self.sessions = expire(self.sessions, entry.time_us, lifetime_us)
+            self.sessions = expire_sessions(self.sessions, entry.time_us, lifetime_us)
 
     def apply_request(self, ctx: Context, entry: Entry, request: Request) -> None:
         """Execute a committed request. The leader that accepted it also responds."""
-        outcome = self.execute(request, entry.time_us)
+        outcome = self.execute_unless_duplicate(request, entry.time_us)
         if self.role is LEADER and entry.term == self.current_term and outcome is not None:
             self.respond(ctx, request, outcome)
 
-    def execute(self, request: Request, now_us: int) -> Outcome | None:
+    def execute_unless_duplicate(self, request: Request, now_us: int) -> Outcome | None:
         """Apply a command to the state machine, unless it is a duplicate, and return its outcome.
 
         Return None for a duplicate whose response the client has already acknowledged.
         """
         lifetime_us = self.options.session_lifetime_us
-        self.machine, self.sessions, outcome = execute(
+        self.machine, self.sessions, outcome = execute_unless_duplicate(
             self.machine, self.sessions, request, now_us, lifetime_us
         )
         return outcome
@@ -135,7 +136,7 @@ class Serving(Replication):
 
     def become_leader(self, ctx: Context) -> None:
         """Continue log time from the last entry."""
-        self.log_clock = (self.log_time_us or ctx.now(), ctx.now())
+        self.log_clock = (self.last_entry_time_us or ctx.now(), ctx.now())
         super().become_leader(ctx)
 
     def on_heartbeat_timeout(self, ctx: Context, t: HeartbeatDue) -> None:
@@ -149,4 +150,4 @@ class Serving(Replication):
         # jump can therefore neither stop log time nor expire every session at once.
         then_us, clock_us = self.log_clock
         passed_us = min(max(least_us, ctx.now() - clock_us), 2 * self.options.heartbeat_us)
-        return max(then_us + passed_us, self.log_time_us)
+        return max(then_us + passed_us, self.last_entry_time_us)

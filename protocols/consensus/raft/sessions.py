@@ -93,7 +93,7 @@ def cache_response(sessions: Sessions, request: Request, answer: Any, now_us: in
     return sessions.set(request.client, renewed)
 
 
-def execute(
+def execute_unless_duplicate(
     machine: Machine, sessions: Sessions, request: Request, now_us: int, lifetime_us: int
 ) -> tuple[Machine, Sessions, Outcome | None]:
     """Apply a committed client request to the state machine, unless it is a duplicate.
@@ -110,7 +110,7 @@ def execute(
     return machine, sessions, None if verdict is STALE else ok(verdict.answer)
 
 
-def expire(sessions: Sessions, now_us: int, lifetime_us: int) -> Sessions:
+def expire_sessions(sessions: Sessions, now_us: int, lifetime_us: int) -> Sessions:
     """Return the sessions with the cached responses of expired sessions discarded.
 
     This only frees memory. All servers call it at the same log indexes, so their states stay equal.

@@ -17,7 +17,7 @@ from dataclasses import replace
 from splitbrain.protocols.api import Context, NodeId
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.clients.messages import NOT_LEADER
-from splitbrain.protocols.consensus.raft.admin import Asker, answer
+from splitbrain.protocols.consensus.raft.admin import Asker, send_admin_outcome
 from splitbrain.protocols.consensus.raft.configuration import Configuration
 from splitbrain.protocols.consensus.raft.membership import Membership
 from splitbrain.protocols.consensus.raft.progress import Staging
@@ -111,7 +111,7 @@ class StagingVoters(Membership):
         self.activate_configuration(self.configuration)
         if self.role is LEADER:
             self.init_next_and_match_index(ctx)
-        answer(ctx, asker, fail(why))
+        send_admin_outcome(ctx, asker, fail(why))
 
     # -- new servers in a later term ------------------------------------------------------
 

@@ -173,7 +173,7 @@ class RaftState:
         return 0 if self.snapshot is None else self.snapshot.last_index
 
     @property
-    def log_time_us(self) -> int:
+    def last_entry_time_us(self) -> int:
         """The timestamp of the last log entry, in µs."""
         log = self.log
         if log.last_index >= log.first:
@@ -181,7 +181,7 @@ class RaftState:
         return 0 if self.snapshot is None else self.snapshot.time_us
 
     @property
-    def committed_in_own_term(self) -> bool:
+    def has_committed_in_own_term(self) -> bool:
         """Whether an entry of the current term is committed (Raft paper, §8; dissertation §6.4)."""
         return self.term_at(self.commit_index) == self.current_term
 

@@ -53,6 +53,6 @@ class LeaderStickiness(Replication):
         ctx.set_timer(PromiseDue(), after=self.options.election_timeout_us[0])
 
     @on_timer(PromiseDue)
-    def on_promise_timeout(self, ctx: Context, t: PromiseDue) -> None:
+    def on_no_vote_promise_expired(self, ctx: Context, t: PromiseDue) -> None:
         """Allow this server to vote again."""
         self.promised = False

@@ -14,7 +14,7 @@ from dataclasses import replace
 from splitbrain.protocols.api import Context, NodeId, on, on_timer
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.clients.messages import NOT_LEADER
-from splitbrain.protocols.consensus.raft.admin import Asker, answer
+from splitbrain.protocols.consensus.raft.admin import Asker, send_admin_outcome
 from splitbrain.protocols.consensus.raft.messages import TimeoutNow
 from splitbrain.protocols.consensus.raft.progress import Transfer
 from splitbrain.protocols.consensus.raft.replication import Replication
@@ -27,13 +27,15 @@ class Transferring(Replication):
     def transfer_leadership(self, ctx: Context, asker: Asker, to: NodeId) -> None:
         """Start or reject a leadership transfer. The outcome is reported to ``asker``."""
         if self.role is not LEADER:
-            answer(ctx, asker, fail(NOT_LEADER))
+            send_admin_outcome(ctx, asker, fail(NOT_LEADER))
         elif self.transfer is not None:
-            answer(ctx, asker, fail(f"leadership is being transferred to {self.transfer.to}"))
+            send_admin_outcome(
+                ctx, asker, fail(f"leadership is being transferred to {self.transfer.to}")
+            )
         elif to == self.me:
-            answer(ctx, asker, ok())
+            send_admin_outcome(ctx, asker, ok())
         elif to not in self.others or not self.configuration.is_voter(to):
-            answer(ctx, asker, fail(f"{to} is not a voter of this cluster"))
+            send_admin_outcome(ctx, asker, fail(f"{to} is not a voter of this cluster"))
         else:
             self.transfer = Transfer(to, asker)
             ctx.set_timer(TransferDue(), after=self.options.election_timeout_us[1])
@@ -91,4 +93,4 @@ class Transferring(Replication):
         ctx.cancel_timer(TransferDue())
         # After TimeoutNow the outcome is indeterminate: the target may still win its election.
         failed = info(why) if transfer.told else fail(why)
-        answer(ctx, transfer.asker, ok() if done else failed)
+        send_admin_outcome(ctx, transfer.asker, ok() if done else failed)

@@ -18,7 +18,7 @@ class RetryAppliedTwice(RaftServer):
     A command that is retried after a lost response takes effect twice.
     """
 
-    def execute(self, request: Request, now_us: int) -> Outcome | None:
+    def execute_unless_duplicate(self, request: Request, now_us: int) -> Outcome | None:
         self.machine, answer = self.machine.apply(request.command, now_us)
         return ok(answer)
 
@@ -31,7 +31,7 @@ class AnswersBeforeCommit(RaftServer):
 
     def propose_request(self, ctx: Context, request: Request) -> None:
         super().propose_request(ctx, request)
-        _, answer = self.machine.apply(request.command, self.log_time_us)
+        _, answer = self.machine.apply(request.command, self.last_entry_time_us)
         self.respond(ctx, request, ok(answer))
 
 
@@ -54,4 +54,4 @@ class LogTimeFromClock(RaftServer):
     """
 
     def new_entry_time_us(self, ctx: Context, least_us: int = 0) -> int:
-        return max(ctx.now(), self.log_time_us)
+        return max(ctx.now(), self.last_entry_time_us)

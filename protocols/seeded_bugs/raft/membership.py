@@ -27,7 +27,7 @@ class NewMajorityAlone(RaftServer):
     """
 
     def advance_commit_index(self, ctx: Context) -> None:
-        index = quorum.majority_index(self.configuration.voters, self.match_index)
+        index = quorum.majority_match_index(self.configuration.voters, self.match_index)
         if self.may_commit(index):
             self.commit_to(ctx, index)
 

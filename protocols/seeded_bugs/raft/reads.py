@@ -58,7 +58,7 @@ class ReadsBeforeOwnTerm(RaftServer):
     """
 
     @property
-    def committed_in_own_term(self) -> bool:
+    def has_committed_in_own_term(self) -> bool:
         return True
 
 
@@ -92,10 +92,10 @@ class LeaseFromReply(RaftServer):
     Delayed replies extend the lease beyond the time for which followers withhold their votes.
     """
 
-    def record_round_ack(self, ctx: Context, peer: NodeId, number: int) -> None:
-        before = self.confirmed_round()
-        super().record_round_ack(ctx, peer, number)
-        if self.confirmed_round() > before:
+    def record_heartbeat_ack(self, ctx: Context, peer: NodeId, number: int) -> None:
+        before = self.confirmed_heartbeat_round()
+        super().record_heartbeat_ack(ctx, peer, number)
+        if self.confirmed_heartbeat_round() > before:
             self.lease_from_us = ctx.now()
 
     @on_timer(LeaseDue)
@@ -143,4 +143,4 @@ class LeaseUntilQuorumCheck(RaftServer):
     """
 
     def has_valid_lease(self, ctx: Context) -> bool:
-        return self.committed_in_own_term
+        return self.has_committed_in_own_term

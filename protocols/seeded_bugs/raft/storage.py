@@ -29,7 +29,7 @@ class AcksBeforeSync(RaftServer):
         ctx.set_timer(SyncDue(), after=100 * MS)
 
     @on_timer(SyncDue)
-    def sync(self, ctx: Context, t: SyncDue) -> None:
+    def sync_log_to_disk(self, ctx: Context, t: SyncDue) -> None:
         """Flush the log to disk and schedule the next flush."""
         self.synced = self.log
         ctx.set_timer(t, after=100 * MS)

@@ -16,7 +16,7 @@ import msgspec
 
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.traffic.spec import ScriptedCall, Traffic
-from splitbrain.sim.programs.maelstrom.messages import freeze, to_json
+from splitbrain.sim.programs.maelstrom.messages import freeze_json, to_json
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS, Rpc
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, Fields
@@ -52,7 +52,7 @@ class MaelstromTraffic(Traffic):
     def call_value(self, call: ScriptedCall) -> dict[str, Any]:
         """Serialize a scripted call with the body of its request."""
         rpc = WORKLOADS[self.maelstrom][type(call.command)]
-        body = json.loads(to_json(rpc.arguments(call.command)))
+        body = json.loads(to_json(rpc.request_fields(call.command)))
         return {"at": format_duration(call.at_us), "client": call.client, rpc.name: body}
 
 
@@ -78,4 +78,4 @@ def _parse_argument(expected: Any, value: object) -> Any:
         msgspec.convert(value, expected)
     except msgspec.ValidationError as error:
         raise FieldError(value, "a value as in Maelstrom's request", hint=str(error)) from None
-    return freeze(value)
+    return freeze_json(value)

@@ -14,17 +14,17 @@ from splitbrain.sim.check.consistency.linearizability import analyse_linearizabi
 from splitbrain.sim.check.consistency.program_order import (
     Programs,
     UncheckableHistory,
+    build_program_order,
     has_back_to_back_operations,
-    programs_of,
 )
 from splitbrain.sim.check.consistency.registers import (
     Registers,
-    clients_of,
-    registers_of,
+    build_register_history,
+    operations_by_client,
 )
-from splitbrain.sim.check.consistency_models import MODELS, stronger, weaker
+from splitbrain.sim.check.consistency_models import MODELS, stronger_models, weaker_models
 from splitbrain.sim.check.linearizable import Budget, Model
-from splitbrain.sim.check.linearizable.search_input import Task, tasks_of
+from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.history.operations import History
 
@@ -80,7 +80,7 @@ class ConsistencyAnalysis:
         """
         verdict = self.verdict(name)
         if isinstance(verdict, Unknown) and not MODELS[name].shown:
-            for one in reversed([*stronger(name)]):
+            for one in reversed([*stronger_models(name)]):
                 self.verdict(one)
                 if (proof := self._implied_by_stronger_model(name)) is not None:
                     return proof
@@ -93,7 +93,7 @@ class ConsistencyAnalysis:
         """
         if not MODELS[name].shown and (proof := self._implied_by_stronger_model(name)) is not None:
             return proof
-        for one in weaker(name):
+        for one in weaker_models(name):
             breach = self._verdicts.get(one)
             if isinstance(breach, Violated):
                 return Violated(f"not {MODELS[name].title}: {breach.why}", breach.counterexample)
@@ -101,7 +101,7 @@ class ConsistencyAnalysis:
 
     def _implied_by_stronger_model(self, name: str) -> Ok | None:
         """Return Ok if a stronger consistency model is already known to hold, else None."""
-        for one in stronger(name):
+        for one in stronger_models(name):
             verdict = self._verdicts.get(one)
             if isinstance(verdict, Ok) and not (
                 one == "linearizable" and self._has_back_to_back_operations
@@ -117,7 +117,7 @@ class ConsistencyAnalysis:
     @cached_property
     def tasks(self) -> list[Task]:
         """The operations of the history that took effect or may have taken effect."""
-        return tasks_of(self.history.operations, self.model)
+        return operations_to_linearize(self.history.operations, self.model)
 
     @cached_property
     def programs(self) -> Programs | Unknown:
@@ -128,7 +128,7 @@ class ConsistencyAnalysis:
                 "show which client issued each operation"
             )
         try:
-            programs = programs_of(self.tasks, self.model)
+            programs = build_program_order(self.tasks, self.model)
         except UncheckableHistory as why:
             return Unknown(str(why))
         if not programs.completed_count:
@@ -136,7 +136,7 @@ class ConsistencyAnalysis:
         return programs
 
     @cached_property
-    def _registers(self) -> Registers | Unknown:
+    def _register_history(self) -> Registers | Unknown:
         programs = self.programs
         if isinstance(programs, Unknown):
             return programs
@@ -147,21 +147,21 @@ class ConsistencyAnalysis:
                 "strong-session-serializable"
             )
         try:
-            return registers_of(programs, self.model)
+            return build_register_history(programs, self.model)
         except UncheckableHistory as why:
             return Unknown(
                 "this consistency model can only be checked for reads and writes of unique "
                 f"values: {why}"
             )
 
-    def check_registers(
+    def check_register_history(
         self, name: str, breach: Callable[[Registers, BudgetMeter], Violated | None]
     ) -> Result:
         """Check a register history with the function ``breach``, which searches for a violation.
 
         The verdict is Unknown if a read cannot be matched to a unique write or the budget runs out.
         """
-        registers = self._registers
+        registers = self._register_history
         if isinstance(registers, Unknown):
             return registers
         meter = self.new_budget_meter()
@@ -171,7 +171,7 @@ class ConsistencyAnalysis:
             return Unknown(str(spent))
         if found is not None:
             return found
-        clients = len(clients_of(registers))
+        clients = len(operations_by_client(registers))
         facts = {
             "returned": registers.programs.completed_count,
             "clients": clients,

@@ -17,8 +17,8 @@ from splitbrain.sim.check.consistency.client_views import ClientView
 from splitbrain.sim.check.consistency.order_constraints import Order
 from splitbrain.sim.check.consistency.registers import (
     Registers,
-    clients_of,
     find_thin_air_read,
+    operations_by_client,
 )
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
 from splitbrain.sim.check.result import Result, Violated
@@ -28,7 +28,7 @@ _WHY = "not causal memory ({})"
 
 def check_causal(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history satisfies causal memory."""
-    return analysis.check_registers("causal", _find_bad_pattern)
+    return analysis.check_register_history("causal", _find_bad_pattern)
 
 
 def _find_bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | None:
@@ -36,15 +36,15 @@ def _find_bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | No
     if breach is not None:
         return breach
     order = Order(registers, Clocks(registers), meter)
-    breach = _causal_order_violation(registers, order)
-    return _client_view_violation(registers, order, meter) if breach is None else breach
+    breach = _find_causal_order_violation(registers, order)
+    return _find_client_view_violation(registers, order, meter) if breach is None else breach
 
 
-def _causal_order_violation(registers: Registers, order: Order) -> Violated | None:
+def _find_causal_order_violation(registers: Registers, order: Order) -> Violated | None:
     """Find a cycle in the causal order, or a read of a causally overwritten value."""
     if order.cycle:
         return order.cycle_violation(_WHY.format("CyclicCO"))
-    for read in order.reads():
+    for read in order.read_indexes():
         newer = order.find_newer_write(read)
         if newer is not None:
             initial = registers.tasks[registers.source[read] or 0] is None
@@ -53,11 +53,11 @@ def _causal_order_violation(registers: Registers, order: Order) -> Violated | No
     return None
 
 
-def _client_view_violation(
+def _find_client_view_violation(
     registers: Registers, order: Order, meter: BudgetMeter
 ) -> Violated | None:
     """Find a client whose reads have no serialization that respects causal order."""
-    clients = clients_of(registers)
+    clients = operations_by_client(registers)
     for number, own in enumerate(clients.values()):
         progress = f"{number} of {len(clients)} clients checked"
         if not ClientView(order, own).is_serializable(meter, progress):

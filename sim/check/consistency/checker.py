@@ -5,8 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
-from splitbrain.sim.check.consistency_models import MODELS, Kind, models_of, weaker
-from splitbrain.sim.check.linearizable import Budget, Model, model_for
+from splitbrain.sim.check.consistency_models import (
+    MODELS,
+    Kind,
+    models_for_history_kind,
+    weaker_models,
+)
+from splitbrain.sim.check.linearizable import Budget, Model, select_model
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.transactions import TXN
 from splitbrain.sim.check.result import Ok, Result, Violated
@@ -43,8 +48,10 @@ def check_consistency(
     """
     if not isinstance(history, History):
         history = History.of(history)
-    chosen = model_for(history, model)
-    names = models_of(history_kind(chosen)) if consistencies is None else consistencies
+    chosen = select_model(history, model)
+    names = (
+        models_for_history_kind(history_kind(chosen)) if consistencies is None else consistencies
+    )
     unknown = [name for name in names if name not in MODELS]
     if unknown:
         allowed = ", ".join(MODELS)
@@ -53,7 +60,7 @@ def check_consistency(
     analysis = ConsistencyAnalysis(history, chosen, limit, within, within_us)
     if linearizable is not None:
         analysis.record_verdict("linearizable", linearizable)
-    verdicts = _reconcile_linearizability(
+    verdicts = _infer_non_linearizability(
         {name: analysis.verdict_or_implied(name) for name in names}
     )
 
@@ -78,14 +85,14 @@ def history_kind(model: Model) -> Kind:
     return "transactions" if model.name == TXN.name else "operations"
 
 
-def _reconcile_linearizability(verdicts: dict[str, Result]) -> dict[str, Result]:
+def _infer_non_linearizability(verdicts: dict[str, Result]) -> dict[str, Result]:
     """Mark linearizability as violated if a weaker consistency model is violated.
 
     Linearizability is checked per object, so it can miss a violation that spans several objects.
 
     This happens only if a client invokes an operation at the instant its previous one completes.
     """
-    breaches = [verdicts[name] for name in weaker("linearizable") if name in verdicts]
+    breaches = [verdicts[name] for name in weaker_models("linearizable") if name in verdicts]
     breach = next((one for one in breaches if isinstance(one, Violated)), None)
     if breach is not None and isinstance(verdicts.get("linearizable"), Ok):
         why = "not linearizable: each object is linearizable alone, but no single order covers all"

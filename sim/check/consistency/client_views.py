@@ -67,7 +67,7 @@ class ClientView:
                 if found is None:
                     return False
                 past = found
-            clock = clocks.merged(clock, past)
+            clock = clocks.merge_pair(clock, past)
             clock += 1 << self._lane
             self._until[place] = clock
         return True
@@ -83,23 +83,25 @@ class ClientView:
         if write is None:
             return None
         if not clocks.place[write]:  # the initial value
-            return None if any(clocks.latest_writes(clock, which)) else 0
+            return None if any(clocks.latest_write_per_client(clock, which)) else 0
         past = known = self._before[write]
-        if clocks.any_at_least(past, self._last) or clocks.any_at_least(past, self._new):
+        if clocks.is_any_component_at_least(past, self._last) or clocks.is_any_component_at_least(
+            past, self._new
+        ):
             past = self._transitive_closure(past)
-        whole = clocks.merged(past, clocks.program_order_clock(write))
-        others = [*clocks.latest_writes(clocks.merged(clock, whole), which, whole)]
+        whole = clocks.merge_pair(past, clocks.program_order_clock(write))
+        others = [*clocks.latest_write_per_client(clocks.merge_pair(clock, whole), which, whole)]
         if others:
             past = self._transitive_closure(
-                clocks.union([past, *(self._given.past[n] for n in others)])
+                clocks.merge_all([past, *(self._given.past[n] for n in others)])
             )
-        if clocks.contains(past, write) or past >> self._lane & clocks.mask >= at:
+        if clocks.is_in_causal_past(past, write) or past >> self._lane & clocks.mask >= at:
             return None
         if past != known:
             self._before[write] = past
             shift, place = clocks.shift[write], clocks.place[write]
             self._new -= max(0, (self._new >> shift & clocks.mask) - place) << shift
-        return clocks.merged(past, clocks.program_order_clock(write))
+        return clocks.merge_pair(past, clocks.program_order_clock(write))
 
     def _transitive_closure(self, clock: int) -> int:
         """Extend a vector clock with the ordering constraints inferred so far.
@@ -113,4 +115,4 @@ class ClientView:
             last = bisect_right(places, clock >> shift & mask)
             if last:
                 found.append(before[writes[last - 1]])
-        return self._clocks.union(found)
+        return self._clocks.merge_all(found)

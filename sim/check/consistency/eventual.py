@@ -15,12 +15,12 @@ from dataclasses import replace
 from typing import Any
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
-from splitbrain.sim.check.consistency.final_values import wrong_final_value
-from splitbrain.sim.check.linearizable.builtin_models import builtin_name
+from splitbrain.sim.check.consistency.final_values import find_wrong_final_value
+from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
-from splitbrain.sim.check.workloads.reporting import end_of
+from splitbrain.sim.check.workloads.reporting import end_time_or_start
 from splitbrain.sim.units import format_duration
 
 _MAX_LISTED = 3
@@ -28,12 +28,12 @@ _MAX_LISTED = 3
 
 def check_eventual(analysis: ConsistencyAnalysis) -> Result:
     """Check that the final reads of each object agree."""
-    return eventual(
+    return check_reads_converge(
         analysis.tasks, analysis.model, analysis.within, analysis.unit, analysis.event_times_ns
     )
 
 
-def eventual(
+def check_reads_converge(
     tasks: Sequence[Task],
     model: Model,
     within: int,
@@ -54,13 +54,14 @@ def eventual(
     time = format_duration(within) if unit == "us" else f"{within:,} events"
     after = f"more than {time} after" if within else "after"
 
-    def deadline(last_update: int) -> int:
+    def convergence_deadline(last_update: int) -> int:
         if not event_times_ns:
             return last_update + within
         return bisect_right(event_times_ns, event_times_ns[last_update] + 1000 * within) - 1
 
     results = [
-        _ObjectHistory(key, of, model, deadline, after).result() for key, of in objects.items()
+        _ObjectHistory(key, of, model, convergence_deadline, after).check_convergence()
+        for key, of in objects.items()
     ]
     if not results:
         return Unknown("no operation completed successfully: there is nothing to check")
@@ -87,7 +88,9 @@ class _ObjectHistory:
         self._model, self._long_after = model, after
         self._of_key = "" if key is None else f" of {key!r}"
         self._updates = [task for task in tasks if task.call.op not in model.reads]
-        self._last = max((end_of(task.operation) for task in self._updates), default=None)
+        self._last = max(
+            (end_time_or_start(task.operation) for task in self._updates), default=None
+        )
         self._reads = [
             task
             for task in tasks
@@ -95,10 +98,10 @@ class _ObjectHistory:
             and (self._last is None or task.start > deadline(self._last))
         ]
 
-    def result(self) -> Result:
+    def check_convergence(self) -> Result:
         """Check that all reads of this object after the convergence deadline agree."""
         seen: dict[Any, Task] = {}
-        is_set = builtin_name(self._model) == "set"
+        is_set = builtin_model_name(self._model) == "set"
         for task in self._reads:
             result = task.result
             if is_set and task.call.op == "read":
@@ -106,7 +109,7 @@ class _ObjectHistory:
             seen.setdefault((task.call, result), task)
         distinct = list(seen.values())
         differ = len(seen) > len({call for call, _ in seen})
-        wrong = wrong_final_value(self._model, self._updates, distinct)
+        wrong = find_wrong_final_value(self._model, self._updates, distinct)
         if wrong is not None:
             problem = "differ" if differ else "are wrong"
             return replace(wrong, why=f"the last reads{self._of_key} {problem}: {wrong.why}")
@@ -121,7 +124,7 @@ class _ObjectHistory:
         strange = self._find_thin_air_read()
         if strange is not None:
             why = f"the last reads{self._of_key} agree on a value that was never written"
-            return Violated(why, _counterexample([strange]))
+            return Violated(why, _build_counterexample([strange]))
         return Ok("the final reads agree", {"reads": len(self._reads)})
 
     def _divergence_verdict(self, reads: list[Task]) -> Result:
@@ -138,7 +141,7 @@ class _ObjectHistory:
                 "cannot be decided"
             )
         why = f"the last reads{self._of_key} differ, {self._long_after} the last update"
-        return Violated(why, _counterexample(reads))
+        return Violated(why, _build_counterexample(reads))
 
     def _find_thin_air_read(self) -> Task | None:
         """Find a read after the convergence deadline that returned a value nobody wrote.
@@ -165,7 +168,7 @@ class _ObjectHistory:
         return next(strange, None)
 
 
-def _counterexample(reads: Sequence[Task]) -> Counterexample:
+def _build_counterexample(reads: Sequence[Task]) -> Counterexample:
     clients = tuple(dict.fromkeys(task.operation.client for task in reads))
     named = "; ".join(str(task.operation) for task in reads[:_MAX_LISTED])
     operations = tuple(task.operation for task in reads)

@@ -6,29 +6,31 @@ from collections import Counter
 from collections.abc import Sequence
 
 from splitbrain.sim.check.linearizable import Model
-from splitbrain.sim.check.linearizable.builtin_models import builtin_name
+from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.check.workloads.counters_and_banks import check_counter
-from splitbrain.sim.check.workloads.reporting import format_elements, violated
+from splitbrain.sim.check.workloads.reporting import build_violation, format_elements
 
 
-def wrong_final_value(
+def find_wrong_final_value(
     model: Model, updates: Sequence[Task], reads: Sequence[Task]
 ) -> Violated | None:
     """Return a violation if a final read misses an acknowledged update or contains unwritten data.
 
     ``reads`` are the read operations that started after all updates to the object.
     """
-    name = builtin_name(model)
+    name = builtin_model_name(model)
     if name == "counter":
         operations = sorted((t.operation for t in (*updates, *reads)), key=lambda o: o.start)
         result = check_counter(operations, model.initial)
         return result if isinstance(result, Violated) else None
-    return _wrong_elements(model, updates, reads) if name in ("set", "append") else None
+    return (
+        _find_lost_or_extra_elements(model, updates, reads) if name in ("set", "append") else None
+    )
 
 
-def _wrong_elements(
+def _find_lost_or_extra_elements(
     model: Model, updates: Sequence[Task], reads: Sequence[Task]
 ) -> Violated | None:
     adds = [task for task in updates if task.call.op != "remove"]
@@ -48,9 +50,9 @@ def _wrong_elements(
             present = Counter(read.result or ())
             lost = required - present
         else:
-            return violated("a read did not return a list", read.operation)
+            return build_violation("a read did not return a list", read.operation)
         if lost:
-            return violated(f"lost elements: {format_elements(lost)}", read.operation)
+            return build_violation(f"lost elements: {format_elements(lost)}", read.operation)
         if extra := [element for element, count in present.items() if count > allowed[element]]:
-            return violated(f"unexpected elements: {format_elements(extra)}", read.operation)
+            return build_violation(f"unexpected elements: {format_elements(extra)}", read.operation)
     return None

@@ -11,14 +11,14 @@ from collections import Counter
 from dataclasses import replace
 from typing import Any
 
-from splitbrain.sim.check.linearizable import Analysis, Budget, Model, analyse
-from splitbrain.sim.check.linearizable.builtin_models import builtin_name
+from splitbrain.sim.check.linearizable import Analysis, Budget, Model, analyse_history
+from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
-from splitbrain.sim.check.linearizable.search_input import Task, tasks_of
+from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.check.transactions.checker import IsolationChecker
-from splitbrain.sim.check.workloads.checker import check_invariant
-from splitbrain.sim.check.workloads.grow_only_linearizability import linearize
+from splitbrain.sim.check.workloads.checker import check_invariant_per_key
+from splitbrain.sim.check.workloads.grow_only_linearizability import check_without_search
 from splitbrain.sim.history.operations import History
 
 _BRIEF_STEPS = 5_000
@@ -36,11 +36,11 @@ def analyse_linearizability(history: History, model: Model, budget: Budget) -> A
     """
     result = _decide_without_search(history, model, budget)
     if result is None:
-        return analyse(history, model, _limit_budget_to_memory(history, model, budget))
+        return analyse_history(history, model, _limit_budget_to_memory(history, model, budget))
     analysis = Analysis(result, model.name, ())
     if len(history) <= _BRIEF_STEPS:
         brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS))
-        searched = analyse(replace(history, unclear=()), model, brief)
+        searched = analyse_history(replace(history, unclear=()), model, brief)
         if searched.result.verdict == result.verdict:
             analysis = searched
 
@@ -57,7 +57,7 @@ def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> B
 
     This applies to a set or counter with thousands of updates whose outcome is unknown.
     """
-    if budget.steps != Budget().steps or builtin_name(model) not in ("set", "counter"):
+    if budget.steps != Budget().steps or builtin_model_name(model) not in ("set", "counter"):
         return budget
     timeouts = Counter(o.key for o in history if o.kind == "info" and o.op not in model.reads)
     steps = _MAX_SEARCH_BITS // max(timeouts.values(), default=1)
@@ -65,12 +65,12 @@ def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> B
 
 
 def _decide_without_search(history: History, model: Model, budget: Budget) -> Result | None:
-    name = builtin_name(model)
+    name = builtin_model_name(model)
     result: Result | None
     if name == "txn":
-        result = IsolationChecker(history, model, budget).linearizability()
+        result = IsolationChecker(history, model, budget).decide_linearizability()
     else:
-        result = _check_as_workload(history, model) if name in _WORKLOADS else None
+        result = _try_workload_checker(history, model) if name in _WORKLOADS else None
     title = f"linearizable by model {name!r}"
     if isinstance(result, Violated):
         return replace(result, why=f"not {title}: {result.why.removeprefix(f'{name}: ')}")
@@ -79,11 +79,11 @@ def _decide_without_search(history: History, model: Model, budget: Budget) -> Re
     return result if isinstance(result, Unknown) and "invocations" in history.missing else None
 
 
-def _check_as_workload(history: History, model: Model) -> Result | None:
-    tasks = tasks_of(sorted(history, key=lambda o: o.start), model)
+def _try_workload_checker(history: History, model: Model) -> Result | None:
+    tasks = operations_to_linearize(sorted(history, key=lambda o: o.start), model)
     if any(o.op in ("remove", "contains") for o in history) or all(t.end is None for t in tasks):
         return None
-    invariant = check_invariant(history, _WORKLOADS[model.name], model.initial)
+    invariant = check_invariant_per_key(history, _WORKLOADS[model.name], model.initial)
     if isinstance(invariant, Violated):
         return invariant
     if model.name == "queue":
@@ -91,6 +91,6 @@ def _check_as_workload(history: History, model: Model) -> Result | None:
     objects: dict[Any, list[Task]] = {}
     for task in tasks:
         objects.setdefault(task.call.key, []).append(task)
-    results = [linearize(own, model) for own in objects.values()]
+    results = [check_without_search(own, model) for own in objects.values()]
     violations = (result for result in results if isinstance(result, Violated))
     return next(violations, None if None in results else results[0])

@@ -77,7 +77,7 @@ class Order:
         If ``total`` is true, each read is also ordered before the writes that overwrite its value.
         Raises ``BudgetExhausted``, with ``progress`` in its message, if the budget runs out.
         """
-        readers, writes = self._readers_by_write(reads), self._writes() if total else []
+        readers, writes = self._readers_by_write(reads), self._write_indexes() if total else []
         source, new = self.registers.source, self._new
         new[:] = b"\1" * len(new)
         while not self.cycle:
@@ -90,11 +90,11 @@ class Order:
                 self.before[later].append(earlier)
             self._recompute_clocks(progress)
 
-    def reads(self) -> list[int]:
+    def read_indexes(self) -> list[int]:
         """Return the operation numbers of all reads."""
         return [n for n in range(len(self.before)) if not self.registers.is_write(n)]
 
-    def _writes(self) -> list[int]:
+    def _write_indexes(self) -> list[int]:
         """Return the operation numbers of all writes, excluding initial values."""
         registers = self.registers
         return [n for n, task in enumerate(registers.tasks) if task and registers.is_write(n)]
@@ -117,7 +117,9 @@ class Order:
         source = self.registers.source[read]
         if source is not None:
             which = self.registers.objects[read]
-            for write in self.clocks.latest_writes(self.past[read], which, self.past[source]):
+            for write in self.clocks.latest_write_per_client(
+                self.past[read], which, self.past[source]
+            ):
                 self._shown_by[write, source] = read
                 yield write, source
 
@@ -126,10 +128,12 @@ class Order:
     ) -> Iterator[tuple[int, int]]:
         """Yield edges that order a read before ``write`` if the read returned an older value."""
         past, which = self.past[write], self.registers.objects[write]
-        earlier = [*self.clocks.latest_writes(past - (1 << self.clocks.shift[write]), which)]
+        earlier = [
+            *self.clocks.latest_write_per_client(past - (1 << self.clocks.shift[write]), which)
+        ]
         for source in earlier or [which]:
             for read in readers.get(source, ()):
-                if not self.clocks.contains(past, read):
+                if not self.clocks.is_in_causal_past(past, read):
                     yield read, write
 
     def find_newer_write(self, read: int) -> int | None:
@@ -139,8 +143,8 @@ class Order:
         """
         source, which = self.registers.source[read], self.registers.objects[read]
         assert source is not None
-        for write in self.clocks.latest_writes(self.past[read], which):
-            if write != source and self.clocks.contains(self.past[write], source):
+        for write in self.clocks.latest_write_per_client(self.past[read], which):
+            if write != source and self.clocks.is_in_causal_past(self.past[write], source):
                 return write
         return None
 
@@ -149,12 +153,12 @@ class Order:
         registers, source = self.registers, self.registers.source[read]
         assert source is not None
         text = (
-            f"{registers.describe(read)}, though its client must have observed "
-            f"{registers.describe(newer)}"
+            f"{registers.describe_operation(read)}, though its client must have observed "
+            f"{registers.describe_operation(newer)}"
         )
         if registers.tasks[source] is not None:
-            text += f", which came after {registers.describe(source)}"
-        return Violated(why, registers.counterexample([source, newer, read], text))
+            text += f", which came after {registers.describe_operation(source)}"
+        return Violated(why, registers.build_counterexample([source, newer, read], text))
 
     def cycle_violation(self, why: str) -> Violated:
         """Build a violation that describes the ordering cycle, abbreviating a long cycle."""
@@ -162,7 +166,7 @@ class Order:
         if len(steps) > _MAX_LISTED:
             steps[_MAX_LISTED - 1 : -1] = [f"{len(steps) - _MAX_LISTED:,} more"]
         text = f"ordering cycle (each operation must precede the next): {'; '.join(steps)}"
-        return Violated(why, self.registers.counterexample(self.cycle, text))
+        return Violated(why, self.registers.build_counterexample(self.cycle, text))
 
     def _describe_cycle_step(self, at: int) -> str:
         """Describe one operation in a cycle of ordering constraints.
@@ -171,8 +175,15 @@ class Order:
         cycle.
         """
         number, following = self.cycle[at], self.cycle[(at + 1) % len(self.cycle)]
-        name, read = self.registers.describe(number), self._shown_by.get((number, following))
-        return name if read is None else f"{name} (or {self.registers.describe(read)} would see it)"
+        name, read = (
+            self.registers.describe_operation(number),
+            self._shown_by.get((number, following)),
+        )
+        return (
+            name
+            if read is None
+            else f"{name} (or {self.registers.describe_operation(read)} would see it)"
+        )
 
     def _recompute_clocks(self, progress: str) -> None:
         """Recompute every operation's vector clock in topological order."""
@@ -180,7 +191,7 @@ class Order:
         self._meter.spend(1 + len(before) // _OPERATIONS_PER_STEP, progress)
         if not self._sort_topologically():
             return
-        merged, new = clocks.merged, self._new
+        merged, new = clocks.merge_pair, self._new
         for number in self._sorted:
             clock = clocks.program_order_clock(number)
             for one in before[number]:

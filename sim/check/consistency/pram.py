@@ -12,7 +12,11 @@ from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.budget import BudgetMeter
 from splitbrain.sim.check.consistency.client_views import ClientView
 from splitbrain.sim.check.consistency.order_constraints import Order
-from splitbrain.sim.check.consistency.registers import Registers, clients_of, find_thin_air_read
+from splitbrain.sim.check.consistency.registers import (
+    Registers,
+    find_thin_air_read,
+    operations_by_client,
+)
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
 from splitbrain.sim.check.result import Result, Violated
 
@@ -21,14 +25,14 @@ _WHY = "not PRAM"
 
 def check_pram(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history is PRAM consistent."""
-    return analysis.check_registers("pram", _find_violation)
+    return analysis.check_register_history("pram", _find_violation)
 
 
 def _find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
     strange = find_thin_air_read(registers, _WHY)
     if strange is not None:
         return strange
-    clients = clients_of(registers)
+    clients = operations_by_client(registers)
     programs = Order(registers, Clocks(registers), meter, readers=())
     for number, own in enumerate(clients.values()):
         progress = f"{number} of {len(clients)} clients checked"

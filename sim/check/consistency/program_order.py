@@ -11,7 +11,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 
 from splitbrain.sim.check.linearizable.model import Model
-from splitbrain.sim.check.linearizable.search_input import Task, same_time_predecessors
+from splitbrain.sim.check.linearizable.search_input import Task, back_to_back_predecessors
 
 _MAX_LENGTH = 120
 
@@ -39,7 +39,7 @@ class Programs:
         return sum(task.end is not None for task in self.tasks)
 
 
-def programs_of(tasks: Sequence[Task], model: Model) -> Programs:
+def build_program_order(tasks: Sequence[Task], model: Model) -> Programs:
     """Compute program order; raise `UncheckableHistory` if one client's operations overlap."""
     keys: dict[Hashable, int] = {}
     objects = [keys.setdefault(model.object_of(task.call), len(keys)) for task in tasks]
@@ -81,7 +81,7 @@ def has_back_to_back_operations(tasks: Sequence[Task], model: Model) -> bool:
     split = model.partition
     if split is None:
         return False
-    pairs = same_time_predecessors(tasks).items()
+    pairs = back_to_back_predecessors(tasks).items()
     return any(split(tasks[a].call) != split(tasks[b].call) for a, b in pairs)
 
 

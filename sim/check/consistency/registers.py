@@ -42,7 +42,7 @@ class Registers:
         """Return whether the operation is a write; initial values count as writes."""
         return self.source[number] == number
 
-    def describe(self, number: int) -> str:
+    def describe_operation(self, number: int) -> str:
         """Format an operation or initial value for a message."""
         task = self.tasks[number]
         if task is not None:
@@ -50,7 +50,7 @@ class Registers:
         key = self.programs.keys[number]
         return f"{'the register' if key is None else repr(key)} initially holding {self.initial!r}"
 
-    def counterexample(self, shown: Sequence[int], text: str) -> Counterexample:
+    def build_counterexample(self, shown: Sequence[int], text: str) -> Counterexample:
         """Build a counterexample from the given operations and explanation."""
         tasks = [task for n in shown if (task := self.tasks[n]) is not None]
         clients = dict.fromkeys(task.operation.client for task in tasks)
@@ -59,7 +59,7 @@ class Registers:
         return Counterexample(tuple(clients), time, (), text, operations)
 
 
-def registers_of(programs: Programs, model: Model) -> Registers:
+def build_register_history(programs: Programs, model: Model) -> Registers:
     """Match each read in a register history to the write whose value it returned.
 
     A write with an unknown outcome is dropped if its value was never read. This is safe, because no
@@ -101,7 +101,7 @@ def registers_of(programs: Programs, model: Model) -> Registers:
     )
 
 
-def clients_of(registers: Registers, *, lost: bool = False) -> dict[str, list[int]]:
+def operations_by_client(registers: Registers, *, lost: bool = False) -> dict[str, list[int]]:
     """Return each client's operations in program order.
 
     Operations that never completed are included only if ``lost`` is true.
@@ -117,8 +117,8 @@ def find_thin_air_read(registers: Registers, why: str) -> Violated | None:
     """Return a violation if a read returned a value that was never written."""
     for number, source in enumerate(registers.source):
         if source is None:
-            text = f"{registers.describe(number)}, a value that was never written"
-            return Violated(why, registers.counterexample([number], text))
+            text = f"{registers.describe_operation(number)}, a value that was never written"
+            return Violated(why, registers.build_counterexample([number], text))
     return None
 
 

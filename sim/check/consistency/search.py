@@ -80,7 +80,7 @@ class Search:
 
     def __init__(self, programs: Programs, model: Model, hints: Hints | None = None) -> None:
         self._tasks, self._objects = programs.tasks, programs.objects
-        self._hints = hints or _no_hints(programs)
+        self._hints = hints or _empty_pruning_hints(programs)
         self._rows = _transition_tables(programs, model)
         self._lanes = _sequences_to_interleave(programs, self._hints.useless)
         self._define_state_encoding(len(programs.keys))
@@ -125,7 +125,7 @@ class Search:
                 self._backtrack()
         return self.found
 
-    def order(self) -> list[int]:
+    def current_order(self) -> list[int]:
         """Return the sequence of operations ordered so far."""
         return [number for _, number, _ in self._stack]
 
@@ -197,7 +197,7 @@ class Search:
         return tuple(sorted(n for n in heads if self._tasks[n].end is not None))
 
 
-def _no_hints(programs: Programs) -> Hints:
+def _empty_pruning_hints(programs: Programs) -> Hints:
     before = [[n] if n >= 0 else [] for n in programs.previous]
     return Hints(before, [0] * len(before), [0] * len(programs.keys))
 

@@ -15,13 +15,13 @@ from splitbrain.sim.check.consistency.order_constraints import Order
 from splitbrain.sim.check.consistency.program_order import (
     Programs,
     UncheckableHistory,
+    build_program_order,
     format_task,
-    programs_of,
 )
 from splitbrain.sim.check.consistency.registers import (
     Registers,
+    build_register_history,
     find_thin_air_read,
-    registers_of,
 )
 from splitbrain.sim.check.consistency.search import Hints, Search, pruning_hints
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
@@ -39,14 +39,14 @@ def check_sequential(analysis: ConsistencyAnalysis) -> Result:
     programs = analysis.programs
     if isinstance(programs, Unknown):
         return programs
-    return sequential(programs, analysis.model, analysis.new_budget_meter())
+    return search_for_sequential_order(programs, analysis.model, analysis.new_budget_meter())
 
 
-def sequential(programs: Programs, model: Model, meter: BudgetMeter) -> Result:
+def search_for_sequential_order(programs: Programs, model: Model, meter: BudgetMeter) -> Result:
     """Search for a legal total order of all operations; Unknown if the budget runs out."""
     hints = None
     try:
-        order = _infer_order(registers_of(programs, model), meter)
+        order = _infer_order_constraints(build_register_history(programs, model), meter)
         if isinstance(order, Violated):
             return order
         hints = pruning_hints(order)
@@ -54,23 +54,23 @@ def sequential(programs: Programs, model: Model, meter: BudgetMeter) -> Result:
         pass  # not a register with unique values: search without hints
     except BudgetExhausted as why:
         return Unknown(str(why))
-    breach = _single_object_violation(programs, model, meter) if hints is None else None
+    breach = _find_single_object_violation(programs, model, meter) if hints is None else None
     return _search_all_objects(programs, model, hints, meter) if breach is None else breach
 
 
-def _infer_order(registers: Registers, meter: BudgetMeter) -> Order | Violated:
+def _infer_order_constraints(registers: Registers, meter: BudgetMeter) -> Order | Violated:
     """Infer ordering constraints from read results; return a violation if they conflict."""
     breach = find_thin_air_read(registers, _WHY)
     if breach is not None:
         return breach
     order = Order(registers, Clocks(registers), meter)
     order.add_read_constraints(
-        order.reads(), total=True, progress="ordering constraints are incomplete"
+        order.read_indexes(), total=True, progress="ordering constraints are incomplete"
     )
     return order.cycle_violation(_WHY) if order.cycle else order
 
 
-def _single_object_violation(
+def _find_single_object_violation(
     programs: Programs, model: Model, meter: BudgetMeter
 ) -> Violated | None:
     """Search briefly for an object that violates sequential consistency on its own."""
@@ -78,11 +78,11 @@ def _single_object_violation(
     share = min(_STEPS_PER_OBJECT, meter.steps_left // (2 * len(objects)))
     for which in objects if len(objects) > 1 else ():
         pairs = zip(programs.tasks, programs.objects, strict=True)
-        own = programs_of([task for task, about in pairs if about == which], model)
+        own = build_program_order([task for task, about in pairs if about == which], model)
         search = Search(own, model)
         _run_within_budget(search, meter, share)
         if search.found is False:
-            return _violated(search, own, f" of {programs.keys[which]!r}")
+            return _build_violation(search, own, f" of {programs.keys[which]!r}")
     return None
 
 
@@ -94,7 +94,7 @@ def _search_all_objects(
     if search.found is None:
         return Unknown(f"{meter}: {_format_progress(search, programs)} were ordered")
     if not search.found:
-        return _violated(search, programs)
+        return _build_violation(search, programs)
     facts = {"model": model.name, "returned": programs.completed_count, "steps": meter.steps}
     return Ok(f"sequentially consistent by model {model.name!r}", facts)
 
@@ -111,13 +111,15 @@ def _format_progress(search: Search, programs: Programs, of: str = "") -> str:
     return f"{search.best[0]:,} of the {programs.completed_count:,} completed operations{of}"
 
 
-def _violated(search: Search, programs: Programs, of: str = "") -> Violated:
+def _build_violation(search: Search, programs: Programs, of: str = "") -> Violated:
     placed = _format_progress(search, programs, of)
     text = f"at most {placed} can be ordered; none of these can come next: "
-    return Violated(_WHY, _counterexample(programs, search.best[1], text))
+    return Violated(_WHY, _build_counterexample(programs, search.best[1], text))
 
 
-def _counterexample(programs: Programs, numbers: tuple[int, ...], text: str) -> Counterexample:
+def _build_counterexample(
+    programs: Programs, numbers: tuple[int, ...], text: str
+) -> Counterexample:
     tasks = [programs.tasks[number] for number in numbers]
     named = [format_task(task) for task in tasks[:_MAX_LISTED]]
     named += [f"{len(tasks) - _MAX_LISTED} more"] if len(tasks) > _MAX_LISTED else []

@@ -27,7 +27,11 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.budget import BudgetMeter
-from splitbrain.sim.check.consistency.registers import Registers, clients_of, find_thin_air_read
+from splitbrain.sim.check.consistency.registers import (
+    Registers,
+    find_thin_air_read,
+    operations_by_client,
+)
 from splitbrain.sim.check.consistency_models import MODELS
 from splitbrain.sim.check.result import Result, Violated
 
@@ -52,7 +56,7 @@ VisibilityRule: TypeAlias = Callable[[Registers, list[int]], Iterable[RequiredWr
 def read_your_writes(analysis: ConsistencyAnalysis) -> Result:
     """Check that every read reflects its client's earlier writes."""
     text = "{read}, though its client had done {write} before"
-    return _check_guarantee(analysis, "read-your-writes", _own_writes, text)
+    return _check_guarantee(analysis, "read-your-writes", _required_own_writes, text)
 
 
 def monotonic_reads(analysis: ConsistencyAnalysis) -> Result:
@@ -88,37 +92,37 @@ def _check_guarantee(
     analysis: ConsistencyAnalysis, name: str, knowledge: VisibilityRule, text: str
 ) -> Result:
     def find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
-        why, clients = f"not {MODELS[name].title}", clients_of(registers, lost=True)
+        why, clients = f"not {MODELS[name].title}", operations_by_client(registers, lost=True)
         if (strange := find_thin_air_read(registers, why)) is not None:
             return strange
         for number, own in enumerate(clients.values()):
             meter.spend(
                 1 + len(own) // _OPERATIONS_PER_STEP, f"{number} of {len(clients)} clients checked"
             )
-            bad = _find_contradiction(registers, own, knowledge(registers, own))
+            bad = _find_unsatisfiable_reads(registers, own, knowledge(registers, own))
             if bad is not None:
                 reasons = [text.format(**_describe_operations(registers, known)) for known in bad]
                 reasons = reasons or ["a client read a value before writing it"]
                 shown = [known.read for known in bad] or own
-                return Violated(why, registers.counterexample(shown, "; ".join(reasons)))
+                return Violated(why, registers.build_counterexample(shown, "; ".join(reasons)))
         return None
 
-    return analysis.check_registers(name, find_violation)
+    return analysis.check_register_history(name, find_violation)
 
 
 def _describe_operations(registers: Registers, known: RequiredWrite) -> dict[str, str]:
-    return {name: registers.describe(number) for name, number in known._asdict().items()}
+    return {name: registers.describe_operation(number) for name, number in known._asdict().items()}
 
 
 # -- writes that must be visible ----------------------------------------------------------------
 
 
-def _own_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
+def _required_own_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
     last: dict[int, int] = {}
     for number in own:
         which = registers.objects[number]
         if registers.is_write(number):
-            if _describe_read_result(registers, number):
+            if _is_completed(registers, number):
                 last[which] = number
         elif which in last:
             yield RequiredWrite(number, last[which], last[which])
@@ -168,7 +172,7 @@ def _dependencies_of_observed_writes(
 # -- existence of a version order ---------------------------------------------------------------
 
 
-def _find_contradiction(
+def _find_unsatisfiable_reads(
     registers: Registers, own: list[int], knowledge: Iterable[RequiredWrite]
 ) -> list[RequiredWrite] | None:
     """Check whether some order of writes lets a client's reads see every write they must see.
@@ -205,13 +209,13 @@ def _overwrite_edges(registers: Registers, own: list[int]) -> Iterator[tuple[int
         which, source = registers.objects[number], registers.source[number]
         if source == number:
             yield from ((earlier, number) for earlier in read.get(which, ()))
-            if _describe_read_result(registers, number):
+            if _is_completed(registers, number):
                 read[which] = []
         elif source is not None:
             read.setdefault(which, []).append(source)
 
 
-def _describe_read_result(registers: Registers, number: int) -> bool:
+def _is_completed(registers: Registers, number: int) -> bool:
     task = registers.tasks[number]
     return task is not None and task.end is not None
 

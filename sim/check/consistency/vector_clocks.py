@@ -68,13 +68,13 @@ class Clocks:
         self.beyond = self._spare - (self._spare >> width - 1)  # above every real clock
         self.writes = _writes_by_object(registers, self.shift, self.place)
 
-    def merged(self, one: int, other: int) -> int:
+    def merge_pair(self, one: int, other: int) -> int:
         """Return the element-wise maximum of two vector clocks."""
         greater = ((one | self._spare) - other) & self._spare
         fields = greater - (greater >> self._width - 1)
         return other ^ (one ^ other) & fields
 
-    def union(self, clocks: Iterable[int]) -> int:
+    def merge_all(self, clocks: Iterable[int]) -> int:
         """Return the element-wise maximum of any number of vector clocks."""
         spare, width, found = self._spare, self._width - 1, 0
         for clock in clocks:
@@ -86,15 +86,15 @@ class Clocks:
         """Return the vector clock of an operation, considering only its client's program order."""
         return self.place[number] << self.shift[number]
 
-    def contains(self, clock: int, number: int) -> bool:
+    def is_in_causal_past(self, clock: int, number: int) -> bool:
         """Return whether operation ``number`` is in the causal past of a vector clock."""
         return clock >> self.shift[number] & self.mask >= self.place[number]
 
-    def any_at_least(self, clock: int, other: int) -> bool:
+    def is_any_component_at_least(self, clock: int, other: int) -> bool:
         """Return whether any field of ``clock`` is at least the same field of ``other``."""
         return (clock | self._spare) - other & self._spare != 0
 
-    def latest_writes(self, clock: int, which: int, beyond: int = 0) -> Iterator[int]:
+    def latest_write_per_client(self, clock: int, which: int, beyond: int = 0) -> Iterator[int]:
         """Yield each client's latest write to one object in the causal past of ``clock``.
 
         ``which`` identifies the object. Writes that are also in the causal past of the vector clock

@@ -14,12 +14,18 @@ from splitbrain.sim.check.linearizable.checker import (
     Analysis,
     Budget,
     Part,
-    analyse,
+    analyse_history,
     check,
 )
 from splitbrain.sim.check.linearizable.explain import Failure
-from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError, unpartitioned
-from splitbrain.sim.check.linearizable.model_selection import model_for
+from splitbrain.sim.check.linearizable.model import (
+    PENDING,
+    Call,
+    Model,
+    ModelError,
+    as_single_object_model,
+)
+from splitbrain.sim.check.linearizable.model_selection import select_model
 
 __all__ = [
     "MODELS",
@@ -31,10 +37,10 @@ __all__ = [
     "Model",
     "ModelError",
     "Part",
-    "analyse",
+    "analyse_history",
+    "as_single_object_model",
     "check",
     "guess_model",
-    "model_for",
     "model_named",
-    "unpartitioned",
+    "select_model",
 ]

@@ -13,11 +13,16 @@ from typing import Any
 
 from splitbrain.protocols.values import Map
 from splitbrain.sim.check.linearizable.collection_models import APPEND, COUNTER, QUEUE, SET
-from splitbrain.sim.check.linearizable.key_value import KV, check_cas, compare_and_set, kv_model
+from splitbrain.sim.check.linearizable.key_value import (
+    KV,
+    compare_and_set,
+    kv_model,
+    validate_cas_call,
+)
 from splitbrain.sim.check.linearizable.lock import LOCK
 from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError, key_of
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.linearizable.transactions import TXN, is_txn_model, txn_model
 
 
@@ -29,13 +34,13 @@ def _register_step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
     return result is PENDING or bool(result == state), state
 
 
-def _check_register(call: Call, result: Any) -> None:
-    check_cas(call, result)
+def _validate_register_call(call: Call, result: Any) -> None:
+    validate_cas_call(call, result)
     if call.op == "read" and isinstance(call.value, Map):
         raise ValueError(f"a read of a register takes no value, got {call.value!r}")
 
 
-def _register_answer(state: Any, call: Call) -> Any:
+def _register_expected_result(state: Any, call: Call) -> Any:
     if call.op == "cas":
         return bool(state == call.value[0])
     return state if call.op == "read" else None
@@ -45,14 +50,14 @@ REGISTER = Model(
     "register",
     None,
     _register_step,
-    _register_answer,
+    _register_expected_result,
     ops=("read", "write"),
     reads=("read",),
     register=("read", "write"),
     partition=key_of,
     about="one value: read, write",
     succeeds=(),
-    check=_check_register,
+    check=_validate_register_call,
 )
 CAS_REGISTER = replace(
     REGISTER,
@@ -79,14 +84,14 @@ def model_named(name: str) -> Model:
     raise ModelError(f"unknown model {name!r}; expected one of: {', '.join(MODELS)}{hint}")
 
 
-def builtin_name(model: Model) -> str:
+def builtin_model_name(model: Model) -> str:
     """Return the name of a built-in container or transaction model, and "" for any other model."""
     containers = (APPEND, QUEUE, SET, COUNTER)
     known = any(replace(model, initial=one.initial) == one for one in containers)
     return model.name if known or is_txn_model(model) else ""
 
 
-def with_initial(model: Model, initial: Any) -> Model:
+def with_initial_value(model: Model, initial: Any) -> Model:
     """Return a copy of a data-type model with a different initial value.
 
     For the ``kv`` and ``txn`` models, the value applies to every key.
@@ -97,7 +102,7 @@ def with_initial(model: Model, initial: Any) -> Model:
         raise ModelError(f"the initial value {initial!r} is mutable; use a tuple") from None
     if model.succeeds is None:
         return replace(model, initial=initial)
-    value = to_strict(initial)
+    value = to_strict_booleans(initial)
     if model.name == KV.name:
         return kv_model(value)
     if model.name == TXN.name:
@@ -106,7 +111,7 @@ def with_initial(model: Model, initial: Any) -> Model:
     if kind in (Items, Table):
         if not isinstance(value, tuple | frozenset):
             raise _initial_value_error(model, initial, "a list")
-        value = kind.of(value)
+        value = Items.from_iterable(value) if kind is Items else Table.from_keys(value)
     elif model.initial is not None and not isinstance(value, kind):
         raise _initial_value_error(model, initial, f"of type {kind.__name__}")
     return replace(model, initial=value)

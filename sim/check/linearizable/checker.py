@@ -8,14 +8,18 @@ from dataclasses import dataclass, replace
 from time import monotonic
 from typing import Any, Literal
 
-from splitbrain.sim.check.linearizable.explain import Failure, explain
+from splitbrain.sim.check.linearizable.explain import Failure, explain_violation
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.model import Model
-from splitbrain.sim.check.linearizable.model_selection import model_for
+from splitbrain.sim.check.linearizable.model_selection import select_model
 from splitbrain.sim.check.linearizable.search import Search
-from splitbrain.sim.check.linearizable.search_input import SearchInput, Task, tasks_of
-from splitbrain.sim.check.linearizable.strict_booleans import to_plain
-from splitbrain.sim.check.linearizable.unique_write_registers import Zones, zone_check_applies
+from splitbrain.sim.check.linearizable.search_input import (
+    SearchInput,
+    Task,
+    operations_to_linearize,
+)
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value
+from splitbrain.sim.check.linearizable.unique_write_registers import Zones, can_use_zone_check
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
 from splitbrain.sim.history.operations import History, Operation
 
@@ -97,7 +101,7 @@ class Analysis:
         return self.failures[0] if self.failures else None
 
     @property
-    def steps(self) -> int:
+    def search_step_count(self) -> int:
         """Total search steps, excluding those spent on explaining a violation."""
         return sum(part.steps for part in self.parts)
 
@@ -118,10 +122,10 @@ def check(
     Raises:
         ModelError: If the history does not fit the model.
     """
-    return analyse(history, model, budget).result
+    return analyse_history(history, model, budget).result
 
 
-def analyse(
+def analyse_history(
     history: History | Iterable[Operation],
     model: Model | str | None = None,
     budget: Budget | None = None,
@@ -136,12 +140,12 @@ def analyse(
     """
     if not isinstance(history, History):
         history = History.of(history)
-    chosen, budget = model_for(history, model), budget or Budget()
-    analysis = _Checker(history, chosen, budget, orders).analysis()
+    chosen, budget = select_model(history, model), budget or Budget()
+    analysis = _Checker(history, chosen, budget, orders).analyse_objects()
     quick = replace(budget, explain=0)
 
     def recheck(history: History, model: Model) -> Result:
-        return _Checker(history, model, quick, orders=False).analysis().result
+        return _Checker(history, model, quick, orders=False).analyse_objects().result
 
     return replace(
         analysis, result=downgrade_if_ambiguous(analysis.result, history, chosen, recheck)
@@ -162,25 +166,25 @@ class _ObjectCheck:
 
     def run(self, steps: int) -> None:
         """Continue checking this object for at most ``steps`` steps."""
-        if self.method == "" and zone_check_applies(self.tasks, self._model):
+        if self.method == "" and can_use_zone_check(self.tasks, self._model):
             self.method = "zones"
             zones = Zones(self.tasks, self._model)
             self.verdict = zones.linearizable
-            self.ordered = self.returned if self.verdict else self._longest_linearizable_prefix()
-            self._keep_linearization(zones.order)
+            self.ordered = self.returned if self.verdict else self._linearizable_prefix_length()
+            self._store_linearization(zones.build_linearization)
             return
         if self._search is None:
             self.method = "search"
             self._search = Search(SearchInput(self.tasks, self._model))
         self.verdict = self._search.run(steps)
         self.steps, self.ordered = self._search.steps, self._search.furthest
-        self._keep_linearization(self._search.order)
+        self._store_linearization(self._search.current_linearization)
 
-    def _keep_linearization(self, order: Callable[[], list[int]]) -> None:
+    def _store_linearization(self, order: Callable[[], list[int]]) -> None:
         if self._keep and self.verdict:
             self._order = tuple(self.tasks[number].operation for number in order())
 
-    def _longest_linearizable_prefix(self) -> int:
+    def _linearizable_prefix_length(self) -> int:
         """Count the completed operations in the history's longest linearizable prefix."""
 
         def prefix_fails(returns: int) -> bool:
@@ -188,7 +192,7 @@ class _ObjectCheck:
 
         return bisect_left(range(self.returned), True, key=prefix_fails)
 
-    def free_search(self) -> None:
+    def release_search_memory(self) -> None:
         """Free the search's memory."""
         self._search = None
 
@@ -199,7 +203,13 @@ class _ObjectCheck:
         verdict = words[self.verdict]
         counts = len(self.tasks), self.returned
         return Part(
-            to_plain(self.key), *counts, verdict, self.ordered, self.steps, self.method, self._order
+            to_plain_value(self.key),
+            *counts,
+            verdict,
+            self.ordered,
+            self.steps,
+            self.method,
+            self._order,
         )
 
 
@@ -213,18 +223,20 @@ class _Checker:
         self._history, self._model, self._budget = history, model, budget
         self._orders = orders
         operations = sorted(history.operations, key=lambda o: o.start)
-        self._objects = _partition_by_object(tasks_of(operations, model), model, orders)
+        self._objects = _partition_by_object(
+            operations_to_linearize(operations, model), model, orders
+        )
         self._left = budget.steps
         self._until = None if budget.seconds is None else monotonic() + budget.seconds
 
-    def analysis(self) -> Analysis:
+    def analyse_objects(self) -> Analysis:
         """Check the objects, explain any violations and return the analysis."""
-        failures = tuple(map(self._explain, self._run()))
+        failures = tuple(map(self._explain_failure, self._find_failing_objects()))
         parts = tuple(each.summary() for each in self._objects)
-        result = self._result(failures[0] if failures else None, parts)
+        result = self._build_result(failures[0] if failures else None, parts)
         return Analysis(result, self._model.name, parts, failures)
 
-    def _run(self) -> list[_ObjectCheck]:
+    def _find_failing_objects(self) -> list[_ObjectCheck]:
         """Check the objects in turn, and return those that are not linearizable.
 
         Each round allows more search steps than the previous one. Checking stops at the first
@@ -234,7 +246,7 @@ class _Checker:
         bad: list[_ObjectCheck] = []
         while undecided:
             for each in undecided:
-                if self._budget_exhausted():
+                if self._is_budget_exhausted():
                     return bad
                 before = each.steps
                 each.run(min(turn, self._left))
@@ -244,15 +256,15 @@ class _Checker:
                     if not self._orders:
                         return bad
                 if each.verdict:
-                    each.free_search()
+                    each.release_search_memory()
             undecided = [each for each in undecided if each.verdict is None]
             turn = min(2 * turn, _LONGEST_TURN if self._until is None else _TIMED_TURN)
         return bad
 
-    def _budget_exhausted(self) -> bool:
+    def _is_budget_exhausted(self) -> bool:
         return self._left <= 0 or (self._until is not None and monotonic() >= self._until)
 
-    def _explain(self, bad: _ObjectCheck) -> Failure:
+    def _explain_failure(self, bad: _ObjectCheck) -> Failure:
         """Explain why an object's history is not linearizable.
 
         This runs several more searches, so it may take longer than finding the violation did.
@@ -260,10 +272,10 @@ class _Checker:
         steps = self._budget.explain
         if steps is None:
             steps = max(_EXPLAIN_AT_LEAST, min(2 * bad.steps, self._budget.steps))
-        bad.free_search()
-        return explain(bad.key, bad.tasks, self._model, bad.ordered, steps)
+        bad.release_search_memory()
+        return explain_violation(bad.key, bad.tasks, self._model, bad.ordered, steps)
 
-    def _result(self, failure: Failure | None, parts: tuple[Part, ...]) -> Result:
+    def _build_result(self, failure: Failure | None, parts: tuple[Part, ...]) -> Result:
         returned = sum(part.returned for part in parts)
         if failure is not None:
             last = failure.operation

@@ -9,28 +9,28 @@ from splitbrain.sim.check.linearizable.persistent_collections import Items, Tabl
 from splitbrain.sim.check.linearizable.strict_booleans import StrictBool
 
 
-def _append_step(state: Items, call: Call, result: Any) -> tuple[bool, Any]:
+def _append_list_step(state: Items, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "append":
         return True, state.append(call.value)
-    return result is PENDING or state.reads_as(result), state
+    return result is PENDING or state.matches_read_result(result), state
 
 
-def _append_answer(state: Items, call: Call) -> Any:
+def _append_list_expected_result(state: Items, call: Call) -> Any:
     return tuple(state) if call.op == "read" else None
 
 
-def _queue_apply(state: Items, call: Call) -> tuple[Items, Any]:
+def _apply_queue_call(state: Items, call: Call) -> tuple[Items, Any]:
     if call.op == "enqueue":
         return state.append(call.value), None
-    return (state.rest(), state.first()) if state else (state, None)
+    return (state.without_first(), state.first()) if state else (state, None)
 
 
-def _check_queue(call: Call, result: Any) -> None:
+def _validate_queue_call(call: Call, result: Any) -> None:
     if call.op == "enqueue" and call.value is None:
         raise ValueError("cannot enqueue None, which dequeue returns when the queue is empty")
 
 
-def _set_step(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
+def _set_model_step(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "read":
         return result is PENDING or _lists_each_member_once(state, result), state
     held = call.value in state
@@ -55,18 +55,18 @@ def _lists_each_member_once(state: Table, result: Any) -> bool:
     return len(frozenset(members)) == len(members)
 
 
-def _set_answer(state: Table, call: Call) -> Any:
+def _set_model_expected_result(state: Table, call: Call) -> Any:
     if call.op == "read":
         return tuple(sorted(state, key=repr))
     return (call.value in state) != (call.op == "add")
 
 
-def _check_set(call: Call, result: Any) -> None:
+def _validate_set_call(call: Call, result: Any) -> None:
     if call.op == "read" and not isinstance(result, tuple | frozenset | None | type(PENDING)):
         raise ValueError(f"a read of a set must return a list, got {result!r}")
 
 
-def _counter_apply(state: int, call: Call) -> tuple[int, Any]:
+def _apply_counter_call(state: int, call: Call) -> tuple[int, Any]:
     if call.op == "read":
         return state, state
     by = 1 if call.value is None else call.value
@@ -74,16 +74,16 @@ def _counter_apply(state: int, call: Call) -> tuple[int, Any]:
 
 
 def _counter_step(state: int, call: Call, result: Any) -> tuple[bool, Any]:
-    after, answer = _counter_apply(state, call)
+    after, answer = _apply_counter_call(state, call)
     silent = result is PENDING or (result is None and call.op == "add")
     return silent or bool(result == answer), after
 
 
-def _counter_answer(state: int, call: Call) -> Any:
-    return _counter_apply(state, call)[1]
+def _counter_expected_result(state: int, call: Call) -> Any:
+    return _apply_counter_call(state, call)[1]
 
 
-def _check_counter(call: Call, result: Any) -> None:
+def _validate_counter_call(call: Call, result: Any) -> None:
     by = 1 if call.value is None else call.value
     if call.op == "add" and not (isinstance(by, int | float) and by % 1 == 0):
         raise ValueError(f"add takes an integer, got {call.value!r}")
@@ -94,8 +94,8 @@ def _check_counter(call: Call, result: Any) -> None:
 APPEND = Model(
     "append",
     Items(),
-    _append_step,
-    _append_answer,
+    _append_list_step,
+    _append_list_expected_result,
     ops=("read", "append"),
     reads=("read",),
     partition=key_of,
@@ -105,23 +105,23 @@ APPEND = Model(
 QUEUE = Model.machine(
     "queue",
     Items(),
-    _queue_apply,
+    _apply_queue_call,
     silent=("enqueue",),
     ops=("enqueue", "dequeue"),
     partition=key_of,
-    check=_check_queue,
+    check=_validate_queue_call,
     about="a FIFO queue: enqueue, dequeue (returns None if empty)",
     succeeds=(),
 )
 SET = Model(
     "set",
     Table(),
-    _set_step,
-    _set_answer,
+    _set_model_step,
+    _set_model_expected_result,
     ops=("add", "remove", "contains", "read"),
     reads=("contains", "read"),
     partition=key_of,
-    check=_check_set,
+    check=_validate_set_call,
     about="a set: add, remove, contains, read the whole set",
     succeeds=("add", "remove", "contains"),
 )
@@ -129,11 +129,11 @@ COUNTER = Model(
     "counter",
     0,
     _counter_step,
-    _counter_answer,
+    _counter_expected_result,
     ops=("add", "read"),
     reads=("read",),
     partition=key_of,
-    check=_check_counter,
+    check=_validate_counter_call,
     about="a counter: add (1 by default), read",
     succeeds=(),
 )

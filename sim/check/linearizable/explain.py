@@ -13,8 +13,12 @@ from typing import Any
 
 from splitbrain.sim.check.linearizable.model import PENDING, Model
 from splitbrain.sim.check.linearizable.search import Search
-from splitbrain.sim.check.linearizable.search_input import SearchInput, Task, events_of
-from splitbrain.sim.check.linearizable.strict_booleans import to_plain
+from splitbrain.sim.check.linearizable.search_input import (
+    SearchInput,
+    Task,
+    sorted_call_return_events,
+)
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value
 from splitbrain.sim.history.operations import Operation, stable_repr
 
 _MAX_CANDIDATE_RESULTS = 8  # alternative results to test
@@ -55,10 +59,10 @@ class Failure:
     def summary_sentence(self) -> str:
         """Describe the violation in one sentence."""
         cannot = "cannot be linearized" if self.certain else "or a later one cannot be linearized"
-        earlier = self._earlier_operations()
+        earlier = self._format_earlier_op_count()
         return f"{self.operation} {cannot} after {earlier}; {self._format_legal_results()}"
 
-    def _earlier_operations(self) -> str:
+    def _format_earlier_op_count(self) -> str:
         return f"the {self.returned:,} of {self.count:,} operations that completed earlier"
 
     def _format_legal_results(self) -> str:
@@ -75,7 +79,7 @@ class Failure:
     def text(self, unit: str = "us") -> str:
         """Format the violation as a multi-line history excerpt, without a trailing newline."""
         lines = [f"{'object ' + _short_repr(self.key) + ': ' if self.key is not None else ''}"]
-        lines[0] += f"linearized: {self._earlier_operations()}"
+        lines[0] += f"linearized: {self._format_earlier_op_count()}"
         if self.prefix is not None:
             more = len(self.prefix) - _MAX_LISTED
             lines += [f"  ... {more:,} before"] if more > 0 else []
@@ -120,7 +124,9 @@ def _short_repr(value: Any) -> str:
     return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."
 
 
-def explain(key: Any, tasks: Sequence[Task], model: Model, least: int, steps: int) -> Failure:
+def explain_violation(
+    key: Any, tasks: Sequence[Task], model: Model, least: int, steps: int
+) -> Failure:
     """Locate and explain one object's violation, using searches of at most ``steps`` steps.
 
     The first ``least`` completed operations are already known to be linearizable.
@@ -128,17 +134,17 @@ def explain(key: Any, tasks: Sequence[Task], model: Model, least: int, steps: in
     past = _HistoryPrefixes(tasks, model)
     question = _first_failing_prefix(past, model, least, steps)
     at = question.at
-    prefix, state = _linearize_prefix(past.before(at), model, steps)
+    prefix, state = _linearize_prefix(past.prefix_before_completion(at), model, steps)
     possible, complete = _legal_results(question, model, steps)
     then, count = tasks[past.returns[at]], len(past.returns)
     others = [tasks[n] for n in past.invoked_before(at) if n != past.returns[at]]
     concurrent = tuple(task.operation for task in others if _overlaps(task, then))
     return Failure(
-        to_plain(key),
+        to_plain_value(key),
         then.operation,
         prefix,
-        to_plain(state),
-        tuple(map(to_plain, possible)),
+        to_plain_value(state),
+        tuple(map(to_plain_value, possible)),
         complete,
         question.answer is False,
         concurrent,
@@ -152,7 +158,7 @@ class _HistoryPrefixes:
 
     def __init__(self, tasks: Sequence[Task], model: Model) -> None:
         self._tasks, self._model = tasks, model
-        self._events = events_of(tasks)
+        self._events = sorted_call_return_events(tasks)
         self.returns = [number for is_return, number in self._events if is_return]
 
     def invoked_before(self, at: int) -> list[int]:
@@ -165,22 +171,22 @@ class _HistoryPrefixes:
                 break
         return invoked
 
-    def before(self, at: int) -> list[Task]:
+    def prefix_before_completion(self, at: int) -> list[Task]:
         """Return the history up to, but excluding, the completion event numbered ``at``.
 
         Operations that are still pending at that point may have any result.
         """
-        return self._as_of(at, frozenset(self.returns[:at]))[0]
+        return self._build_prefix(at, frozenset(self.returns[:at]))[0]
 
-    def after(self, at: int) -> tuple[list[Task], int]:
+    def prefix_through_completion(self, at: int) -> tuple[list[Task], int]:
         """Return the history up to and including the completion event numbered ``at``.
 
         Also return the index, within that prefix, of the operation that completes there.
         """
-        known, numbers = self._as_of(at, frozenset(self.returns[: at + 1]))
+        known, numbers = self._build_prefix(at, frozenset(self.returns[: at + 1]))
         return known, numbers.index(self.returns[at])
 
-    def _as_of(self, at: int, done: frozenset[int]) -> tuple[list[Task], list[int]]:
+    def _build_prefix(self, at: int, done: frozenset[int]) -> tuple[list[Task], list[int]]:
         tasks, reads = self._tasks, self._model.reads
         numbers = [
             n for n in sorted(self.invoked_before(at)) if n in done or tasks[n].call.op not in reads
@@ -199,7 +205,7 @@ class _PrefixCheck:
 
     def __init__(self, past: _HistoryPrefixes, at: int, model: Model, steps: int) -> None:
         self.at = at
-        self.tasks, self.place = past.after(at)
+        self.tasks, self.place = past.prefix_through_completion(at)
         self.problem = SearchInput(self.tasks, model, alone=self.place)
         self.answer = Search(self.problem).run(steps)
 
@@ -237,7 +243,7 @@ def _linearize_prefix(
     search = Search(SearchInput(tasks, model))
     if search.run(steps) is not True:
         return None, None
-    return tuple(tasks[n].operation for n in search.order()), search.final_state()
+    return tuple(tasks[n].operation for n in search.current_linearization()), search.final_state()
 
 
 def _legal_results(

@@ -12,19 +12,19 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.sim.check.linearizable.builtin_models import with_initial
+from splitbrain.sim.check.linearizable.builtin_models import with_initial_value
 from splitbrain.sim.check.linearizable.collection_models import COUNTER, QUEUE
 from splitbrain.sim.check.linearizable.model import Model, ModelError
-from splitbrain.sim.check.linearizable.strict_booleans import to_plain, to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value, to_strict_booleans
 from splitbrain.sim.check.linearizable.transactions import TXN, values_read_but_never_written
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.history.alternative_parses import (
     ignore_nil_reads,
     is_nil_read,
     normalize_types,
-    split_keys,
+    split_keys_from_values,
 )
-from splitbrain.sim.history.csv_format import shell_literal
+from splitbrain.sim.history.csv_format import format_shell_literal
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.operations import READS, TRANSACTION, History, Operation
 
@@ -57,7 +57,7 @@ def downgrade_if_ambiguous(
     """
     if not isinstance(result, Violated) or not history.unclear:
         return result
-    for doubts, reinterpreted, candidate_model in _interpretations(history, model):
+    for doubts, reinterpreted, candidate_model in _alternative_interpretations(history, model):
         if _passes_check(reinterpreted, candidate_model, checker):
             meaning = " and ".join(doubt.meaning for doubt in doubts)
             confirming_options = " ".join(doubt.option for doubt in doubts)
@@ -70,7 +70,7 @@ def downgrade_if_ambiguous(
     return result
 
 
-def failed_write_read_by(history: History, read: Operation) -> Operation | None:
+def find_observed_failed_write(history: History, read: Operation) -> Operation | None:
     """Find a write that is marked as failed, although ``read`` returned its value.
 
     Such a write may in fact have timed out and taken effect. Return None unless every write of that
@@ -78,7 +78,7 @@ def failed_write_read_by(history: History, read: Operation) -> Operation | None:
     """
     if read.op not in READS or read.result is None:
         return None
-    observed = read.key, to_strict(read.result)
+    observed = read.key, to_strict_booleans(read.result)
     writers = [o for o in history if o.op not in READS and _written_key_and_value(o) == observed]
     return writers[0] if writers and all(o.kind == "fail" for o in writers) else None
 
@@ -90,7 +90,7 @@ def _passes_check(history: History, model: Model, checker: HistoryChecker) -> bo
         return False
 
 
-def _interpretations(
+def _alternative_interpretations(
     history: History, model: Model
 ) -> Iterator[tuple[list[_Ambiguity], History, Model]]:
     """Yield alternative interpretations of the history, simplest first."""
@@ -108,37 +108,37 @@ def _interpretations(
                 yield (
                     [*doubts, _initial_value_ambiguity(value, model)],
                     reinterpreted,
-                    with_initial(model, value),
+                    with_initial_value(model, value),
                 )
 
 
 def _single_reinterpretations(
     history: History,
 ) -> Iterator[tuple[_Ambiguity, Callable[[History], History]]]:
-    if "keyed" in history.unclear and _can_be_keyed(history):
-        yield _KEYED, split_keys
+    if "keyed" in history.unclear and _can_split_by_key(history):
+        yield _KEYED, split_keys_from_values
     if "nil" in history.unclear and any(map(is_nil_read, history)):
         yield _NIL, ignore_nil_reads
     if "untyped" in history.unclear and normalize_types(history) != history:
         yield _UNTYPED, normalize_types
 
 
-def _can_be_keyed(history: History) -> bool:
+def _can_split_by_key(history: History) -> bool:
     if TRANSACTION in history.names():  # two steps look like a key and its value
         return False
     try:
-        split_keys(history)
+        split_keys_from_values(history)
     except HistoryError:
         return False
     return True
 
 
 def _initial_value_ambiguity(value: Any, model: Model) -> _Ambiguity:
-    usual = shell_literal(None if model.name == TXN.name else to_plain(model.initial))
+    usual = format_shell_literal(None if model.name == TXN.name else to_plain_value(model.initial))
     denial = f"--initial {usual}"
     if value is _OTHER:
         return _Ambiguity(f"the initial value is not {usual}", "--initial VALUE", denial)
-    spelt = shell_literal(value)
+    spelt = format_shell_literal(value)
     return _Ambiguity(f"the initial value is {spelt}", f"--initial {spelt}", denial)
 
 
@@ -165,7 +165,7 @@ def _candidate_initial_values(history: History, model: Model) -> list[Any]:
     written = {_written_key_and_value(o) for o in updates}
     found: Counter[Any] = Counter()
     for o, value in observed:
-        wrote = o.key, to_strict(value)
+        wrote = o.key, to_strict_booleans(value)
         aborted = bool(value) and wrote in failed and failed[wrote] <= (o.end or 0)
         early = o.start <= over.get(o.key, o.start) and not aborted
         unwritten = model.register is not None and wrote not in written
@@ -192,15 +192,15 @@ def _infer_initial_contents(history: History, model: Model, updates: list[Operat
         observed = [o.result for o in answers if o.op == "dequeue"]
     else:
         observed = next((list(o.result) for o in answers if isinstance(o.result, tuple)), [])
-    put = {to_strict(o.value) for o in updates}
-    unwritten = tuple(value for value in observed if to_strict(value) not in put)
+    put = {to_strict_booleans(o.value) for o in updates}
+    unwritten = tuple(value for value in observed if to_strict_booleans(value) not in put)
     return [unwritten] if unwritten else []
 
 
 def _written_key_and_value(operation: Operation) -> tuple[Any, Any]:
     """Return the key and value that an update writes."""
     swap = _cas_arguments(operation)
-    return operation.key, to_strict(swap[-1] if swap else operation.value)
+    return operation.key, to_strict_booleans(swap[-1] if swap else operation.value)
 
 
 def _cas_arguments(operation: Operation) -> tuple[Any, ...]:
@@ -211,7 +211,7 @@ def _cas_arguments(operation: Operation) -> tuple[Any, ...]:
 
 def _is_valid_initial_value(value: Any, model: Model) -> bool:
     try:
-        with_initial(model, value)
+        with_initial_value(model, value)
     except ModelError:
         return False
     return True

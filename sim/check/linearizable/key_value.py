@@ -16,7 +16,7 @@ def compare_and_set(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
     return result is PENDING or as_expected == (result is not False), after
 
 
-def check_cas(call: Call, result: Any) -> None:
+def validate_cas_call(call: Call, result: Any) -> None:
     """Raise ValueError if the argument of a cas is not an ``(expected, new)`` pair."""
     if call.op == "cas" and not (isinstance(call.value, tuple) and len(call.value) == 2):
         hint = (
@@ -42,27 +42,27 @@ class _KeyValueSemantics:
         """Return whether ``call`` may return ``result`` in ``state``, and the next state."""
         if call.op == "cas":
             possible, after = compare_and_set(state, call, result)
-            return possible, self._stored_form(after)
-        after, answer = self._apply(state, call)
+            return possible, self._to_stored_value(after)
+        after, answer = self._apply_call(state, call)
         if result is PENDING or call.op == "put" or (result is None and call.op != "get"):
             return True, after
         return bool(answer == result), after
 
-    def answer(self, state: Any, call: Call) -> Any:
+    def expected_result(self, state: Any, call: Call) -> Any:
         """Return the result that ``call`` has in ``state``."""
         if call.op == "cas":
             return bool(state == call.value[0])
-        answer = self._apply(state, call)[1]
+        answer = self._apply_call(state, call)[1]
         return str(answer) if isinstance(answer, Text) else answer
 
-    def _stored_form(self, value: Any) -> Any:
+    def _to_stored_value(self, value: Any) -> Any:
         return Text(value) if isinstance(value, str) and value != self._absent else value
 
-    def _apply(self, state: Any, call: Call) -> tuple[Any, Any]:
+    def _apply_call(self, state: Any, call: Call) -> tuple[Any, Any]:
         if call.op == "get":
             return state, state
         if call.op == "put":
-            return self._stored_form(call.value), None
+            return self._to_stored_value(call.value), None
         if call.op == "delete":
             return self._absent, bool(state != self._absent)
         held = Text("") if state == self._absent else state
@@ -72,8 +72,8 @@ class _KeyValueSemantics:
         return (self._absent if after == self._absent else after), after
 
 
-def _check_kv(call: Call, result: Any) -> None:
-    check_cas(call, result)
+def _validate_kv_call(call: Call, result: Any) -> None:
+    validate_cas_call(call, result)
     if call.op == "append" and not isinstance(call.value, str):
         raise ValueError(f"append to a key takes a string, got {call.value!r}")
 
@@ -85,12 +85,12 @@ def kv_model(absent: Any) -> Model:
         "kv",
         absent,
         keys.step,
-        keys.answer,
+        keys.expected_result,
         ops=("get", "put", "delete", "append", "cas"),
         reads=("get",),
         register=("get", "put"),
         partition=key_of,
-        check=_check_kv,
+        check=_validate_kv_call,
         about="a key-value store: get, put, delete, append (strings), cas [expected, new]",
         succeeds=("delete", "cas"),
     )

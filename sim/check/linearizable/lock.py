@@ -27,43 +27,47 @@ class LockState(NamedTuple):
     last: int = 0
 
 
-def _is_token(value: Any) -> bool:
+def _is_fencing_token(value: Any) -> bool:
     return isinstance(value, int) and not isinstance(value, bool)
 
 
-def _owner(call: Call) -> Any:
+def _owner_of_call(call: Call) -> Any:
     if isinstance(call.value, tuple):
         return call.value[0]
     return call.client if call.value is None else call.value
 
 
-def _step(state: LockState, call: Call, result: Any) -> tuple[bool, Any]:
+def _lock_model_step(state: LockState, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "acquire":
-        return _acquire(state, _owner(call), result)
+        return _acquire_step(state, _owner_of_call(call), result)
     if call.op == "release":
-        return _release(state, call, result)
+        return _release_step(state, call, result)
     if result is PENDING:
         return True, state
     if result is None or state.owner is None:
         return result is None and state.owner is None, state
     owner, token = result
-    return _observe_holder(state, owner, token)
+    return _check_observed_holder(state, owner, token)
 
 
-def _acquire(state: LockState, owner: Any, result: Any) -> tuple[bool, Any]:
+def _acquire_step(state: LockState, owner: Any, result: Any) -> tuple[bool, Any]:
     if result is PENDING:
         return True, state if state.owner is not None else LockState(owner, None, state.last)
     if result is None or result is False:
         held = state.owner is not None and (state.owner != owner or state.token is None)
         return held, state
     if state.owner is None:
-        if not _is_token(result):
+        if not _is_fencing_token(result):
             return True, LockState(owner, None, state.last)
         return result > state.last, LockState(owner, result, result)
-    return _observe_holder(state, owner, result) if _is_token(result) else (False, state)
+    return (
+        _check_observed_holder(state, owner, result)
+        if _is_fencing_token(result)
+        else (False, state)
+    )
 
 
-def _observe_holder(state: LockState, owner: Any, token: Any) -> tuple[bool, Any]:
+def _check_observed_holder(state: LockState, owner: Any, token: Any) -> tuple[bool, Any]:
     """Check that the owner and fencing token seen by an operation match the lock's state.
 
     If the lock's current token was unknown, the next state records the token that was seen.
@@ -75,11 +79,11 @@ def _observe_holder(state: LockState, owner: Any, token: Any) -> tuple[bool, Any
     return token > state.last, LockState(owner, token, token)
 
 
-def _release(state: LockState, call: Call, result: Any) -> tuple[bool, Any]:
-    owner, token = _owner(call), None
+def _release_step(state: LockState, call: Call, result: Any) -> tuple[bool, Any]:
+    owner, token = _owner_of_call(call), None
     if isinstance(call.value, tuple) and len(call.value) > 1:
         token = call.value[1]
-    elif _is_token(call.value) and state.owner == call.client:  # the owner is the client
+    elif _is_fencing_token(call.value) and state.owner == call.client:  # the owner is the client
         owner, token = call.client, call.value
     holds = state.owner is not None and state.owner == owner
     if token is None or state.token is not None:
@@ -97,9 +101,13 @@ def _expected_result(state: LockState, call: Call) -> Any:
     if call.op == "acquire":
         if state.owner is None:
             return True
-        return state.token if state.owner == _owner(call) and state.token is not None else False
+        return (
+            state.token
+            if state.owner == _owner_of_call(call) and state.token is not None
+            else False
+        )
     if call.op == "release":
-        return _release(state, call, True)[0]
+        return _release_step(state, call, True)[0]
     return None if state.owner is None else (state.owner, state.token)
 
 
@@ -112,24 +120,24 @@ def _validate_call(call: Call, result: Any) -> None:
             "a lock operation takes (owner, token), an owner or no value, got an empty list"
         )
     if call.op == "release" and isinstance(value, tuple) and len(value) > 1:
-        _check_token(value[1], "argument")
+        _validate_fencing_token(value[1], "argument")
     if call.op == "holder" and result is not PENDING and result is not None:
         if not (isinstance(result, tuple) and len(result) == 2):
             raise ValueError(
                 f"the lock operation 'holder' must return (owner, token) or None, got {result!r}"
             )
-        _check_token(result[1], "result")
+        _validate_fencing_token(result[1], "result")
 
 
-def _check_token(token: Any, what: str) -> None:
-    if token is not None and not _is_token(token):
+def _validate_fencing_token(token: Any, what: str) -> None:
+    if token is not None and not _is_fencing_token(token):
         raise ValueError(f"the fencing token in the {what} must be an integer, got {token!r}")
 
 
 LOCK = Model(
     "lock",
     LockState(),
-    _step,
+    _lock_model_step,
     _expected_result,
     ops=("acquire", "release", "holder"),
     partition=key_of,

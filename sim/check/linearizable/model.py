@@ -131,13 +131,13 @@ class Model:
                 return True, after
             return bool(result == answer), after
 
-        def answer_of(state: Any, call: Call) -> Any:
+        def expected_result(state: Any, call: Call) -> Any:
             return apply(state, call)[1]
 
-        return cls(name, initial, step, answer_of, **more)
+        return cls(name, initial, step, expected_result, **more)
 
 
-def unpartitioned(model: Model) -> Model:
+def as_single_object_model(model: Model) -> Model:
     """Return an equivalent model that treats all keys as a single object.
 
     Checking with this model gives the same verdicts but is much slower. It serves as a baseline for

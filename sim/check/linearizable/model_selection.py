@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from functools import partial
 
-from splitbrain.sim.check.linearizable.builtin_models import guess_model, model_named, with_initial
+from splitbrain.sim.check.linearizable.builtin_models import (
+    guess_model,
+    model_named,
+    with_initial_value,
+)
 from splitbrain.sim.check.linearizable.model import Model, ModelError
-from splitbrain.sim.check.linearizable.search_input import tasks_of
+from splitbrain.sim.check.linearizable.search_input import operations_to_linearize
 from splitbrain.sim.history.operations import History
 
 
-def model_for(history: History, model: Model | str | None = None) -> Model:
+def select_model(history: History, model: Model | str | None = None) -> Model:
     """Return the model to check a history against; raise ModelError if it cannot be inferred."""
     if isinstance(model, Model):
         return model
@@ -21,13 +25,13 @@ def model_for(history: History, model: Model | str | None = None) -> Model:
     else:
         chosen = model_named(model or history.model)
     given, initial = history.initial
-    return with_initial(chosen, initial) if given else chosen
+    return with_initial_value(chosen, initial) if given else chosen
 
 
 def _fits_model(history: History, model: Model) -> bool:
     """Return whether the history's operations and results are well-formed for the model."""
     try:
-        tasks_of(history.operations, model)
+        operations_to_linearize(history.operations, model)
     except ModelError:
         return False
     return True

@@ -29,7 +29,7 @@ class Items:
         self._hash = hashed
 
     @classmethod
-    def of(cls, items: Iterable[Any]) -> Items:
+    def from_iterable(cls, items: Iterable[Any]) -> Items:
         """Build a list from an iterable."""
         made = cls()
         for item in items:
@@ -40,7 +40,7 @@ class Items:
         """Return a new list with ``item`` appended."""
         return Items(self._log.append(item), (self._hash * _BASE + hash(item)) % _PRIME)
 
-    def rest(self) -> Items:
+    def without_first(self) -> Items:
         """Return a new list without the first item."""
         gone = hash(self.first()) * pow(_BASE, len(self) - 1, _PRIME)
         return Items(self._log.discard(self._log.first), (self._hash - gone) % _PRIME)
@@ -49,7 +49,7 @@ class Items:
         """Return the first item."""
         return self._log[self._log.first]
 
-    def reads_as(self, answer: Any) -> bool:
+    def matches_read_result(self, answer: Any) -> bool:
         """Return whether a read's result equals this list; None counts as the empty list."""
         items = () if answer is None else answer
         return isinstance(items, tuple) and len(items) == len(self) and tuple(self) == items
@@ -81,7 +81,7 @@ class Table:
         self._hash = hashed
 
     @classmethod
-    def of(cls, keys: Iterable[Any]) -> Table:
+    def from_keys(cls, keys: Iterable[Any]) -> Table:
         """Build a set containing ``keys``."""
         made = cls()
         for key in keys:

@@ -123,7 +123,7 @@ class Search:
         self.steps += used
         return self.found
 
-    def order(self) -> list[int]:
+    def current_linearization(self) -> list[int]:
         """Return the operations linearized so far, in order; after success, a linearization."""
         return [task for _, _, _, task in self._stack]
 

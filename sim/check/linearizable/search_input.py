@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.history.operations import Operation
 
 
@@ -101,13 +101,13 @@ class Entry(NamedTuple):
     task: int
 
 
-def tasks_of(operations: Sequence[Operation], model: Model) -> list[Task]:
+def operations_to_linearize(operations: Sequence[Operation], model: Model) -> list[Task]:
     """Return the operations to linearize, dropping failed operations and indeterminate reads.
 
     ``operations`` must be a whole history, sorted by start. Raises ModelError if one is invalid for
     the model.
     """
-    several = _concurrent_clients(operations)
+    several = _clients_with_overlapping_ops(operations)
     tasks = []
     for operation in operations:
         pending = operation.kind == "info"
@@ -118,7 +118,7 @@ def tasks_of(operations: Sequence[Operation], model: Model) -> list[Task]:
             continue
         result, end = (PENDING, None) if pending else (operation.result, operation.end)
         if model.succeeds is not None and operation.op not in model.succeeds:
-            result = to_strict(result)
+            result = to_strict_booleans(result)
         client = None if operation.client in several else operation.client
         task = Task(operation, call, result, operation.start, end, client)
         if model.check is not None:
@@ -145,7 +145,7 @@ def _to_model_call(operation: Operation, model: Model) -> Call:
             "frozensets"
         ) from None
     if model.succeeds is not None:
-        key, value = to_strict(key), to_strict(value)
+        key, value = to_strict_booleans(key), to_strict_booleans(value)
     return Call(operation.op, key, value, client)
 
 
@@ -219,10 +219,10 @@ class SearchInput:
 
     def _index_pending_operations(self, slots: list[int], width: int) -> None:
         """Sweep over the events, recording the operations pending at each completion."""
-        before = same_time_predecessors(self.tasks)
+        before = back_to_back_predecessors(self.tasks)
         in_progress: dict[int, Entry] = {}
         latest: dict[int, int] = {}
-        for is_return, number in events_of(self.tasks):
+        for is_return, number in sorted_call_return_events(self.tasks):
             if is_return:
                 self.returns.append(number)
                 self.due.append(slots[number])
@@ -231,15 +231,15 @@ class SearchInput:
                 self.open.append((*reads, *[e for e in entries if not e.row.eager]))
                 self.available.append(len(self.waiting))
                 del in_progress[number]
-                self._release_successors(number, before, in_progress)
+                self._unblock_successors(number, before, in_progress)
                 continue
             need = self._predecessor_mask(before.get(number), in_progress, slots)
             if self.tasks[number].end is not None:
-                entry = self._entry(number, slots[number], need)
+                entry = self._build_entry(number, slots[number], need)
             else:
                 slots[number] = bit = 1 << width
                 width += 1
-                entry = self._indeterminate_entry(number, bit, need, latest)
+                entry = self._build_indeterminate_entry(number, bit, need, latest)
             if need or self.tasks[number].end is not None:
                 in_progress[number] = entry
             else:
@@ -257,10 +257,10 @@ class SearchInput:
             return 0
         return slots[first] if first in in_progress or self.tasks[first].end is None else 0
 
-    def _entry(self, number: int, bit: int, need: int) -> Entry:
+    def _build_entry(self, number: int, bit: int, need: int) -> Entry:
         return Entry(bit | need, need, bit, self.rows[number], number)
 
-    def _indeterminate_entry(
+    def _build_indeterminate_entry(
         self, number: int, bit: int, need: int, latest: dict[int, int]
     ) -> Entry:
         """Build the search entry that says when an operation of unknown outcome can be linearized.
@@ -271,12 +271,12 @@ class SearchInput:
         prerequisite.
         """
         row = id(self.rows[number])
-        entry = self._entry(number, bit, need | latest.get(row, 0))
+        entry = self._build_entry(number, bit, need | latest.get(row, 0))
         if not need:
             latest[row] = bit
         return entry
 
-    def _release_successors(
+    def _unblock_successors(
         self, number: int, before: dict[int, int], in_progress: dict[int, Entry]
     ) -> None:
         """Lift the ordering constraint on operations that had to wait for operation ``number``.
@@ -302,7 +302,12 @@ def transition_caches(tasks: Sequence[Task], space: StateTable) -> list[Transiti
     rows: dict[tuple[Any, ...], TransitionTable] = {}
     each = []
     for task in tasks:
-        key = (task.call, task.result, _type_key(task.call.value), _type_key(task.result))
+        key = (
+            task.call,
+            task.result,
+            _type_signature(task.call.value),
+            _type_signature(task.result),
+        )
         row = rows.get(key)
         if row is None:
             row = rows[key] = TransitionTable(space, task.call, task.result)
@@ -310,12 +315,12 @@ def transition_caches(tasks: Sequence[Task], space: StateTable) -> list[Transiti
     return each
 
 
-def _type_key(value: Any) -> Any:
+def _type_signature(value: Any) -> Any:
     """Return a type signature that distinguishes 1, True and 1.0, which compare equal."""
-    return tuple(map(_type_key, value)) if isinstance(value, tuple) else type(value)
+    return tuple(map(_type_signature, value)) if isinstance(value, tuple) else type(value)
 
 
-def events_of(tasks: Sequence[Task]) -> list[tuple[bool, int]]:
+def sorted_call_return_events(tasks: Sequence[Task]) -> list[tuple[bool, int]]:
     """Return the operations' invocation and completion events in time order.
 
     Each event is a pair ``(is_completion, operation_index)``. At equal times, invocations come
@@ -336,7 +341,7 @@ def _assign_mask_bits(tasks: Sequence[Task]) -> tuple[list[int], int]:
     bits = [0] * len(tasks)
     free: list[int] = []
     width = 0
-    for is_return, number in events_of(tasks):
+    for is_return, number in sorted_call_return_events(tasks):
         if is_return:
             free.append(bits[number])
         elif tasks[number].end is not None:
@@ -348,7 +353,7 @@ def _assign_mask_bits(tasks: Sequence[Task]) -> tuple[list[int], int]:
     return bits, width
 
 
-def same_time_predecessors(tasks: Sequence[Task]) -> dict[int, int]:
+def back_to_back_predecessors(tasks: Sequence[Task]) -> dict[int, int]:
     """Map each operation to its client's previous operation, if the two are back-to-back.
 
     Back-to-back means that one is invoked at the exact time that the other completes.
@@ -366,7 +371,7 @@ def same_time_predecessors(tasks: Sequence[Task]) -> dict[int, int]:
     return before_of
 
 
-def _concurrent_clients(operations: Iterable[Operation]) -> frozenset[str]:
+def _clients_with_overlapping_ops(operations: Iterable[Operation]) -> frozenset[str]:
     """Return the clients that have overlapping operations."""
     until: dict[str, int | None] = {}
     several = []

@@ -27,17 +27,17 @@ class StrictBool:
 _TRUE, _FALSE = StrictBool(True), StrictBool(False)
 
 
-def to_strict(value: Any) -> Any:
+def to_strict_booleans(value: Any) -> Any:
     """Recursively replace True and False in a value with :class:`StrictBool` singletons."""
     kind = type(value)
     if kind is int or kind is str:
         return value
     if kind is bool:
         return _TRUE if value else _FALSE
-    return _map_members(value, to_strict)
+    return _transform_elements(value, to_strict_booleans)
 
 
-def to_plain(value: Any) -> Any:
+def to_plain_value(value: Any) -> Any:
     """Convert a value or a built-in model's state back to ordinary Python values for display."""
     if type(value) is StrictBool:
         return value.value
@@ -48,10 +48,10 @@ def to_plain(value: Any) -> Any:
     elif type(value) is Table:
         entries = dict(value.items())
         value = frozenset(entries) if set(entries.values()) <= {None} else MixedKeyMap(entries)
-    return _map_members(value, to_plain)
+    return _transform_elements(value, to_plain_value)
 
 
-def _map_members(value: Any, change: Any) -> Any:
+def _transform_elements(value: Any, change: Any) -> Any:
     kind = type(value)
     if kind is tuple or kind is frozenset:
         return kind(map(change, value))

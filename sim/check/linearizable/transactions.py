@@ -15,7 +15,7 @@ from typing import Any
 
 from splitbrain.sim.check.linearizable.model import PENDING, Call, Model
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table
-from splitbrain.sim.history.operations import TRANSACTION, Operation, is_step
+from splitbrain.sim.history.operations import TRANSACTION, Operation, is_micro_operation
 
 
 class _Store:
@@ -34,12 +34,12 @@ class _Store:
             if name.lstrip(":") == "w":
                 after = after.set(key, value)
             elif name.lstrip(":") == "append":
-                after = after.set(key, _as_items(held).append(value))
-            elif result is not PENDING and not _reads_as(held, value):
+                after = after.set(key, _to_persistent_list(held).append(value))
+            elif result is not PENDING and not _matches_read_result(held, value):
                 return False, state
         return True, after
 
-    def answer(self, state: Table, call: Call) -> Any:
+    def expected_result(self, state: Table, call: Call) -> Any:
         steps = []
         for name, key, value in call.value:
             reads = name.lstrip(":") == "r"
@@ -50,22 +50,22 @@ class _Store:
         return tuple(steps)
 
 
-def _as_items(held: Any) -> Items:
+def _to_persistent_list(held: Any) -> Items:
     if isinstance(held, Items):
         return held
-    return Items.of(held) if isinstance(held, tuple) else Items()
+    return Items.from_iterable(held) if isinstance(held, tuple) else Items()
 
 
-def _reads_as(held: Any, answer: Any) -> bool:
+def _matches_read_result(held: Any, answer: Any) -> bool:
     if held is None and answer == ():  # a list that does not exist yet
         return True
-    return held.reads_as(answer) if isinstance(held, Items) else bool(held == answer)
+    return held.matches_read_result(answer) if isinstance(held, Items) else bool(held == answer)
 
 
 def _validate_transaction(call: Call, result: Any) -> None:
-    _check_steps(call.value)
+    _validate_micro_operations(call.value)
     if result is not PENDING:
-        _check_steps(result)
+        _validate_micro_operations(result)
         if [step[:2] for step in result] != [step[:2] for step in call.value]:
             raise ValueError(
                 f"the result's micro-operations do not match the invocation: {result!r}; "
@@ -74,8 +74,8 @@ def _validate_transaction(call: Call, result: Any) -> None:
             )
 
 
-def _check_steps(steps: Any) -> None:
-    if not isinstance(steps, tuple) or not all(map(is_step, steps)):
+def _validate_micro_operations(steps: Any) -> None:
+    if not isinstance(steps, tuple) or not all(map(is_micro_operation, steps)):
         allowed = "a list of [:r key nil], [:w key value] and [:append key item]"
         raise ValueError(f"a txn must be {allowed}, got {steps!r}")
 
@@ -87,7 +87,7 @@ def txn_model(absent: Any) -> Model:
         "txn",
         Table(),
         store.step,
-        store.answer,
+        store.expected_result,
         ops=(TRANSACTION,),
         check=_validate_transaction,
         about="transactions of [:r key value], [:w key value], [:append key item]",

@@ -24,12 +24,16 @@ from operator import attrgetter
 from typing import Any
 
 from splitbrain.sim.check.linearizable.model import Model
-from splitbrain.sim.check.linearizable.search_input import Task, events_of, same_time_predecessors
+from splitbrain.sim.check.linearizable.search_input import (
+    Task,
+    back_to_back_predecessors,
+    sorted_call_return_events,
+)
 
 _NEVER = 1 << 62
 
 
-def zone_check_applies(tasks: Sequence[Task], model: Model) -> bool:
+def can_use_zone_check(tasks: Sequence[Task], model: Model) -> bool:
     """Return whether the O(n log n) linearizability check can be used for these operations.
 
     It requires that all operations are register reads or writes, and that written values are
@@ -42,7 +46,7 @@ def zone_check_applies(tasks: Sequence[Task], model: Model) -> bool:
     if len(written) + sum(task.call.op == read for task in tasks) != len(tasks):
         return False
     distinct = len(frozenset(written)) == len(written) and model.initial not in written
-    return distinct and not same_time_predecessors(tasks)
+    return distinct and not back_to_back_predecessors(tasks)
 
 
 class _Cluster:
@@ -59,7 +63,7 @@ class _Cluster:
         self.ends, self.starts = _NEVER, -1
         self.point = (0, 0)
 
-    def add(self, start: int, end: int) -> None:
+    def add_operation(self, start: int, end: int) -> None:
         """Add an operation to this group, updating the group's earliest end and latest start."""
         self.starts, self.ends = max(self.starts, start), min(self.ends, end)
 
@@ -80,12 +84,12 @@ class Zones:
         self._end: dict[int, int] = {}
         self._index_events(before)
         self._clusters = self._cluster_by_value(model.initial)
-        self.linearizable = self._reads_have_writes() and self._zones_compatible()
+        self.linearizable = self._reads_have_writes() and self._are_zones_compatible()
 
     def _index_events(self, before: int | None) -> None:
         """Record the index of each invocation and completion in the event order."""
         returns = 0
-        for place, (is_return, number) in enumerate(events_of(self._tasks)):
+        for place, (is_return, number) in enumerate(sorted_call_return_events(self._tasks)):
             if not is_return:
                 self._start[number] = place
                 self._end[number] = _NEVER
@@ -97,7 +101,7 @@ class Zones:
 
     def _cluster_by_value(self, initial: Any) -> dict[Any, _Cluster]:
         first = _Cluster()
-        first.add(-1, -1)
+        first.add_operation(-1, -1)
         clusters = {initial: first}
         for number, start in self._start.items():
             task, end = self._tasks[number], self._end[number]
@@ -105,7 +109,7 @@ class Zones:
             if not is_write and end == _NEVER:
                 continue
             cluster = clusters.setdefault(task.call.value if is_write else task.result, _Cluster())
-            cluster.add(start, end)
+            cluster.add_operation(start, end)
             if is_write:
                 cluster.write = number
             else:
@@ -129,7 +133,7 @@ class Zones:
                 return False
         return True
 
-    def _zones_compatible(self) -> bool:
+    def _are_zones_compatible(self) -> bool:
         """Return whether the register can hold each value during the interval that its reads need.
 
         That interval (the value's zone) lies between the earliest end and the latest start of the
@@ -156,7 +160,7 @@ class Zones:
             cluster.point = point
         return True
 
-    def order(self) -> list[int]:
+    def build_linearization(self) -> list[int]:
         """Return a linearization as operation indexes; valid only if ``linearizable``."""
         placed = []
         for cluster in sorted(self._clusters.values(), key=attrgetter("point")):

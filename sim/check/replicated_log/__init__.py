@@ -15,7 +15,7 @@ For protocols that decide each slot independently, such as Multi-Paxos, see
 :mod:`splitbrain.sim.check.replicated_log.slot_rules`.
 """
 
-from splitbrain.sim.check.replicated_log.slot_rules import ChosenLogInvariants, watch_log
+from splitbrain.sim.check.replicated_log.slot_rules import ChosenLogInvariants, attach_log_checker
 from splitbrain.sim.check.replicated_log.state import FIELDS, Rule, State
 from splitbrain.sim.check.replicated_log.watcher import RULES, ReplicatedLogInvariants
 
@@ -26,5 +26,5 @@ __all__ = [
     "ReplicatedLogInvariants",
     "Rule",
     "State",
-    "watch_log",
+    "attach_log_checker",
 ]

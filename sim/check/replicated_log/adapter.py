@@ -149,7 +149,7 @@ class RaftAdapter:
         ):
             self._skip_rules_needing("members")
 
-    def read(self, process: Any) -> State:
+    def read_state(self, process: Any) -> State:
         """Return the process's state; raise UnreadableStateError for a bad required field."""
         vote, role = process.voted_for, role_of(process)
         if vote is not None and not isinstance(vote, str):
@@ -170,8 +170,8 @@ class RaftAdapter:
             applied=self._read_optional_field(process, "last_applied", self._convert_last_applied)
             or 0,
             snapshot=self._read_optional_field(process, "snapshot", self._convert_snapshot),
-            match=self._read_optional_field(process, "match_index", _match_indexes),
-            machine=self._read_optional_field(process, "machine", _comparable_machine),
+            match=self._read_optional_field(process, "match_index", _convert_match_indexes),
+            machine=self._read_optional_field(process, "machine", _require_comparable_machine),
             configuration=self._configuration,
         )
         return State(**fields)
@@ -214,11 +214,11 @@ class RaftAdapter:
             and (commit > log.last_index or log.added_since(old) is None)
         ):
             raise UnreadableStateError("compaction", process.log)
-        self._compare_other_fields(old, log)
+        self._compare_extra_entry_fields(old, log)
         self._source, self._log = process.log, log
         return log
 
-    def _compare_other_fields(self, old: Log[_Entry], log: Log[_Entry]) -> None:
+    def _compare_extra_entry_fields(self, old: Log[_Entry], log: Log[_Entry]) -> None:
         # Other fields may be a command's arguments or local notes, so neither verdict is safe.
         if self._entries is None or log is old:
             return
@@ -268,7 +268,7 @@ def _require_integer(field: str, value: Any) -> int:
     return value
 
 
-def _match_indexes(value: Any) -> Any:
+def _convert_match_indexes(value: Any) -> Any:
     if value is None:
         return Map()
     if isinstance(value, tuple):
@@ -278,7 +278,7 @@ def _match_indexes(value: Any) -> Any:
     return value
 
 
-def _comparable_machine(value: Any) -> Any:
+def _require_comparable_machine(value: Any) -> Any:
     equality: object = type(value).__eq__
     if value is not None and equality is object.__eq__:
         raise UnreadableStateError("machine", value)

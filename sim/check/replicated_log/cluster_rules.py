@@ -12,7 +12,7 @@ from typing import Any
 from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, Rule, Step
 
 
-def has_quorum(configuration: Any, nodes: set[str]) -> bool:
+def is_quorum(configuration: Any, nodes: set[str]) -> bool:
     """Return whether ``nodes`` include a majority of the voters.
 
     A joint configuration needs majorities of both the old and the new voters (Ongaro's Raft
@@ -42,18 +42,18 @@ def _check_election_safety(s: Step) -> str | None:
 def _check_elected_by_majority(s: Step) -> str | None:
     if not s.became_leader():
         return None
-    me, term, watched = s.node.id, s.now.term, s.known.states
+    me, term, watched = s.node.id, s.now.term, s.known.latest_states
     votes = s.known.votes.get(term, {})
     voters = {n for n, candidate in votes.items() if candidate == me}
     unmonitored = {n for n in s.now.configuration.members() if n not in watched}
-    if has_quorum(s.now.configuration, voters | unmonitored):
+    if is_quorum(s.now.configuration, voters | unmonitored):
         return None
     return f"leads term {term} with the votes of {', '.join(sorted(voters)) or 'nobody'}"
 
 
 def _check_follows_elected_leader(s: Step) -> str | None:
     now, leaders = s.now, s.known.leaders
-    if now.leader is None or now.is_leader or now.leader not in s.known.states:
+    if now.leader is None or now.is_leader or now.leader not in s.known.latest_states:
         return None
     elected = leaders.get(now.term)
     if elected != now.leader:
@@ -115,7 +115,9 @@ def _check_state_machine_safety(s: Step) -> str | None:
     commit = s.now.commit_index
     start = 1 if s.before is None else min(known.compared.get(node, 0), s.last_unchanged_index) + 1
     known.compared[node] = commit
-    s.index = index = known.commit(log, max(start, log.first), min(commit, log.last_index))
+    s.index = index = known.record_committed(
+        log, max(start, log.first), min(commit, log.last_index)
+    )
     if index is not None:
         return (
             f"committed an entry at index {index} (term {log[index].term}) that differs from the "
@@ -147,13 +149,13 @@ def _check_committed_on_majority(s: Step) -> str | None:
         return None
     index = now.commit_index
     entry = now.log[index] if now.log.first <= index <= now.log.last_index else None
-    states = known.states
+    states = known.latest_states
     holders = {
         node
         for node in now.configuration.members()
         if node == s.node.id or node in known.lossy or _has_entry(states.get(node), index, entry)
     }
-    if has_quorum(now.configuration, holders):
+    if is_quorum(now.configuration, holders):
         return None
     s.index = index
     return f"committed index {index}, which only {', '.join(sorted(holders))} hold"
@@ -179,13 +181,13 @@ def _record_lost_entries(s: Step) -> str | None:
     return None
 
 
-def _check_equal_machines(s: Step) -> str | None:
+def _check_state_machines_agree(s: Step) -> str | None:
     if s.now.applied % SAMPLE_INTERVAL:
         return None
     return _compare_applied_state(s, s.now.applied, s.now.machine, s.now.sessions)
 
 
-def _check_equal_snapshots(s: Step) -> str | None:
+def _check_snapshots_agree(s: Step) -> str | None:
     snapshot = s.now.snapshot
     if snapshot is None:
         return None
@@ -244,7 +246,13 @@ CLUSTER_RULES = (
         _check_committed_on_majority,
         ("configuration",),
     ),
-    Rule("equal logs give equal states", "§2", ("last_applied",), _check_equal_machines, _MACHINE),
-    Rule("equal snapshots", "§7", ("snapshot",), _check_equal_snapshots, ("snapshot", *_MACHINE)),
+    Rule(
+        "equal logs give equal states",
+        "§2",
+        ("last_applied",),
+        _check_state_machines_agree,
+        _MACHINE,
+    ),
+    Rule("equal snapshots", "§7", ("snapshot",), _check_snapshots_agree, ("snapshot", *_MACHINE)),
 )
 """The Raft invariants that relate the states of several servers."""

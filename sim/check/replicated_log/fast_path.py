@@ -24,7 +24,7 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
     heard, since = before[13:15]
     _, commit, number, term, _, role, log, applied, _, _, match, following = now[:12]
     acked, lease, own = now[13:16]
-    if log is not old and not _valid_append(known, old, log, type(own), term):
+    if log is not old and not _is_valid_append(known, old, log, type(own), term):
         return False
     leads = role._name_ == "LEADER"
     if not leads:
@@ -33,11 +33,11 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
     else:
         if number < old_number or (lease is not since and since is None):
             return False
-        if acked is not heard and not _valid_acks(heard, acked, number):
+        if acked is not heard and not _are_valid_acks(heard, acked, number):
             return False
         if (match is not old_match or following is not sent or log is not old) and not (
             match.get(node) == log.last_index
-            and _valid_replication_progress(old_match, match, sent, following, log.last_index)
+            and _is_valid_match_index_change(old_match, match, sent, following, log.last_index)
         ):
             return False
     if commit != was or applied != old_applied:
@@ -45,9 +45,9 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
             return False
         if applied % SAMPLE_INTERVAL == 0 or log.first > was + 1:
             return False  # the full rules periodically compare state machines
-        if leads and not _held_by_majority(known, node, own, log, commit, term):
+        if leads and not _is_stored_on_majority(known, node, own, log, commit, term):
             return False
-        if known.commit(log, was + 1, commit) is not None:
+        if known.record_committed(log, was + 1, commit) is not None:
             return False
         known.compared[node] = commit
         if commit > known.highest:
@@ -56,7 +56,7 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
     return True
 
 
-def _valid_append(known: ClusterRecord, old: Any, log: Any, kind: type, max_term: int) -> bool:
+def _is_valid_append(known: ClusterRecord, old: Any, log: Any, kind: type, max_term: int) -> bool:
     """Return whether the log only gained entries that are in order and match other nodes' logs.
 
     The result is also False if a new entry is a configuration change (an instance of ``kind``) or
@@ -83,7 +83,7 @@ def _valid_append(known: ClusterRecord, old: Any, log: Any, kind: type, max_term
     return True
 
 
-def _valid_acks(old: Any, acked: Any, number: int) -> bool:
+def _are_valid_acks(old: Any, acked: Any, number: int) -> bool:
     """Return whether all new acknowledgements refer to heartbeat rounds that have started."""
     peers = acked.changed_since(old)
     if peers is None:
@@ -94,7 +94,7 @@ def _valid_acks(old: Any, acked: Any, number: int) -> bool:
     return True
 
 
-def _valid_replication_progress(old: Any, match: Any, was: Any, following: Any, last: int) -> bool:
+def _is_valid_match_index_change(old: Any, match: Any, was: Any, following: Any, last: int) -> bool:
     """Return whether the leader's changes to ``match_index`` are valid.
 
     Each changed value must not decrease, must lie within the log, and must be below the follower's
@@ -110,7 +110,7 @@ def _valid_replication_progress(old: Any, match: Any, was: Any, following: Any, 
     return True
 
 
-def _held_by_majority(
+def _is_stored_on_majority(
     known: ClusterRecord, me: str, own: Any, log: Any, index: int, term: int
 ) -> bool:
     """Return whether the entry at ``index`` has the leader's term and is stored on a majority."""

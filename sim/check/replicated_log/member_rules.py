@@ -66,13 +66,13 @@ def _check_drift_bound_declared(s: Step) -> str | None:
 def _check_leases_exclusive(s: Step) -> str | None:
     if not s.became_leader():
         return None
-    for name, state in s.known.states.items():
-        if state.is_leader and state.term < s.now.term and _lease_valid(s, name, state):
+    for name, state in s.known.latest_states.items():
+        if state.is_leader and state.term < s.now.term and _has_valid_lease(s, name, state):
             return f"leads term {s.now.term} while the lease of {name} is valid (term {state.term})"
     return None
 
 
-def _lease_valid(s: Step, name: str, state: State) -> bool:
+def _has_valid_lease(s: Step, name: str, state: State) -> bool:
     node: Any = s.known.nodes.get(name)
     if state.lease_from_us is None or node is None or not node.up:
         return False

@@ -10,14 +10,14 @@ from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, Rule, Ste
 
 def _check_term_monotone(s: Step) -> str | None:
     old = s.earlier
-    if old is not None and s.now.term < old.term and s.disk_intact:
+    if old is not None and s.now.term < old.term and s.is_disk_intact:
         return f"went back from term {old.term} to {s.now.term}"
     return None
 
 
 def _check_one_vote_per_term(s: Step) -> str | None:
     old, now = s.earlier, s.now
-    if old is None or now.term != old.term or old.voted_for is None or not s.disk_intact:
+    if old is None or now.term != old.term or old.voted_for is None or not s.is_disk_intact:
         return None
     if now.voted_for != old.voted_for:
         return f"changed its vote in term {now.term} from {old.voted_for} to {now.voted_for}"
@@ -109,7 +109,7 @@ def _check_log_times_monotone(s: Step) -> str | None:
 
 def _check_snapshot_monotone(s: Step) -> str | None:
     old, now = s.earlier, s.now
-    if old is None or old.snapshot is None or not s.disk_intact:
+    if old is None or old.snapshot is None or not s.is_disk_intact:
         return None
     upto = 0 if now.snapshot is None else now.snapshot.last_index
     if upto < old.snapshot.last_index:
@@ -163,7 +163,7 @@ def _check_match_monotone(s: Step) -> str | None:
     return None
 
 
-def _check_own_match(s: Step) -> str | None:
+def _check_leader_own_match_index(s: Step) -> str | None:
     now, me = s.now, s.node.id
     if now.is_leader and now.match.get(me) != now.log.last_index:
         return (
@@ -173,7 +173,7 @@ def _check_own_match(s: Step) -> str | None:
     return None
 
 
-def _check_acked_rounds(s: Step) -> str | None:
+def _check_no_future_round_acked(s: Step) -> str | None:
     now = s.now
     if not now.is_leader:
         return None
@@ -249,14 +249,14 @@ NODE_RULES = (
         "own match = last index",
         "figure 2",
         (*_LOG, *_PROGRESS, "role"),
-        _check_own_match,
+        _check_leader_own_match_index,
         _PROGRESS,
     ),
     Rule(
         "acknowledged round ≤ current round",
         "diss. §6.4",
         ("acked", "round"),
-        _check_acked_rounds,
+        _check_no_future_round_acked,
         ("acked",),
     ),
     Rule("sessions are monotone", "diss. §6.3", _APPLIED, _check_sessions_monotone, ("sessions",)),

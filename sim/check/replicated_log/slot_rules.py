@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.values import Log, Map
 from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL
-from splitbrain.sim.check.replicated_log.watcher import ReplicatedLogInvariants, missing_fields
-from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, violation
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.replicated_log.watcher import ReplicatedLogInvariants, missing_raft_fields
+from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, build_violation
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -41,16 +41,16 @@ class ChosenLogInvariants:
         self._machines: dict[int, tuple[Any, Any]] = {}
         self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
         self._skipped: dict[Skipped, None] = {}
-        self._raft = ReplicatedLogInvariants(cluster) if _has_raft(cluster) else None
-        for node in cluster.correct.values():
-            if _has_slots(node):
-                watch(node, self._after_step)
+        self._raft = ReplicatedLogInvariants(cluster) if _has_raft_nodes(cluster) else None
+        for node in cluster.non_byzantine_nodes.values():
+            if _has_chosen_slots(node):
+                add_after_step_callback(node, self._after_step)
 
     def _after_step(self, node: Node) -> None:
         self.steps += 1
         p = node.process
         before = self._seen.get(node.id, (None, None, None))
-        if not _has_slots(node):
+        if not _has_chosen_slots(node):
             self._skipped[_SLOTS] = None
         elif self.broken is None and (
             before[0] is not p
@@ -58,13 +58,13 @@ class ChosenLogInvariants:
             or before[2] != getattr(p, "last_applied", None)
         ):
             now = (p, *[getattr(p, name, None) for name in FIELDS])
-            check = partial(self._check, node, now, node.step_cause)
+            check = partial(self._check_node_state, node, now, node.step_cause)
             if node.disk is None:
                 check()
             else:
                 node.when_durable(check)
 
-    def _check(self, node: Node, now: tuple[Any, ...], event: int) -> None:
+    def _check_node_state(self, node: Node, now: tuple[Any, ...], event: int) -> None:
         process, log, applied, machine, sessions = now
         before, self._seen[node.id] = self._seen.get(node.id, (None, None)), now
         why = self._find_violation(before, process, log, node.id)
@@ -78,7 +78,7 @@ class ChosenLogInvariants:
                 )
         if why is not None and self.broken is None:
             events = (event,) if event >= 0 else ()
-            self.broken = violation(f"{node.id} {why}", (node.id,), node.cluster.now, events)
+            self.broken = build_violation(f"{node.id} {why}", (node.id,), node.cluster.now, events)
 
     def _find_violation(
         self, before: tuple[Any, ...], process: Any, log: Any, node: str
@@ -118,7 +118,7 @@ class ChosenLogInvariants:
         )
 
 
-def _has_slots(node: Node) -> bool:
+def _has_chosen_slots(node: Node) -> bool:
     return isinstance(getattr(node.process, "chosen", None), (Log, tuple, Map))
 
 
@@ -162,14 +162,16 @@ def is_learner(process: Any, *, beside_raft: bool) -> bool:
     return all(hasattr(process, name) for name in required)
 
 
-def _has_raft(cluster: Cluster) -> bool:
-    return not all(map(missing_fields, cluster.correct.values()))
+def _has_raft_nodes(cluster: Cluster) -> bool:
+    return not all(map(missing_raft_fields, cluster.non_byzantine_nodes.values()))
 
 
-def watch_log(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogInvariants:
+def attach_log_checker(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogInvariants:
     """Attach the Multi-Paxos or the Raft log checker, depending on the processes' fields."""
-    raft = _has_raft(cluster)
-    others = (node for node in cluster.correct.values() if missing_fields(node))
-    if any(_has_slots(node) and is_learner(node.process, beside_raft=raft) for node in others):
+    raft = _has_raft_nodes(cluster)
+    others = (node for node in cluster.non_byzantine_nodes.values() if missing_raft_fields(node))
+    if any(
+        _has_chosen_slots(node) and is_learner(node.process, beside_raft=raft) for node in others
+    ):
         return ChosenLogInvariants(cluster)
     return ReplicatedLogInvariants(cluster)

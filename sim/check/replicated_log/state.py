@@ -96,11 +96,11 @@ class ClusterRecord:
         self._forgotten = 0
 
     @property
-    def states(self) -> dict[str, State]:
+    def latest_states(self) -> dict[str, State]:
         """Each node's state after its last step."""
         return {node: State(*values) for node, values in self.latest.items()}
 
-    def commit(self, log: Any, start: int, last: int) -> int | None:
+    def record_committed(self, log: Any, start: int, last: int) -> int | None:
         """Record the log entries from index ``start`` to ``last`` as committed.
 
         Return the first index at which a different entry was committed earlier, if there is one.
@@ -119,11 +119,11 @@ class ClusterRecord:
         """Count a checked step, and periodically forget log entries compacted by all nodes."""
         self._steps += 1
         if not self._steps % _PRUNE_INTERVAL:
-            self.forget_compacted()
+            self.drop_compacted_entries()
 
-    def forget_compacted(self) -> None:
+    def drop_compacted_entries(self) -> None:
         """Drop the entries that every node has compacted, to bound memory use."""
-        firsts = [state.log.first for state in self.states.values() if len(state.log)]
+        firsts = [state.log.first for state in self.latest_states.values() if len(state.log)]
         low = min(firsts, default=0) - 1
         for index in range(self._forgotten, min(low, self.highest)):
             self.committed.pop(index, None)
@@ -164,7 +164,7 @@ class Step:
         return self._kept
 
     @property
-    def disk_intact(self) -> bool:
+    def is_disk_intact(self) -> bool:
         """Whether the node must still have all the durable state that it had before this step.
 
         This is false after a restart with a simulated disk, since a crash may lose unsynced writes.

@@ -31,8 +31,8 @@ from splitbrain.sim.check.replicated_log.state import (
     Step,
     Values,
 )
-from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, violation
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, build_violation
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -55,7 +55,9 @@ class _ClassRules:
         )
         self.selected: dict[tuple[bool, ...], tuple[Rule, ...]] = {}
 
-    def affected_by(self, before: tuple[Any, ...], after: tuple[Any, ...]) -> tuple[Rule, ...]:
+    def rules_affected_by_change(
+        self, before: tuple[Any, ...], after: tuple[Any, ...]
+    ) -> tuple[Rule, ...]:
         """Return the invariants that need rechecking because a field they depend on has changed.
 
         ``before`` and ``after`` are the node's field values before and after a step.
@@ -138,14 +140,14 @@ class _NodeMonitor:
             if passes_fast_path(self.known, node.id, before, now):
                 self.values = self.known.latest[node.id] = now
                 return
-        self._check(node, (p, *_read(p)), node.step_cause)
+        self._check_affected_rules(node, (p, *_read(p)), node.step_cause)
 
     def _check_when_durable(self, node: Node) -> None:
         """Check a step once its writes are durable, since a crash before then would undo it."""
         now, event = (node.process, *_read(node.process)), node.step_cause
-        node.when_durable(lambda: self._check(node, now, event))
+        node.when_durable(lambda: self._check_affected_rules(node, now, event))
 
-    def _check(self, node: Node, now: Values, event: int) -> None:
+    def _check_affected_rules(self, node: Node, now: Values, event: int) -> None:
         """Check the log invariants that depend on a field changed by the node's step."""
         before = self.values
         if now[0] is not before[0]:
@@ -153,7 +155,7 @@ class _NodeMonitor:
         elif now == before:
             return
         else:
-            selected = self.kind.affected_by(before, now)
+            selected = self.kind.rules_affected_by_change(before, now)
         self.values = now
         if selected:
             self.ask(node, now, selected, event)
@@ -170,10 +172,10 @@ class _AdaptedMonitor(_NodeMonitor):
         self.steps += 1
         if (now := self.read(node)) is not None:
             event = node.step_cause
-            node.when_durable(lambda: self._check(node, now, event))
+            node.when_durable(lambda: self._check_affected_rules(node, now, event))
 
 
-def missing_fields(node: Node) -> list[str]:
+def missing_raft_fields(node: Node) -> list[str]:
     """Return the fields that a node lacks for the Raft invariants to apply to it."""
     return [name for name in FIELDS if not hasattr(node.process, name)]
 
@@ -187,7 +189,7 @@ class ReplicatedLogInvariants:
     def __init__(self, cluster: Cluster, rules: Sequence[Rule] = RULES) -> None:
         self.cluster = cluster
         self.rules = tuple(rules)
-        self.known = ClusterRecord(cluster.correct)
+        self.known = ClusterRecord(cluster.non_byzantine_nodes)
         self.broken: Violated | None = None
         self.rule: Rule | None = None
         self.index: int | None = None
@@ -195,9 +197,11 @@ class ReplicatedLogInvariants:
         self._adapters: dict[str, RaftAdapter] = {}
         self._entries: dict[tuple[int, int], Any] = {}
         self._unreadable: Unknown | None = None
-        self._servers = [name for name, node in cluster.nodes.items() if not missing_fields(node)]
-        for node in cluster.correct.values():
-            if not missing_fields(node):
+        self._servers = [
+            name for name, node in cluster.nodes.items() if not missing_raft_fields(node)
+        ]
+        for node in cluster.non_byzantine_nodes.values():
+            if not missing_raft_fields(node):
                 self._watch_node(node)
 
     def _watch_node(self, node: Node) -> None:
@@ -212,13 +216,13 @@ class ReplicatedLogInvariants:
             self._adapters[node.id] = RaftAdapter(node.process, self._servers, self._entries)
             monitor.read = self._read_through_adapter
         self._watched.append(monitor)
-        watch(node, monitor.after_step)
+        add_after_step_callback(node, monitor.after_step)
 
     def _read_through_adapter(self, node: Node) -> State | None:
         # The rules relate all servers, so one unreadable state ends the check for all of them.
         if self._unreadable is None:
             try:
-                return self._adapters[node.id].read(node.process)
+                return self._adapters[node.id].read_state(node.process)
             except UnreadableStateError as error:
                 why = f"cannot read the state of {node.id}: {error}"
                 self._unreadable = self._unchecked_verdict(why, error.needs)
@@ -236,16 +240,18 @@ class ReplicatedLogInvariants:
     def result(self) -> Result:
         """Return the verdict after the run has ended."""
         self._compare_final_states()
-        result = self._verdict()
+        result = self._compute_verdict()
         return replace(result, skipped=result.skipped or self._skipped_rules())
 
-    def _verdict(self) -> Result:
+    def _compute_verdict(self) -> Result:
         if self.broken is not None:
             return self.broken
         if self._unreadable is not None:
             return self._unreadable
         if not self._servers:
-            missing = min(map(missing_fields, self.cluster.nodes.values()), key=len, default=FIELDS)
+            missing = min(
+                map(missing_raft_fields, self.cluster.nodes.values()), key=len, default=FIELDS
+            )
             names = ", ".join(f"`{name}`" for name in missing)
             why = f"no node has the fields of a replicated log: nothing was checked; add {names}"
             return self._unchecked_verdict(why, f"{names}, as fields or properties")
@@ -275,7 +281,7 @@ class ReplicatedLogInvariants:
     @property
     def states(self) -> dict[str, State]:
         """The latest state of each node, or its state at the first violation if one occurred."""
-        return self.known.states
+        return self.known.latest_states
 
     def _run_rules(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
         if self.broken is not None:
@@ -298,7 +304,7 @@ class ReplicatedLogInvariants:
     ) -> None:
         why, now = f"{rule}: {node.id} {what}", self.cluster.engine.now
         self.rule, self.index = rule, index
-        self.broken = violation(why, (node.id,), now, (event,))
+        self.broken = build_violation(why, (node.id,), now, (event,))
         for watched in self._watched:  # freeze the recorded states
             watched.fast = False
 
@@ -309,7 +315,7 @@ class ReplicatedLogInvariants:
         if rule is None or name in dict(self._skipped_rules()):
             return
         first: dict[int, State] = {}
-        for node, state in self.known.states.items():
+        for node, state in self.known.latest_states.items():
             if self.broken is not None or state.machine is None:
                 return
             other = first.setdefault(state.applied, state)

@@ -72,11 +72,11 @@ class Anomaly(NamedTuple):
     transactions: tuple[int, ...]
 
     @property
-    def isolation(self) -> str:
+    def weakest_prohibiting_level(self) -> str:
         """The weakest isolation level that prohibits this anomaly."""
         return RULED_OUT_BY[self.name]
 
 
-def allowed_by(isolation: str, anomaly: Anomaly) -> bool:
+def is_anomaly_allowed(isolation: str, anomaly: Anomaly) -> bool:
     """Return whether the isolation level permits the anomaly."""
-    return ISOLATIONS.index(anomaly.isolation) > ISOLATIONS.index(isolation)
+    return ISOLATIONS.index(anomaly.weakest_prohibiting_level) > ISOLATIONS.index(isolation)

@@ -12,7 +12,7 @@ from weakref import WeakKeyDictionary
 from splitbrain.sim.check.consistency_models import MODELS
 from splitbrain.sim.check.linearizable import Budget, Model, ModelError, check
 from splitbrain.sim.check.linearizable.checker import NO_INVOCATIONS
-from splitbrain.sim.check.linearizable.search_input import tasks_of
+from splitbrain.sim.check.linearizable.search_input import operations_to_linearize
 from splitbrain.sim.check.linearizable.transactions import TXN
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.transactions.anomalies import (
@@ -25,25 +25,25 @@ from splitbrain.sim.check.transactions.anomalies import (
     STRICT,
     UNCOMMITTED,
     Anomaly,
-    allowed_by,
     describe_anomaly,
+    is_anomaly_allowed,
 )
 from splitbrain.sim.check.transactions.dependencies import (
     add_real_time_edges,
     add_session_edges,
-    write_dependencies,
+    build_write_dependency_graph,
 )
 from splitbrain.sim.check.transactions.dependency_graph import Dependency, Graph
 from splitbrain.sim.check.transactions.explain import classify_cycle, format_anomaly
 from splitbrain.sim.check.transactions.read_write_sets import ReadWriteSets, UncheckableHistory
 from splitbrain.sim.check.transactions.version_chains import (
-    chain_dependencies,
-    chains_of,
-    lost_updates,
+    build_known_dependency_graph,
+    build_version_chains,
+    find_lost_updates,
 )
 from splitbrain.sim.check.transactions.version_order_search import VersionOrderSearch
 from splitbrain.sim.check.transactions.versions import Versions
-from splitbrain.sim.check.workloads.reporting import violated
+from splitbrain.sim.check.workloads.reporting import build_violation
 from splitbrain.sim.history.operations import History, Operation
 
 _NO_SESSIONS = Unknown(
@@ -143,19 +143,19 @@ class IsolationChecker:
         result = self.check_dependencies(isolation)
         if not isinstance(result, Unknown) or result in (NO_INVOCATIONS, _NO_SESSIONS):
             return result
-        title, serial = MODELS[isolation].title, self._linearizable
+        title, serial = MODELS[isolation].title, self._linearizability_search_result
         if isinstance(serial, Ok):
             proof = Ok(f"{title}: a serial order explains every read", serial.evidence)
-            return self._unless_incomplete(isolation, proof)
+            return self._downgrade_if_incomplete(isolation, proof)
         if isinstance(serial, Violated) and isolation == STRICT:
             return replace(serial, why=f"not {title}: {serial.why}")
         return result
 
     @cached_property
-    def _linearizable(self) -> Result:
+    def _linearizability_search_result(self) -> Result:
         return check(replace(self._history, unclear=(), missing=()), self._model, self._budget)
 
-    def _unless_incomplete(self, isolation: str, result: Ok) -> Result:
+    def _downgrade_if_incomplete(self, isolation: str, result: Ok) -> Result:
         """Return ``result``, or Unknown if the history lacks data that the isolation level needs.
 
         Some levels need the real-time order of transactions, or their order within each client.
@@ -166,7 +166,7 @@ class IsolationChecker:
 
     @cached_property
     def _has_sessions(self) -> bool:
-        tasks = tasks_of(self._history.operations, self._model)
+        tasks = operations_to_linearize(self._history.operations, self._model)
         return "processes" not in self._history.missing and all(t.client is not None for t in tasks)
 
     def check_dependencies(self, isolation: str) -> Result:
@@ -177,13 +177,15 @@ class IsolationChecker:
         try:
             anomaly = self._find_anomaly(isolation)
         except UncheckableHistory as why:
-            if (reader := self._empty_register_reader()) is not None:
-                return violated(f"not {title}: a register read [], which was never written", reader)
+            if (reader := self._find_unwritten_empty_read()) is not None:
+                return build_violation(
+                    f"not {title}: a register read [], which was never written", reader
+                )
             return Unknown(str(why))
         if anomaly is None:
             facts = {"transactions": len(self._history), "keys": len(self._versions.keys)}
             result = Ok(f"{title}: found no anomaly that this level prohibits", facts)
-            return self._unless_incomplete(isolation, result)
+            return self._downgrade_if_incomplete(isolation, result)
         operations = [self._history.operations[number] for number in anomaly.transactions]
         clients = tuple(dict.fromkeys(operation.client for operation in operations))
         ended = max(operation.end or operation.start for operation in operations)
@@ -193,7 +195,7 @@ class IsolationChecker:
             sentence, Counterexample(clients, ended, (), explanation, tuple(operations))
         )
 
-    def linearizability(self) -> Result | None:
+    def decide_linearizability(self) -> Result | None:
         """Decide from the transaction dependency graph whether the history is linearizable.
 
         If the result is None or Unknown, the caller must run the general linearizability search.
@@ -212,7 +214,7 @@ class IsolationChecker:
                         return None
         return result
 
-    def _empty_register_reader(self) -> Operation | None:
+    def _find_unwritten_empty_read(self) -> Operation | None:
         """Find a transaction that read ``[]`` from a register to which ``[]`` was never written.
 
         The linearizability search accepts such a read, because it treats the key as an empty list.
@@ -251,15 +253,15 @@ class IsolationChecker:
 
         Raises `UncheckableHistory` if this cannot be determined.
         """
-        single = [a for a in self._non_cycle_anomalies if not allowed_by(isolation, a)]
-        cycle = self._prohibited_cycle(isolation) if not single else []
+        single = [a for a in self._non_cycle_anomalies if not is_anomaly_allowed(isolation, a)]
+        cycle = self._find_prohibited_cycle(isolation) if not single else []
         if not single and cycle == []:
             return None
         for name in ISOLATIONS[: ISOLATIONS.index(isolation) + 1]:
             for anomaly in single:
-                if anomaly.isolation == name:
+                if anomaly.weakest_prohibiting_level == name:
                     return anomaly
-            cycle = self._prohibited_cycle(name)
+            cycle = self._find_prohibited_cycle(name)
             if isinstance(cycle, list) and cycle:
                 return classify_cycle(self._versions, cycle, name)
         assert isinstance(cycle, UncheckableHistory)
@@ -276,10 +278,14 @@ class IsolationChecker:
     @cached_property
     def _non_cycle_anomalies(self) -> list[Anomaly]:
         """The anomalies found without a cycle search, such as aborted reads and lost updates."""
-        found = [*self._versions.anomalies, *self._rw_sets.anomalies, *lost_updates(self._versions)]
+        found = [
+            *self._versions.anomalies,
+            *self._rw_sets.anomalies,
+            *find_lost_updates(self._versions),
+        ]
         return list(dict.fromkeys(found))
 
-    def _prohibited_cycle(self, isolation: str) -> list[Dependency] | UncheckableHistory:
+    def _find_prohibited_cycle(self, isolation: str) -> list[Dependency] | UncheckableHistory:
         """Return a dependency cycle that ``isolation`` prohibits, or [] if there is none."""
         if isolation not in self._cycles:
             if any(self._cycles.get(name) == [] for name in _stronger_levels(isolation)):
@@ -294,10 +300,10 @@ class IsolationChecker:
         versions = self._versions
         keys = []
         if isolation in (UNCOMMITTED, COMMITTED):
-            graph = write_dependencies(versions, reads=isolation == COMMITTED)
+            graph = build_write_dependency_graph(versions, reads=isolation == COMMITTED)
         else:
-            keys = [chains_of(key) for key in versions.keys.values()]
-            graph = chain_dependencies(versions, keys, split=isolation == SNAPSHOT)
+            keys = [build_version_chains(key) for key in versions.keys.values()]
+            graph = build_known_dependency_graph(versions, keys, split=isolation == SNAPSHOT)
         if sessions:
             add_session_edges(graph, versions)
         if isolation == STRICT:
@@ -314,5 +320,5 @@ def _stronger_levels(isolation: str) -> Sequence[str]:
 
 def _shortest_cycle(graph: Graph) -> list[Dependency]:
     """Return the graph's shortest cycle, or [] if it is acyclic."""
-    cycles = [graph.shortest_cycle(component) for component in graph.components()]
+    cycles = [graph.shortest_cycle(component) for component in graph.cyclic_components()]
     return min(cycles, key=len, default=[])

@@ -16,7 +16,7 @@ from splitbrain.sim.check.transactions.dependency_graph import Graph, Reason
 from splitbrain.sim.check.transactions.versions import INITIAL_WRITER, Key, Versions
 
 
-def write_dependencies(versions: Versions, reads: bool) -> Graph:
+def build_write_dependency_graph(versions: Versions, reads: bool) -> Graph:
     """Build the graph of write-write dependencies, plus write-read ones if ``reads`` is set.
 
     This is all that read committed needs. Two writes of a register have a known order only if one
@@ -26,33 +26,35 @@ def write_dependencies(versions: Versions, reads: bool) -> Graph:
     for key in versions.keys.values():
         ww = Reason("ww", key.name)
         for before, after in pairwise(key.order):
-            graph.add(before, after, ww)
+            graph.add_edge(before, after, ww)
         if key.order and key.others:
-            order_all(graph, key.order[-1:], key.others, ww)
+            add_all_to_all_edges(graph, key.order[-1:], key.others, ww)
         if reads:
-            add_read_edges(graph, key)
+            add_write_read_edges(graph, key)
     return graph
 
 
-def order_all(graph: Graph, before: Sequence[int], after: Sequence[int], reason: Reason) -> None:
+def add_all_to_all_edges(
+    graph: Graph, before: Sequence[int], after: Sequence[int], reason: Reason
+) -> None:
     """Make every vertex in ``before`` precede every vertex in ``after`` in the dependency graph.
 
     The edges pass through one extra vertex, so that m + n edges suffice instead of m * n.
     """
-    joint = graph.add_hub()
+    joint = graph.add_auxiliary_vertex()
     for point in before:
-        graph.add(point, joint, reason)
+        graph.add_edge(point, joint, reason)
     for point in after:
-        graph.add(joint, point, None)
+        graph.add_edge(joint, point, None)
 
 
-def add_read_edges(graph: Graph, key: Key) -> None:
+def add_write_read_edges(graph: Graph, key: Key) -> None:
     """Add a key's write-read dependencies to the graph."""
     wr = Reason("wr", key.name)
     for writer, readers in key.readers.items():
         if writer != INITIAL_WRITER:
             for reader in readers:
-                graph.add(graph.write_vertex(writer), graph.read_vertex(reader), wr)
+                graph.add_edge(graph.vertex_for_writes(writer), graph.vertex_for_reads(reader), wr)
 
 
 def add_real_time_edges(graph: Graph, versions: Versions) -> None:
@@ -69,33 +71,35 @@ def add_real_time_edges(graph: Graph, versions: Versions) -> None:
             starts[operation.start].append(number)
             if operation.kind == "ok" and operation.end is not None:
                 ends[operation.end].append(number)
-    for before, after in _session_order(versions):  # for other clients, a tie is concurrent
+    for before, after in _session_order_pairs(versions):  # for other clients, a tie is concurrent
         if (
             versions.transactions[before].operation.end
             == versions.transactions[after].operation.start
         ):
-            graph.add(before, after, time)
+            graph.add_edge(before, after, time)
     joint = None
     for moment in sorted({**starts, **ends}):
         if joint is not None:
             for number in starts.get(moment, ()):
-                graph.add(joint, number, None)
+                graph.add_edge(joint, number, None)
         if moment in ends:
-            following = graph.add_hub()
+            following = graph.add_auxiliary_vertex()
             if joint is not None:
-                graph.add(joint, following, None)
+                graph.add_edge(joint, following, None)
             joint = following
             for number in ends[moment]:
-                graph.add(number, joint, time)
+                graph.add_edge(number, joint, time)
 
 
 def add_session_edges(graph: Graph, versions: Versions) -> None:
     """Order each transaction's snapshot after the commit of its client's previous transaction."""
-    for before, after in _session_order(versions):
-        graph.add(graph.write_vertex(before), graph.read_vertex(after), Reason("time"))
+    for before, after in _session_order_pairs(versions):
+        graph.add_edge(
+            graph.vertex_for_writes(before), graph.vertex_for_reads(after), Reason("time")
+        )
 
 
-def _session_order(versions: Versions) -> Iterator[tuple[int, int]]:
+def _session_order_pairs(versions: Versions) -> Iterator[tuple[int, int]]:
     """Pair each transaction with the same client's most recent transaction known to have committed.
 
     A transaction with an unknown outcome is never a predecessor, since it may commit at any later

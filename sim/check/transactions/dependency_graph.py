@@ -50,17 +50,17 @@ class Graph:
         self.reasons: list[list[Reason | None]] = [[] for _ in range(count)]
         if split:
             for first in range(0, count, 2):
-                self.add(first, first + 1, None)
+                self.add_edge(first, first + 1, None)
 
-    def read_vertex(self, transaction: int) -> int:
+    def vertex_for_reads(self, transaction: int) -> int:
         """Return the vertex that represents the transaction's reads."""
         return transaction * self.points
 
-    def write_vertex(self, transaction: int) -> int:
+    def vertex_for_writes(self, transaction: int) -> int:
         """Return the vertex that represents the transaction's writes."""
         return transaction * self.points + self.points - 1
 
-    def add_hub(self) -> int:
+    def add_auxiliary_vertex(self) -> int:
         """Add and return a hub vertex, which represents no transaction.
 
         Routing dependencies through a hub connects m transactions to n others with m + n edges
@@ -70,7 +70,7 @@ class Graph:
         self.reasons.append([])
         return len(self.after) - 1
 
-    def add(self, before: int, after: int, reason: Reason | None) -> None:
+    def add_edge(self, before: int, after: int, reason: Reason | None) -> None:
         """Add a dependency edge to the graph.
 
         An edge that leaves an auxiliary vertex (one that represents no transaction) is reported
@@ -79,7 +79,7 @@ class Graph:
         self.after[before].append(after)
         self.reasons[before].append(reason)
 
-    def components(self) -> list[list[int]]:
+    def cyclic_components(self) -> list[list[int]]:
         """Return the strongly connected components that contain a cycle, each sorted."""
         in_degree = [0] * len(self.after)
         for following in self.after:
@@ -104,9 +104,11 @@ class Graph:
 
     def shortest_cycle(self, component: list[int]) -> list[Dependency]:
         """Return the cycle with the fewest transactions in a strongly connected component."""
-        return min(self.cycles(component, shortest=True), key=len)
+        return min(self.shortest_cycle_per_vertex(component, shortest=True), key=len)
 
-    def cycles(self, component: list[int], shortest: bool = False) -> list[list[Dependency]]:
+    def shortest_cycle_per_vertex(
+        self, component: list[int], shortest: bool = False
+    ) -> list[list[Dependency]]:
         """Return the shortest cycle through each vertex of a strongly connected component.
 
         If ``shortest`` is true, a cycle is kept only if it is shorter than every cycle found before
@@ -118,7 +120,7 @@ class Graph:
         for begin in component:
             if begin < self.transactions * self.points:
                 below = len(found[-1]) if found and shortest else 0
-                cycle, edges = self._cycle_from(begin, among, below)
+                cycle, edges = self._shortest_cycle_through(begin, among, below)
                 visited += edges
                 if cycle:
                     found.append(cycle)
@@ -126,7 +128,7 @@ class Graph:
                     break
         return found
 
-    def _cycle_from(
+    def _shortest_cycle_through(
         self, begin: int, among: frozenset[int], below: int
     ) -> tuple[list[Dependency], int]:
         """Return the shortest cycle through ``begin`` and the number of edges visited.

@@ -124,7 +124,7 @@ def format_anomaly(anomaly: Anomaly, versions: Versions, unit: str) -> str:
 def _format_transaction(operation: Operation, unit: str) -> str:
     """Format a transaction as ``client 1: r x nil, append y 3   [0 µs, 10 µs]  line 4``."""
     steps = [
-        f"{name.lstrip(':')} {format_edn(key)} {_format_tail(value)}"
+        f"{name.lstrip(':')} {format_edn(key)} {_format_truncated_value(value)}"
         for name, key, value in operation.result or operation.value
     ]
     more = f", and {len(steps) - _MAX_LISTED} more" if len(steps) > _MAX_LISTED else ""
@@ -135,7 +135,7 @@ def _format_transaction(operation: Operation, unit: str) -> str:
     return f"client {operation.client}: {', '.join(steps[:_MAX_LISTED])}{more}   {times}{line}"
 
 
-def _format_tail(value: Any) -> str:
+def _format_truncated_value(value: Any) -> str:
     """Format a value, showing only the tail of a long list."""
     if isinstance(value, tuple) and len(value) > _MAX_LISTED:
         return f"[... {format_edn(value[-_MAX_LISTED:])[1:]}"

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from splitbrain.sim.check.linearizable import Call, Model
-from splitbrain.sim.check.linearizable.search_input import tasks_of
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.search_input import operations_to_linearize
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.transactions.anomalies import Anomaly
 from splitbrain.sim.check.transactions.formatting import format_edn
-from splitbrain.sim.history.operations import TRANSACTION, History, Operation, is_step
+from splitbrain.sim.history.operations import TRANSACTION, History, Operation, is_micro_operation
 
 
 class InitialVersion:
@@ -73,18 +73,18 @@ class ReadWriteSets:
             UncheckableHistory: If a key is both written and appended to.
             ModelError: If an operation is not a transaction.
         """
-        self.transactions = list(_transactions(history, model))
+        self.transactions = list(_parse_transactions(history, model))
         self.lists: dict[Any, None] = {}
         self.anomalies: list[Anomaly] = []
         assert model.answer is not None
         ((_, _, absent),) = model.answer(model.initial, Call(TRANSACTION, None, ((":r", 0, None),)))
         self.nothing = InitialVersion(absent)
         self._begins = absent if isinstance(absent, tuple) else ()
-        self._find_lists()
+        self._identify_list_keys()
         for number, transaction in enumerate(self.transactions):
             self._scan_transaction(number, transaction)
 
-    def _find_lists(self) -> None:
+    def _identify_list_keys(self) -> None:
         written: dict[Any, Operation] = {}
         read: dict[Any, None] = {}
         for transaction in self.transactions:
@@ -98,7 +98,8 @@ class ReadWriteSets:
         for key, operation in written.items():
             if key in self.lists:
                 raise UncheckableHistory(
-                    f"{format_edn(key)} is both written and appended to{_line_suffix(operation)}; "
+                    f"{format_edn(key)} is both written and appended to"
+                    f"{_format_line_suffix(operation)}; "
                     f"a key must be either a register or a list"
                 )
         self.lists |= {key: None for key in read if key not in written}
@@ -113,7 +114,7 @@ class ReadWriteSets:
             elif ended:
                 own = writes.get(key, ())
                 if key in self.lists:
-                    read = self._list_read(number, key, value, tuple(own))
+                    read = self._parse_list_read(number, key, value, tuple(own))
                 elif own:
                     if value != own[-1]:
                         wrong = f"T1 wrote {format_edn(key)} = {format_edn(own[-1])}, then read "
@@ -128,9 +129,9 @@ class ReadWriteSets:
                     self._record_internal_anomaly(number, wrong + format_edn(read.version))
                 transaction.reads.append(read)
 
-    def _list_read(self, number: int, key: Any, value: Any, own: tuple[Any, ...]) -> Read:
+    def _parse_list_read(self, number: int, key: Any, value: Any, own: tuple[Any, ...]) -> Read:
         if value is not None and not isinstance(value, tuple):
-            line = _line_suffix(self.transactions[number].operation)
+            line = _format_line_suffix(self.transactions[number].operation)
             raise UncheckableHistory(
                 f"{format_edn(key)} is a list, but a read returned {format_edn(value)}{line}"
             )
@@ -154,17 +155,17 @@ class ReadWriteSets:
         self.anomalies.append(Anomaly("internal", text, (number,)))
 
 
-def _line_suffix(operation: Operation) -> str:
+def _format_line_suffix(operation: Operation) -> str:
     return f" (line {operation.line})" if operation.line else ""
 
 
-def _transactions(history: History, model: Model) -> Iterator[Transaction]:
-    tasks = {task.operation.id: task for task in tasks_of(history.operations, model)}
+def _parse_transactions(history: History, model: Model) -> Iterator[Transaction]:
+    tasks = {task.operation.id: task for task in operations_to_linearize(history.operations, model)}
     for operation in history:
         task = tasks.get(operation.id)
         if task is None:
-            asked = to_strict(operation.value)
-            known = isinstance(asked, tuple) and all(map(is_step, asked))
+            asked = to_strict_booleans(operation.value)
+            known = isinstance(asked, tuple) and all(map(is_micro_operation, asked))
             yield Transaction(operation, asked if known else (), None)
         else:
             steps = task.result if operation.kind == "ok" else task.call.value

@@ -14,7 +14,7 @@ Pair = tuple[int, int, int]
 """A SAT literal ``(key, a, b)``, meaning that version chain a of the key precedes chain b."""
 
 
-def negate(pair: Pair) -> Pair:
+def negate_literal(pair: Pair) -> Pair:
     """Negate a SAT literal: turn "version chain A precedes B" into "B precedes A"."""
     return pair[0], pair[2], pair[1]
 
@@ -35,7 +35,7 @@ class OrderSolver:
         self._clauses: dict[tuple[Pair, ...], None] = {}
         self.steps = 0
 
-    def add(self, pairs: Iterable[Pair]) -> tuple[Pair, ...]:
+    def add_clause(self, pairs: Iterable[Pair]) -> tuple[Pair, ...]:
         """Add a SAT clause, and return its literals deduplicated, most plausible first."""
         kept = tuple(sorted(dict.fromkeys(pairs), key=self._doubt))
         self._clauses[kept] = None
@@ -52,7 +52,7 @@ class OrderSolver:
         """
         taken: dict[Pair, None] = {}
         for part in self._independent_components():
-            found = self._satisfy(part, max_steps)
+            found = self._find_satisfying_assignment(part, max_steps)
             if found is None:
                 return part
             taken |= found
@@ -63,29 +63,31 @@ class OrderSolver:
         using: dict[Pair, list[tuple[Pair, ...]]] = {}
         for pairs in self._clauses:
             for pair in pairs:
-                using.setdefault(min(pair, negate(pair)), []).append(pairs)
+                using.setdefault(min(pair, negate_literal(pair)), []).append(pairs)
         parts, left = [], dict(self._clauses)
         while left:
             part = [left.popitem()[0]]
             for pairs in part:  # the list grows during iteration
                 for pair in pairs:
-                    for other in using.pop(min(pair, negate(pair)), ()):
+                    for other in using.pop(min(pair, negate_literal(pair)), ()):
                         if other in left:
                             del left[other]
                             part.append(other)
             parts.append(part)
         return parts
 
-    def _satisfy(self, clauses: list[tuple[Pair, ...]], max_steps: int) -> dict[Pair, None] | None:
+    def _find_satisfying_assignment(
+        self, clauses: list[tuple[Pair, ...]], max_steps: int
+    ) -> dict[Pair, None] | None:
         against: dict[Pair, list[tuple[Pair, ...]]] = {}
         for pairs in clauses:
             for pair in pairs:
-                against.setdefault(negate(pair), []).append(pairs)
+                against.setdefault(negate_literal(pair), []).append(pairs)
         taken: dict[Pair, None] = {}
         order: list[tuple[Pair, bool]] = []  # the trail: (literal, whether it is a decision)
         forced = [pairs[0] for pairs in clauses if len(pairs) == 1]
         while self.steps < max_steps:
-            if self._propagate(forced, taken, order, against):
+            if self._propagate_units(forced, taken, order, against):
                 free = self._next_decision(clauses, taken)
                 if free is None:
                     return taken
@@ -99,10 +101,10 @@ class OrderSolver:
                 return None
             last = order.pop()[0]
             del taken[last]
-            forced = [negate(last)]
+            forced = [negate_literal(last)]
         return taken
 
-    def _propagate(
+    def _propagate_units(
         self,
         forced: list[Pair],
         taken: dict[Pair, None],
@@ -111,7 +113,7 @@ class OrderSolver:
     ) -> bool:
         """Run unit propagation from the forced literals; return False on conflict."""
         for pair in forced:  # the list grows during iteration
-            if negate(pair) in taken:
+            if negate_literal(pair) in taken:
                 return False
             if pair not in taken:
                 taken[pair] = None
@@ -130,7 +132,7 @@ class OrderSolver:
         for pairs in against.get(pair, ()):
             self.steps += 1
             if not any(other in taken for other in pairs):
-                left = [other for other in pairs if negate(other) not in taken]
+                left = [other for other in pairs if negate_literal(other) not in taken]
                 if len(left) < 2:
                     forced.append((left or pairs)[0])
         return forced
@@ -145,5 +147,5 @@ class OrderSolver:
         for pairs in clauses:
             self.steps += 1
             if not any(pair in taken for pair in pairs):
-                return next(pair for pair in pairs if negate(pair) not in taken)
+                return next(pair for pair in pairs if negate_literal(pair) not in taken)
         return None

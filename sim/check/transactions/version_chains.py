@@ -11,7 +11,10 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from splitbrain.sim.check.transactions.anomalies import Anomaly
-from splitbrain.sim.check.transactions.dependencies import add_read_edges, order_all
+from splitbrain.sim.check.transactions.dependencies import (
+    add_all_to_all_edges,
+    add_write_read_edges,
+)
 from splitbrain.sim.check.transactions.dependency_graph import Graph, Reason
 from splitbrain.sim.check.transactions.formatting import format_edn
 from splitbrain.sim.check.transactions.versions import INITIAL_WRITER, Key, Versions
@@ -29,7 +32,7 @@ class Chains:
     first: list[int]
     others: list[list[int]] = field(default_factory=list)
 
-    def other_readers(self, writer: int, next_writer: int) -> list[int]:
+    def readers_of_version(self, writer: int, next_writer: int) -> list[int]:
         """Return the transactions that read the version written by transaction ``writer``.
 
         The transaction ``next_writer`` is excluded.
@@ -37,7 +40,7 @@ class Chains:
         return [r for r in self.key.readers.get(writer, ()) if r != next_writer]
 
 
-def chains_of(key: Key) -> Chains:
+def build_version_chains(key: Key) -> Chains:
     """Group a key's writers into chains of consecutive versions, assuming no lost updates."""
     writers = dict.fromkeys([*key.order, *key.others])
     replaced = {
@@ -65,7 +68,7 @@ def _extend_chain(chain: list[int], replaced: dict[int, int], left: dict[int, No
         chain.append(following)
 
 
-def lost_updates(versions: Versions) -> list[Anomaly]:
+def find_lost_updates(versions: Versions) -> list[Anomaly]:
     """Find transactions that read and overwrote the same version, at most one pair per key."""
     anomalies = []
     for key in versions.keys.values():
@@ -85,12 +88,12 @@ def lost_updates(versions: Versions) -> list[Anomaly]:
     return anomalies
 
 
-def chain_dependencies(versions: Versions, keys: list[Chains], split: bool) -> Graph:
+def build_known_dependency_graph(versions: Versions, keys: list[Chains], split: bool) -> Graph:
     """Build the graph of the dependencies that hold under every possible version order."""
     graph = Graph(len(versions.transactions), split)
     for chains in keys:
         key, last = chains.key, chains.first[-1]
-        add_read_edges(graph, key)
+        add_write_read_edges(graph, key)
         ww, rw = Reason("ww", key.name), Reason("rw", key.name)
         for chain in (chains.first, *chains.others):
             for before, after in pairwise(chain):
@@ -98,18 +101,22 @@ def chain_dependencies(versions: Versions, keys: list[Chains], split: bool) -> G
         observed = frozenset(key.order)
         for writer in key.others:
             if writer in observed:  # its unread appends follow those of later writers: a G0 cycle
-                graph.add(graph.write_vertex(key.order[-1]), graph.read_vertex(writer), ww)
+                graph.add_edge(
+                    graph.vertex_for_writes(key.order[-1]), graph.vertex_for_reads(writer), ww
+                )
         if chains.others:
             heads = [chain[0] for chain in chains.others]
             if last != INITIAL_WRITER:
-                order_all(
+                add_all_to_all_edges(
                     graph,
-                    [graph.write_vertex(last)],
-                    [graph.read_vertex(head) for head in heads],
+                    [graph.vertex_for_writes(last)],
+                    [graph.vertex_for_reads(head) for head in heads],
                     ww,
                 )
-            readers = [graph.read_vertex(reader) for reader in key.readers.get(last, ())]
-            order_all(graph, readers, [graph.write_vertex(head) for head in heads], rw)
+            readers = [graph.vertex_for_reads(reader) for reader in key.readers.get(last, ())]
+            add_all_to_all_edges(
+                graph, readers, [graph.vertex_for_writes(head) for head in heads], rw
+            )
     return graph
 
 
@@ -121,6 +128,6 @@ def add_overwrite_edges(
     These are write-write (ww) and read-write (rw) edges.
     """
     if before != INITIAL_WRITER:
-        graph.add(graph.write_vertex(before), graph.read_vertex(after), ww)
-    for reader in chains.other_readers(before, after):
-        graph.add(graph.read_vertex(reader), graph.write_vertex(after), rw)
+        graph.add_edge(graph.vertex_for_writes(before), graph.vertex_for_reads(after), ww)
+    for reader in chains.readers_of_version(before, after):
+        graph.add_edge(graph.vertex_for_reads(reader), graph.vertex_for_writes(after), rw)

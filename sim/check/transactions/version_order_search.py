@@ -15,7 +15,7 @@ from time import monotonic
 from splitbrain.sim.check.linearizable import Budget
 from splitbrain.sim.check.transactions.dependency_graph import Dependency, Graph, Reason
 from splitbrain.sim.check.transactions.read_write_sets import UncheckableHistory
-from splitbrain.sim.check.transactions.sat_solver import OrderSolver, Pair, negate
+from splitbrain.sim.check.transactions.sat_solver import OrderSolver, Pair, negate_literal
 from splitbrain.sim.check.transactions.version_chains import Chains, add_overwrite_edges
 from splitbrain.sim.check.transactions.versions import INITIAL_WRITER, Versions
 
@@ -30,12 +30,12 @@ class VersionOrderSearch:
         self, graph: Graph, keys: list[Chains], versions: Versions, budget: Budget
     ) -> None:
         self._graph, self._budget = graph, budget
-        self._keys = [chains for chains in keys if self._order_matters(chains)]
+        self._keys = [chains for chains in keys if self._can_order_affect_verdict(chains)]
         self._used = [
-            [_estimated_time(chain, c, versions) for chain in c.others] for c in self._keys
+            [_estimate_chain_time(chain, c, versions) for chain in c.others] for c in self._keys
         ]
 
-    def _order_matters(self, chains: Chains) -> bool:
+    def _can_order_affect_verdict(self, chains: Chains) -> bool:
         """Return whether the order of the writes to a key can affect the isolation verdict.
 
         The order of versions that nobody read matters only under snapshot isolation, which forbids
@@ -54,14 +54,14 @@ class VersionOrderSearch:
         Each cycle found adds a clause that reverses at least one of its assumed orderings. Raises
         `UncheckableHistory` if the budget runs out.
         """
-        choices = OrderSolver(self._time_inversion)
+        choices = OrderSolver(self._real_time_inversion_score)
         because: dict[tuple[Pair, ...], list[Dependency]] = {}
         until = monotonic() + (self._budget.seconds or 0)
         decided: dict[Pair, None] = {}
         while cycles := self._cycles_under_order(decided):
             for cycle in cycles:
                 guesses = [d.reason.guess for d in cycle if d.reason.guess is not None]
-                because.setdefault(choices.add(map(negate, guesses)), cycle)
+                because.setdefault(choices.add_clause(map(negate_literal, guesses)), cycle)
             choices.steps += 1 + sum(map(len, self._graph.after)) // _EDGES_PER_STEP
             taken = choices.solve(self._budget.steps)
             late = self._budget.seconds is not None and monotonic() > until
@@ -76,7 +76,7 @@ class VersionOrderSearch:
             decided = taken
         return []
 
-    def _time_inversion(self, pair: Pair) -> int:
+    def _real_time_inversion_score(self, pair: Pair) -> int:
         """Score how strongly an assumed order of two version chains contradicts real time.
 
         A higher score means that the order is less plausible.
@@ -91,7 +91,7 @@ class VersionOrderSearch:
         real time.
         """
         guesses = [d.reason.guess for d in cycle if d.reason.guess is not None]
-        against = [pair for pair in guesses if self._time_inversion(pair) > 0]
+        against = [pair for pair in guesses if self._real_time_inversion_score(pair) > 0]
         unread = [d for d in cycle if d.reason.kind == "ww"]
         return len(against), len(guesses), len(cycle), len(unread)
 
@@ -107,13 +107,17 @@ class VersionOrderSearch:
             by_key.setdefault(pair[0], []).append(pair)
         for place, chains in enumerate(self._keys):
             pairs = by_key.get(place, [])
-            order = _sort_chains(self._used[place], pairs)
+            order = _sort_chains_by_time(self._used[place], pairs)
             for first, second in pairwise(order):
                 self._add_assumed_edges(chains, (place, first, second))
             for pair in pairs:
                 self._add_assumed_edges(chains, pair)
-        components = self._graph.components()
-        cycles = [cycle for component in components for cycle in self._graph.cycles(component)]
+        components = self._graph.cyclic_components()
+        cycles = [
+            cycle
+            for component in components
+            for cycle in self._graph.shortest_cycle_per_vertex(component)
+        ]
         for point, length in enumerate(lengths):
             del after[point][length:], reasons[point][length:]
         return cycles
@@ -126,7 +130,7 @@ class VersionOrderSearch:
         )
 
 
-def _estimated_time(chain: list[int], chains: Chains, versions: Versions) -> int:
+def _estimate_chain_time(chain: list[int], chains: Chains, versions: Versions) -> int:
     """Return a sort key that estimates when a chain of versions was current.
 
     The key is the earliest end time plus the latest start time of the transactions that wrote or
@@ -142,7 +146,7 @@ def _estimated_time(chain: list[int], chains: Chains, versions: Versions) -> int
     return start + min(ends, default=start)
 
 
-def _sort_chains(used: list[int], pairs: list[Pair]) -> list[int]:
+def _sort_chains_by_time(used: list[int], pairs: list[Pair]) -> list[int]:
     """Sort chains of consecutive versions by when they were probably written.
 
     The result respects the ordering constraints in ``pairs``.

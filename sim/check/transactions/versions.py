@@ -60,16 +60,16 @@ class Versions:
         self._writers: dict[Any, dict[Any, int]] = {}
         self._aborted: dict[Any, dict[Any, int]] = {}
         self._twice: dict[Any, dict[Any, tuple[int, int]]] = {}
-        self._find_writers()
+        self._index_writers()
         self.keys: dict[Any, Key] = {}
-        self._find_readers(steps)
+        self._index_readers(steps)
         for key, (reader, elements) in self._longest_list_reads(steps).items():
-            self._order_list_writers(self._key_record(key, steps), reader, elements)
-        self._find_other_anomalies(steps)
+            self._order_list_writers(self._get_or_create_key(key, steps), reader, elements)
+        self._record_unordered_writers(steps)
 
     # -- writers and readers -----------------------------------------------------------------
 
-    def _find_writers(self) -> None:
+    def _index_writers(self) -> None:
         for number, transaction in enumerate(self.transactions):
             failed = transaction.operation.kind == "fail"
             for key, values in transaction.writes.items():
@@ -79,7 +79,7 @@ class Versions:
                     if not failed and (before != number or values.count(value) > 1):
                         self._twice.setdefault(key, {})[value] = before, number
 
-    def _writer(self, reader: int, key: Any, version: Any) -> int:
+    def _writer_of_version(self, reader: int, key: Any, version: Any) -> int:
         """Return the transaction that wrote a version.
 
         Record an anomaly if that transaction aborted, or if no transaction wrote the version.
@@ -87,10 +87,10 @@ class Versions:
         if isinstance(version, InitialVersion):
             first = self._writers.get(key, {}).get(version.value)
             if first is not None:
-                self._raise_ambiguous(key, version, (first,))
+                self._raise_ambiguous_writer(key, version, (first,))
             return INITIAL_WRITER
         if version in self._twice.get(key, ()):
-            self._raise_ambiguous(key, version, self._twice[key][version])
+            self._raise_ambiguous_writer(key, version, self._twice[key][version])
         writer = self._writers.get(key, {}).get(version)
         if writer is not None:
             self.happened[writer] = True
@@ -110,7 +110,7 @@ class Versions:
         """Format a read as ``x = 1`` for a register, or ``x with 1`` for a list that contains 1."""
         return f"{format_edn(key)} {'with' if key in self._lists else '='} {format_edn(version)}"
 
-    def _raise_ambiguous(self, key: Any, version: Any, writers: tuple[int, ...]) -> None:
+    def _raise_ambiguous_writer(self, key: Any, version: Any, writers: tuple[int, ...]) -> None:
         lines = [str(self.transactions[writer].operation.line) for writer in writers]
         where = f" (line {' and '.join(lines)})" if "0" not in lines else ""
         conflict = "twice" if len(writers) > 1 else "although it is the initial value"
@@ -120,17 +120,17 @@ class Versions:
             "ambiguous; make every written value unique"
         )
 
-    def _key_record(self, name: Any, steps: ReadWriteSets) -> Key:
+    def _get_or_create_key(self, name: Any, steps: ReadWriteSets) -> Key:
         key = self.keys.get(name)
         if key is None:
             key = self.keys[name] = Key(name, name in steps.lists)
         return key
 
-    def _find_readers(self, steps: ReadWriteSets) -> None:
+    def _index_readers(self, steps: ReadWriteSets) -> None:
         for number, transaction in enumerate(self.transactions):
             for read in dict.fromkeys(transaction.reads):
-                key = self._key_record(read.key, steps)
-                writer = self._writer(number, read.key, read.version)
+                key = self._get_or_create_key(read.key, steps)
+                writer = self._writer_of_version(number, read.key, read.version)
                 if writer == number:
                     why = f"T1 read {self._format_read(read.key, read.version)} before it wrote"
                     self.anomalies.append(Anomaly("G1c", f"{why} that itself", (number,)))
@@ -139,9 +139,9 @@ class Versions:
                     if not readers or readers[-1] != number:
                         readers.append(number)
                     if writer != INITIAL_WRITER:
-                        self._check_final(number, writer, read)
+                        self._check_intermediate_read(number, writer, read)
 
-    def _check_final(self, reader: int, writer: int, read: Read) -> None:
+    def _check_intermediate_read(self, reader: int, writer: int, read: Read) -> None:
         last = self.transactions[writer].writes[read.key][-1]
         if last != read.version:
             described = self._format_read(read.key, read.version)
@@ -187,7 +187,7 @@ class Versions:
         appended: dict[int, int] = {}
         aborted: tuple[int, Any] | None = None
         for element in elements:
-            writer = self._writer(reader, key.name, element)
+            writer = self._writer_of_version(reader, key.name, element)
             if writer == _NO_WRITER:
                 failed = self._aborted.get(key.name, {}).get(element)
                 aborted = aborted if failed is None else (failed, element)
@@ -216,11 +216,11 @@ class Versions:
             if writer != order[-1] and place < len(self.transactions[writer].writes[key.name])
         ]
 
-    def _find_other_anomalies(self, steps: ReadWriteSets) -> None:
+    def _record_unordered_writers(self, steps: ReadWriteSets) -> None:
         """Record the committed writers whose position in the version order was not observed."""
         placed = {name: frozenset(key.order) for name, key in self.keys.items()}
         for number, transaction in enumerate(self.transactions):
             if self.happened[number]:
                 for name in transaction.writes:
                     if number not in placed.get(name, ()):
-                        self._key_record(name, steps).others.append(number)
+                        self._get_or_create_key(name, steps).others.append(number)

@@ -7,13 +7,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from splitbrain.sim.check.linearizable import MODELS, Model, model_for
+from splitbrain.sim.check.linearizable import MODELS, Model, select_model
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.check.workloads.counters_and_banks import check_bank, check_counter
 from splitbrain.sim.check.workloads.registry import WORKLOADS
-from splitbrain.sim.check.workloads.reporting import invalid_error
+from splitbrain.sim.check.workloads.reporting import invalid_operation_error
 from splitbrain.sim.check.workloads.sets_and_queues import check_queue, check_set, check_unique_ids
 from splitbrain.sim.history.operations import History, Operation, stable_repr
 
@@ -28,7 +28,7 @@ _CHECKERS: Mapping[str, Callable[[Sequence[Operation], Any], Violated | Unknown 
 """Each takes one key's non-failed operations, by start, and its initial value. None is a pass."""
 
 
-def required_workload(history: History, model: Model | str | None) -> str | None:
+def required_workload_name(history: History, model: Model | str | None) -> str | None:
     """Return the name of the Jepsen workload whose checker must be used for this history.
 
     This applies to histories, such as bank transfers, that have no data-type model for checking
@@ -59,17 +59,17 @@ def check_workload(history: History, name: str) -> Result:
         ModelError: If an operation does not fit the workload.
     """
     if WORKLOADS[name].model not in MODELS:
-        return check_invariant(history, name, history.initial[1])
+        return check_invariant_per_key(history, name, history.initial[1])
 
     def check(history: History, model: Model) -> Result:
-        return check_invariant(history, name, model.initial)
+        return check_invariant_per_key(history, name, model.initial)
 
-    model = model_for(history, WORKLOADS[name].model)
+    model = select_model(history, WORKLOADS[name].model)
     history = replace(history, unclear=tuple(one for one in history.unclear if one != "initial"))
     return downgrade_if_ambiguous(check(history, model), history, model, check)
 
 
-def check_invariant(history: History, name: str, initial: Any) -> Result:
+def check_invariant_per_key(history: History, name: str, initial: Any) -> Result:
     """Check a workload's invariant separately for each key of the history.
 
     Unlike `check_workload`, this does not try other interpretations of an ambiguous history file.
@@ -98,10 +98,14 @@ def _operations_by_key(history: History, name: str) -> dict[Any, list[Operation]
         if o.kind == "fail":
             continue
         if o.op not in ops:
-            raise invalid_error(o, f"an operation of workload {name!r} ({', '.join(ops)})")
+            raise invalid_operation_error(
+                o, f"an operation of workload {name!r} ({', '.join(ops)})"
+            )
         try:
             hash(o.key if WORKLOADS[name].model == "bank" else (o.key, o.value, o.result))
         except TypeError:
-            raise invalid_error(o, "immutable values such as tuples and frozensets") from None
-        objects.setdefault(to_strict(o.key), []).append(o)
+            raise invalid_operation_error(
+                o, "immutable values such as tuples and frozensets"
+            ) from None
+        objects.setdefault(to_strict_booleans(o.key), []).append(o)
     return {key: own for key, own in objects.items() if any(o.kind == "ok" for o in own)}

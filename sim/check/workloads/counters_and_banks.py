@@ -13,20 +13,20 @@ from splitbrain.protocols.values import Map
 from splitbrain.sim.check.linearizable import ModelError
 from splitbrain.sim.check.result import Unknown, Violated
 from splitbrain.sim.check.workloads.reporting import (
-    end_of,
+    build_violation,
+    end_time_or_start,
     format_elements,
-    invalid_error,
-    violated,
+    invalid_operation_error,
 )
 from splitbrain.sim.history.operations import Operation
 
 
-def amount_of(add: Operation) -> int:
+def amount_added(add: Operation) -> int:
     """Return the amount that an ``add`` operation adds to a counter, or 1 if it gives none."""
     if add.value is None:
         return 1
     if not _is_number(add.value) or add.value % 1:
-        raise invalid_error(add, "add to take an integer")
+        raise invalid_operation_error(add, "add to take an integer")
     return int(add.value)
 
 
@@ -37,19 +37,21 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Violated | U
     invoked before the read ended. Unlike in Jepsen, amounts may be negative.
     """
     adds = [o for o in operations if o.op == "add"]
-    acknowledged = sorted((o for o in adds if o.kind == "ok"), key=end_of)
-    starts, ends = [o.start for o in adds], [end_of(o) for o in acknowledged]
+    acknowledged = sorted((o for o in adds if o.kind == "ok"), key=end_time_or_start)
+    starts, ends = [o.start for o in adds], [end_time_or_start(o) for o in acknowledged]
     may_rise, may_fall = _running_totals(adds)
     rose, fell = _running_totals(acknowledged)
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     for read in reads:
         if isinstance(read.result, tuple | frozenset | Map):
-            raise invalid_error(read, "read to return a number")
-        done, begun = bisect_left(ends, read.start), bisect_right(starts, end_of(read))
+            raise invalid_operation_error(read, "read to return a number")
+        done, begun = bisect_left(ends, read.start), bisect_right(starts, end_time_or_start(read))
         low, high = initial + rose[done] + may_fall[begun], initial + fell[done] + may_rise[begun]
         if not (_is_number(read.result) and low <= read.result <= high):
             expected = low if low == high else f"{low} to {high}"
-            return violated(f"a read returned {read.result!r}; the adds total {expected}", read)
+            return build_violation(
+                f"a read returned {read.result!r}; the adds total {expected}", read
+            )
     return (
         None
         if reads
@@ -62,7 +64,7 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Violated | U
 
 def _running_totals(adds: Sequence[Operation]) -> tuple[list[int], list[int]]:
     """Return the prefix sums of the increments and of the decrements."""
-    amounts = list(map(amount_of, adds))
+    amounts = list(map(amount_added, adds))
     return (
         list(accumulate((max(amount, 0) for amount in amounts), initial=0)),
         list(accumulate((min(amount, 0) for amount in amounts), initial=0)),
@@ -76,34 +78,34 @@ def check_bank(
 
     ``initial`` is the total or the opening balances. If it is None, the first read sets the total.
     """
-    accounts = _balances(initial)
+    accounts = _parse_balances(initial)
     opening = [initial] if accounts is None else list(accounts.values())
     if initial is not None and not all(map(_is_number, opening)):
         raise ModelError(
             "the initial value of a bank must be a total or balances (the sum of all "
             f"accounts, or the balance of each account), got {initial!r}"
         )
-    expected = None if initial is None else _total(opening)
+    expected = None if initial is None else _sum_balances(opening)
     known = None if accounts is None else frozenset(map(str, accounts))  # JSON keys are strings
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     for read in reads:
-        balances = _balances(read.result)
+        balances = _parse_balances(read.result)
         if balances is None:
-            raise invalid_error(read, "read to return a map or list of balances")
+            raise invalid_operation_error(read, "read to return a map or list of balances")
         if known is not None and (bad := [a for a in balances if str(a) not in known]):
-            return violated(f"unexpected accounts: {format_elements(bad)}", read)
+            return build_violation(f"unexpected accounts: {format_elements(bad)}", read)
         if bad := [a for a, balance in balances.items() if balance is None]:
-            return violated(f"accounts without a balance: {format_elements(bad)}", read)
+            return build_violation(f"accounts without a balance: {format_elements(bad)}", read)
         if not all(map(_is_number, balances.values())):
-            raise invalid_error(read, "numeric balances (--untyped converts strings)")
-        total = _total(list(balances.values()))
+            raise invalid_operation_error(read, "numeric balances (--untyped converts strings)")
+        total = _sum_balances(list(balances.values()))
         expected = total if expected is None else expected
         if total != expected:
             why = f"the total {'fell' if total < expected else 'rose'} from {expected} to {total}"
-            return violated(why, *(reads[:1] if initial is None else ()), read)
+            return build_violation(why, *(reads[:1] if initial is None else ()), read)
         if not overdrafts and (bad := [a for a, balance in balances.items() if balance < 0]):
             why = f"accounts with a negative balance: {format_elements(bad)}"
-            return violated(f"{why} (--consistency bank-total allows that)", read)
+            return build_violation(f"{why} (--consistency bank-total allows that)", read)
     if not any(read.result for read in reads):
         return Unknown("no balance was read, so the total of the accounts cannot be checked")
     if initial is None and len(reads) == 1:
@@ -114,7 +116,7 @@ def check_bank(
     return None
 
 
-def _balances(value: Any) -> Mapping[Any, Any] | None:
+def _parse_balances(value: Any) -> Mapping[Any, Any] | None:
     if isinstance(value, Map):
         return dict(value.raw_items())
     if isinstance(value, tuple):
@@ -122,7 +124,7 @@ def _balances(value: Any) -> Mapping[Any, Any] | None:
     return value if isinstance(value, Mapping) else None
 
 
-def _total(balances: Sequence[Any]) -> Any:
+def _sum_balances(balances: Sequence[Any]) -> Any:
     """Sum account balances, treating floats as exact decimals to avoid rounding errors."""
     total = sum(balances)
     return float(sum(Fraction(str(b)) for b in balances)) if type(total) is float else total

@@ -8,10 +8,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.result import Ok, Result, Unknown
-from splitbrain.sim.check.workloads.reporting import end_of, format_elements, violated
-from splitbrain.sim.check.workloads.sets_and_queues import unexpected_elements
+from splitbrain.sim.check.workloads.reporting import (
+    build_violation,
+    end_time_or_start,
+    format_elements,
+)
+from splitbrain.sim.check.workloads.sets_and_queues import check_no_unexpected_elements
 from splitbrain.sim.history.operations import Operation
 
 _MAX_UNCERTAINTY = 10_000_000
@@ -21,11 +25,11 @@ def _successful_reads(operations: Sequence[Operation], start: int = 0) -> list[O
     return [o for o in operations if o.op == "read" and o.kind == "ok" and o.start >= start]
 
 
-def _elements(read: Operation) -> tuple[Any, ...]:
-    return tuple(map(to_strict, read.result or ()))
+def _elements_of_read(read: Operation) -> tuple[Any, ...]:
+    return tuple(map(to_strict_booleans, read.result or ()))
 
 
-def _verdict_without_final_read(operations: Sequence[Operation], final_from: int) -> Unknown | None:
+def _unknown_if_no_final_read(operations: Sequence[Operation], final_from: int) -> Unknown | None:
     answered = frozenset(o.client for o in _successful_reads(operations, final_from))
     asked = dict.fromkeys(o.client for o in operations if o.op == "read" and o.start >= final_from)
     if missing := [client for client in asked if client not in answered]:
@@ -36,8 +40,8 @@ def _verdict_without_final_read(operations: Sequence[Operation], final_from: int
 def _first_evidence_by_element(operations: Sequence[Operation]) -> dict[Any, Operation]:
     """Map each element to the first operation to complete that acknowledged or returned it."""
     known: dict[Any, Operation] = {}
-    for o in sorted((o for o in operations if o.kind == "ok"), key=end_of, reverse=True):
-        known.update(dict.fromkeys(_elements(o) if o.op == "read" else (o.value,), o))
+    for o in sorted((o for o in operations if o.kind == "ok"), key=end_time_or_start, reverse=True):
+        known.update(dict.fromkeys(_elements_of_read(o) if o.op == "read" else (o.value,), o))
     return known
 
 
@@ -50,15 +54,17 @@ def check_final_set(operations: Sequence[Operation], final_from: int) -> Result:
         o.value: o.start for o in reversed(operations) if o.op != "read" and o.kind != "fail"
     }
     for read in _successful_reads(operations):
-        if (found := unexpected_elements(read, _elements(read), attempts)) is not None:
+        if (
+            found := check_no_unexpected_elements(read, _elements_of_read(read), attempts)
+        ) is not None:
             return found
     known, final = _first_evidence_by_element(operations), _successful_reads(operations, final_from)
     for read in final:
-        present = frozenset(_elements(read))
+        present = frozenset(_elements_of_read(read))
         if lost := sorted(element for element in known if element not in present):
             why = f"lost elements: the final read of {read.client} lacks {format_elements(lost)}"
-            return violated(why, known[lost[0]], read)
-    if (unknown := _verdict_without_final_read(operations, final_from)) is not None:
+            return build_violation(why, known[lost[0]], read)
+    if (unknown := _unknown_if_no_final_read(operations, final_from)) is not None:
         return unknown
     if not known:
         return Unknown("no element was added")
@@ -80,9 +86,9 @@ def stable_latencies(operations: Sequence[Operation]) -> tuple[list[int], list[A
     reads = _successful_reads(operations)
     latencies, lost = [], []
     for read in reversed(reads):
-        present = frozenset(_elements(read))
+        present = frozenset(_elements_of_read(read))
         for element in [element for element in known if element not in present]:
-            latency = read.start - end_of(known.pop(element))
+            latency = read.start - end_time_or_start(known.pop(element))
             if read is not reads[-1]:
                 latencies.append(max(0, latency))
             elif latency > 0:
@@ -106,8 +112,8 @@ def check_final_counter(operations: Sequence[Operation], final_from: int) -> Res
     for read in final:
         if not (low <= read.result <= high and sums >> (read.result - low) & 1):
             why = f"the final read of {read.client} returned {read.result}; expected {expected}"
-            return violated(f"wrong total: {why}", read)
-    if (unknown := _verdict_without_final_read(operations, final_from)) is not None:
+            return build_violation(f"wrong total: {why}", read)
+    if (unknown := _unknown_if_no_final_read(operations, final_from)) is not None:
         return unknown
     if not acknowledged:
         return Unknown("no add succeeded")

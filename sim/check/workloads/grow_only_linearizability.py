@@ -16,11 +16,11 @@ from typing import Any
 from splitbrain.sim.check.linearizable import Model
 from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Ok, Violated
-from splitbrain.sim.check.workloads.counters_and_banks import amount_of
-from splitbrain.sim.check.workloads.reporting import violated
+from splitbrain.sim.check.workloads.counters_and_banks import amount_added
+from splitbrain.sim.check.workloads.reporting import build_violation
 
 
-def linearize(tasks: Sequence[Task], model: Model) -> Ok | Violated | None:
+def check_without_search(tasks: Sequence[Task], model: Model) -> Ok | Violated | None:
     """Decide without a search whether the history of one set or counter is linearizable.
 
     The history must already have passed its workload checker. Return None if this shortcut does not
@@ -30,7 +30,9 @@ def linearize(tasks: Sequence[Task], model: Model) -> Ok | Violated | None:
     reads = [task for task in tasks if task.call.op == "read"]
     if any(add.operation.result is not None for add in adds):
         return None
-    order = (_set_order if model.name == "set" else _counter_order)(adds, reads, model.initial)
+    order = (_build_set_linearization if model.name == "set" else _build_counter_linearization)(
+        adds, reads, model.initial
+    )
     if not isinstance(order, list):
         return order
     latest = None
@@ -39,11 +41,11 @@ def linearize(tasks: Sequence[Task], model: Model) -> Ok | Violated | None:
             latest = task
         elif _end_or_infinity(task) < latest.start:
             why = "the reads order an operation after one that began only when it had ended"
-            return violated(why, task.operation, latest.operation)
+            return build_violation(why, task.operation, latest.operation)
     return Ok("linearizable") if _keeps_program_order(tasks, order) else None
 
 
-def _set_order(
+def _build_set_linearization(
     adds: list[Task], reads: list[Task], initial: Iterable[Any]
 ) -> list[Task] | Violated | None:
     """Build a candidate linearization of the operations on a grow-only set.
@@ -60,23 +62,25 @@ def _set_order(
         elements = frozenset(read.result or ())
         if not state <= elements:
             if not order:
-                return violated("a read lacks an initial element", read.operation)
+                return build_violation("a read lacks an initial element", read.operation)
             why = "each of two reads has an element that the other lacks"
-            return violated(why, order[-1].operation, read.operation)
+            return build_violation(why, order[-1].operation, read.operation)
         order += [adds[number] for number in sorted(waiting.pop(e) for e in elements - state)]
         order.append(read)
         state = elements
     return order + [adds[number] for number in waiting.values() if adds[number].end is not None]
 
 
-def _counter_order(adds: list[Task], reads: list[Task], state: int) -> list[Task] | Violated | None:
+def _build_counter_linearization(
+    adds: list[Task], reads: list[Task], state: int
+) -> list[Task] | Violated | None:
     """Build a candidate linearization of the operations on a counter.
 
     Reads are sorted by the value they returned. Before each read go as many adds as its value
     requires, preferring the adds that completed earliest. All adds have the same amount and are
     interchangeable, so this order is valid if any order is.
     """
-    amounts = [amount_of(add.operation) for add in adds]
+    amounts = [amount_added(add.operation) for add in adds]
     amount = min(amounts, default=1)
     if amount <= 0 or amount != max(amounts, default=1):
         return None
@@ -93,7 +97,7 @@ def _counter_order(adds: list[Task], reads: list[Task], state: int) -> list[Task
             order.append(adds[heappop(ready)[1]])
             state += amount
         if state != read.result:
-            return violated(f"no choice of adds totals {read.result}", read.operation)
+            return build_violation(f"no choice of adds totals {read.result}", read.operation)
         order.append(read)
     rest = [adds[number] for _, number in sorted(ready)] + adds[invoked:]
     return order + [add for add in rest if add.end is not None]

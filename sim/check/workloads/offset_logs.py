@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any
 
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
-from splitbrain.sim.check.workloads.reporting import end_of, violated
+from splitbrain.sim.check.workloads.reporting import build_violation, end_time_or_start
 from splitbrain.sim.history.operations import Operation
 
 _Logs = dict[str, dict[int, tuple[Any, Operation]]]
@@ -25,13 +25,15 @@ def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Resul
     attempts = {(o.key, o.value): o for o in operations if o.op == "send"}
     if len(attempts) < sum(o.op == "send" for o in operations):
         return Unknown("a message was sent to the same key twice; messages must be unique")
-    done = sorted((o for o in operations if o.kind == "ok"), key=end_of)
+    done = sorted((o for o in operations if o.kind == "ok"), key=end_time_or_start)
     sends, polls = ([o for o in done if o.op == name] for name in ("send", "poll"))
-    polled = frozenset((key, offset) for poll in polls for key, offset, _ in _log_entries(poll))
+    polled = frozenset(
+        (key, offset) for poll in polls for key, offset, _ in _sent_or_polled_entries(poll)
+    )
     unseen = [send for send in sends if (send.key, send.result) not in polled]
     logs: _Logs = {}
     for violation in chain(
-        _fill_logs(logs, done, attempts),
+        _record_and_check_entries(logs, done, attempts),
         _check_send_order(sends),
         _check_poll_order(polls, logs),
         _check_unpolled_entries(unseen, [poll for poll in polls if poll.start >= final_from]),
@@ -44,43 +46,49 @@ def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Resul
     return Ok(f"all {len(sends):,} messages were polled in order", {"polls": len(polls)})
 
 
-def _log_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
+def _sent_or_polled_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
     if o.op == "send":
         yield o.key, o.result, o.value
     elif o.op == "poll":
         for key, pairs in o.result.items():
-            yield from ((key, offset, to_strict(message)) for offset, message in pairs or ())
+            yield from (
+                (key, offset, to_strict_booleans(message)) for offset, message in pairs or ()
+            )
 
 
-def _fill_logs(
+def _record_and_check_entries(
     logs: _Logs, done: Sequence[Operation], attempts: dict[tuple[str, Any], Operation]
 ) -> Iterator[Violated]:
     """Record every entry in ``logs``, and yield the entries that contradict earlier ones."""
     offsets: dict[tuple[str, Any], tuple[int, Operation]] = {}
     for o in done:
-        for key, offset, message in _log_entries(o):
+        for key, offset, message in _sent_or_polled_entries(o):
             send = attempts.get((key, message))
-            if send is None or send.start > end_of(o):
-                yield violated(f"unexpected message: {message!r} was not sent to key {key}", o)
+            if send is None or send.start > end_time_or_start(o):
+                yield build_violation(
+                    f"unexpected message: {message!r} was not sent to key {key}", o
+                )
             elif send.kind == "fail":
-                yield violated(f"aborted read: the send of {message} to key {key} failed", send, o)
+                yield build_violation(
+                    f"aborted read: the send of {message} to key {key} failed", send, o
+                )
             other, first = logs.setdefault(key, {}).setdefault(offset, (message, o))
             if other != message:
                 why = f"offset {offset} of key {key} holds both {other} and {message}"
-                yield violated(f"inconsistent offsets: {why}", first, o)
+                yield build_violation(f"inconsistent offsets: {why}", first, o)
             other, first = offsets.setdefault((key, message), (offset, o))
             if other != offset:
                 why = f"message {message} of key {key} has the offsets {other} and {offset}"
-                yield violated(f"duplicate: {why}", first, o)
+                yield build_violation(f"duplicate: {why}", first, o)
 
 
 def _check_send_order(sends: Sequence[Operation]) -> Iterator[Violated]:
     latest: dict[tuple[str, str], Operation] = {}
     for send in sends:
         before = latest.get((send.client, send.key))
-        if before and end_of(before) <= send.start and send.result < before.result:
+        if before and end_time_or_start(before) <= send.start and send.result < before.result:
             why = f"{send.client} got offset {send.result} of key {send.key} after {before.result}"
-            yield violated(f"nonmonotonic send: {why}", before, send)
+            yield build_violation(f"nonmonotonic send: {why}", before, send)
         latest[send.client, send.key] = send
 
 
@@ -88,14 +96,14 @@ def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Viola
     ordered = {key: sorted(log) for key, log in logs.items()}
     for poll in polls:
         positions = dict(poll.value)
-        for key, offset, _ in _log_entries(poll):
+        for key, offset, _ in _sent_or_polled_entries(poll):
             position = positions.get(key, offset)
             if offset < position:
                 why = f"a poll of key {key} returned offset {offset}; expected at least {position}"
-                yield violated(f"nonmonotonic poll: {why}", poll)
+                yield build_violation(f"nonmonotonic poll: {why}", poll)
             elif (skipped := ordered[key][bisect_left(ordered[key], position)]) < offset:
                 why = f"a poll of key {key} returned offset {offset} but not {skipped}"
-                yield violated(f"poll skip: {why}", logs[key][skipped][1], poll)
+                yield build_violation(f"poll skip: {why}", logs[key][skipped][1], poll)
             positions[key] = offset + 1
 
 
@@ -107,4 +115,4 @@ def _check_unpolled_entries(
     for send in unseen:
         if (poll := empty.get(send.key)) and poll.value[send.key] <= send.result:
             why = f"no poll returned offset {send.result} of key {send.key}, not even a final one"
-            yield violated(f"unseen: {why}", send, poll)
+            yield build_violation(f"unseen: {why}", send, poll)

@@ -13,18 +13,18 @@ _MAX_LISTED = 8
 _MAX_WIDTH = 160
 
 
-def violated(why: str, *operations: Operation) -> Violated:
+def build_violation(why: str, *operations: Operation) -> Violated:
     """Build a violation whose counterexample lists ``operations``."""
     clients = tuple(dict.fromkeys(o.client for o in operations))
-    text = "\n  ".join([why, *map(_describe, operations)])
+    text = "\n  ".join([why, *map(_describe_operation, operations)])
     return Violated(
-        why, Counterexample(clients, max(map(end_of, operations)), (), text, operations)
+        why, Counterexample(clients, max(map(end_time_or_start, operations)), (), text, operations)
     )
 
 
-def invalid_error(operation: Operation, expected: str) -> ModelError:
+def invalid_operation_error(operation: Operation, expected: str) -> ModelError:
     """Build the error for an operation that does not fit the workload."""
-    return ModelError(f"expected {expected}, got {_describe(operation)}")
+    return ModelError(f"expected {expected}, got {_describe_operation(operation)}")
 
 
 def format_elements(elements: Iterable[Any]) -> str:
@@ -34,12 +34,12 @@ def format_elements(elements: Iterable[Any]) -> str:
     return ", ".join(texts[:_MAX_LISTED]) + (f" and {more:,} more" if more > 0 else "")
 
 
-def end_of(operation: Operation) -> int:
+def end_time_or_start(operation: Operation) -> int:
     """Return when the operation completed, or its start if it never did."""
     return operation.start if operation.end is None else operation.end
 
 
-def _describe(operation: Operation) -> str:
+def _describe_operation(operation: Operation) -> str:
     text = str(operation)
     text = text if len(text) <= _MAX_WIDTH else f"{text[:_MAX_WIDTH]}..."
     return f"{text} (line {operation.line})" if operation.line else text

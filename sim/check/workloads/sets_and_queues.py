@@ -7,13 +7,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 from typing import Any
 
-from splitbrain.sim.check.linearizable.strict_booleans import to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.result import Unknown, Violated
 from splitbrain.sim.check.workloads.reporting import (
-    end_of,
+    build_violation,
+    end_time_or_start,
     format_elements,
-    invalid_error,
-    violated,
+    invalid_operation_error,
 )
 from splitbrain.sim.history.operations import Operation
 
@@ -31,23 +31,23 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violat
             "the set was never read, so lost elements cannot be detected; end the history "
             "with a read"
         )
-    final, attempted = reads[-1], _first_attempts(adds, initial)
+    final, attempted = reads[-1], _earliest_add_times(adds, initial)
     required: dict[Any, Operation] = {}
     for read in reads:
-        elements = _elements(read)
-        if (found := unexpected_elements(read, elements, attempted)) is not None:
+        elements = _returned_elements(read)
+        if (found := check_no_unexpected_elements(read, elements, attempted)) is not None:
             return found
         if twice := [element for element, count in Counter(elements).items() if count > 1]:
-            return violated(f"duplicate elements: {format_elements(twice)}", read)
-        if end_of(read) < final.start:
+            return build_violation(f"duplicate elements: {format_elements(twice)}", read)
+        if end_time_or_start(read) < final.start:
             required.update(dict.fromkeys(elements, read))
     acknowledged = [o for o in adds if o.kind == "ok"]
-    required.update({to_strict(o.value): o for o in acknowledged if _precedes(o, final)})
-    present = frozenset(_elements(final))
+    required.update({to_strict_booleans(o.value): o for o in acknowledged if _precedes(o, final)})
+    present = frozenset(_returned_elements(final))
     if lost := [e for e in dict.fromkeys([*required, *initial]) if e not in present]:
         evidence = sorted((required[e] for e in lost if e in required), key=lambda o: o.start)
-        return violated(f"lost elements: {format_elements(lost)}", *evidence[:1], final)
-    if unread := [o.value for o in acknowledged if to_strict(o.value) not in present]:
+        return build_violation(f"lost elements: {format_elements(lost)}", *evidence[:1], final)
+    if unread := [o.value for o in acknowledged if to_strict_booleans(o.value) not in present]:
         return Unknown(
             f"no read began after the add of {format_elements(unread)}; end with a read of "
             "the set, so that lost elements can be detected"
@@ -64,20 +64,20 @@ def check_queue(
     """
     enqueues = [o for o in operations if o.op == "enqueue"]
     removals = [o for o in operations if o.op != "enqueue" and o.kind == "ok"]
-    attempted = _first_attempts(enqueues, initial)
+    attempted = _earliest_add_times(enqueues, initial)
     delivered: Counter[Any] = Counter()
     for removal in removals:
-        elements = _elements(removal)
-        if (found := unexpected_elements(removal, elements, attempted)) is not None:
+        elements = _returned_elements(removal)
+        if (found := check_no_unexpected_elements(removal, elements, attempted)) is not None:
             return found
         delivered.update(elements)
     acknowledged = [o for o in enqueues if o.kind == "ok"]
-    missing = Counter([*initial, *(to_strict(o.value) for o in acknowledged)]) - delivered
+    missing = Counter([*initial, *(to_strict_booleans(o.value) for o in acknowledged)]) - delivered
     if not missing:
         return None
     drains = [o for o in removals if o.op == "drain"]
     due = [o for o in acknowledged if drains and _precedes(o, drains[-1])]
-    lost = Counter([*initial, *(to_strict(o.value) for o in due)]) - delivered
+    lost = Counter([*initial, *(to_strict_booleans(o.value) for o in due)]) - delivered
     if not drains or not lost:
         return Unknown(
             f"{format_elements(missing)} may still be in the queue; end with a drain "
@@ -90,8 +90,8 @@ def check_queue(
             "removed by an indeterminate dequeue or drain (one whose outcome is "
             "unknown), so a loss cannot be proved"
         )
-    evidence = [o for o in due if to_strict(o.value) in lost]
-    return violated(f"lost elements: {format_elements(lost)}", *evidence[:1], drains[-1])
+    evidence = [o for o in due if to_strict_booleans(o.value) in lost]
+    return build_violation(f"lost elements: {format_elements(lost)}", *evidence[:1], drains[-1])
 
 
 def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated | Unknown | None:
@@ -100,10 +100,12 @@ def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated 
     for operation in operations:
         if operation.kind == "ok":
             if operation.result is None:
-                raise invalid_error(operation, "the operation 'generate' to return an id")
-            if (first := seen.setdefault(to_strict(operation.result), operation)) is not operation:
+                raise invalid_operation_error(operation, "the operation 'generate' to return an id")
+            if (
+                first := seen.setdefault(to_strict_booleans(operation.result), operation)
+            ) is not operation:
                 why = f"duplicate id: {format_elements([operation.result])}"
-                return violated(why, first, operation)
+                return build_violation(why, first, operation)
     return (
         None
         if len(seen) > 1
@@ -113,30 +115,30 @@ def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated 
 
 def _precedes(first: Operation, second: Operation) -> bool:
     """Return whether ``first`` ended before ``second`` began; a tie counts as concurrent."""
-    return end_of(first) < second.start
+    return end_time_or_start(first) < second.start
 
 
-def _elements(operation: Operation) -> Sequence[Any]:
+def _returned_elements(operation: Operation) -> Sequence[Any]:
     if operation.result is None:
         return ()
     if operation.op == "dequeue":
-        return (to_strict(operation.result),)
+        return (to_strict_booleans(operation.result),)
     if not isinstance(operation.result, tuple | frozenset):
-        raise invalid_error(operation, f"{operation.op} to return a list or set")
-    return tuple(map(to_strict, operation.result))
+        raise invalid_operation_error(operation, f"{operation.op} to return a list or set")
+    return tuple(map(to_strict_booleans, operation.result))
 
 
-def _first_attempts(updates: Sequence[Operation], initial: Iterable[Any]) -> dict[Any, float]:
+def _earliest_add_times(updates: Sequence[Operation], initial: Iterable[Any]) -> dict[Any, float]:
     """Map each element to the earliest time at which the set or queue could contain it."""
-    starts: dict[Any, float] = {to_strict(o.value): o.start for o in reversed(updates)}
+    starts: dict[Any, float] = {to_strict_booleans(o.value): o.start for o in reversed(updates)}
     return starts | dict.fromkeys(initial, -inf)
 
 
-def unexpected_elements(
+def check_no_unexpected_elements(
     read: Operation, elements: Sequence[Any], attempted: Mapping[Any, float]
 ) -> Violated | None:
     """Find elements that a read returned before anybody attempted to add them."""
-    end = end_of(read)
+    end = end_time_or_start(read)
     if found := [element for element in elements if attempted.get(element, inf) > end]:
-        return violated(f"unexpected elements: {format_elements(found)}", read)
+        return build_violation(f"unexpected elements: {format_elements(found)}", read)
     return None

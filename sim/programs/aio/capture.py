@@ -11,7 +11,7 @@ from importlib import import_module
 from typing import Any
 
 from splitbrain.sim.programs.aio.host import MAX_LINE, Host, describe_exception
-from splitbrain.sim.programs.aio.packets import summary
+from splitbrain.sim.programs.aio.packets import summarize_payload
 from splitbrain.sim.programs.aio.patching import Patch
 
 _LEVELS = {"debug": 10, "info": 20, "warning": 30, "error": 40, "none": 1000}
@@ -24,16 +24,16 @@ def patches() -> Iterator[Patch]:
     yield Patch(logging.Logger, "isEnabledFor", lambda h, _, level: level >= _LEVELS[h.process.log])
     yield Patch(logging.Logger, "handle", _capture_log)
     for name in ("addHandler", "removeHandler", "setLevel"):
-        yield Patch(logging.Logger, name, _ignore)
-    yield Patch(logging.FileHandler, "handle", _ignore)  # it may hold a real file
+        yield Patch(logging.Logger, name, _do_nothing)
+    yield Patch(logging.FileHandler, "handle", _do_nothing)  # it may hold a real file
     for name in ("basicConfig", "disable"):
-        yield Patch(logging, name, _ignore)
+        yield Patch(logging, name, _do_nothing)
     for name in ("dictConfig", "fileConfig"):
-        yield Patch(import_module("logging.config"), name, _ignore)
+        yield Patch(import_module("logging.config"), name, _do_nothing)
     yield from (_TLS_START, _TLS_WRITE)
 
 
-def _ignore(*args: object, **kwargs: object) -> None:
+def _do_nothing(*args: object, **kwargs: object) -> None:
     pass
 
 
@@ -41,7 +41,7 @@ def _prints_to_terminal(host: Host, *values: object, file: Any = None, **options
     return file is None or file is sys.stdout or file is sys.stderr
 
 
-def _unfinished_lines(host: Host) -> dict[str, str]:
+def _new_partial_line_buffers(host: Host) -> dict[str, str]:
     return {}
 
 
@@ -50,7 +50,7 @@ def _capture_print(
 ) -> None:
     stream, unfinished = (
         "stderr" if file is sys.stderr else "stdout",
-        host.component(_unfinished_lines),
+        host.get_or_create_component(_new_partial_line_buffers),
     )
     text = (" " if sep is None else sep).join(map(str, values)) + ("\n" if end is None else end)
     *lines, rest = (unfinished.pop(stream, "") + text).split("\n")
@@ -59,7 +59,7 @@ def _capture_print(
     else:
         unfinished[stream] = rest
     for line in lines:
-        host.output(stream, line)
+        host.write_trace_line(stream, line)
 
 
 def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) -> None:
@@ -69,21 +69,21 @@ def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) 
         text = f"{record.msg!r} cannot be formatted: {error}"
     if record.exc_info and record.exc_info[1] is not None:
         text += f": {describe_exception(record.exc_info[1])}"
-    host.output("log", f"{record.levelname} {record.name}: {text}")
+    host.write_trace_line("log", f"{record.levelname} {record.name}: {text}")
 
 
-def _start_tls(host: Any, protocol: Any, transport: Any) -> None:
+def _mark_socket_encrypted(host: Any, protocol: Any, transport: Any) -> None:
     if (wrapper := transport.get_extra_info("socket")) and wrapper.fileno() in host.net.sockets:
         host.net.sockets[wrapper.fileno()].encrypted = True
-    _TLS_START.real(protocol, transport)
+    _TLS_START.original_function(protocol, transport)
 
 
-def _write_tls(host: Host, protocol: Any, chunks: Any) -> None:
+def _label_and_write_tls(host: Host, protocol: Any, chunks: Any) -> None:
     chunks = list(chunks)
     if protocol._transport is not None:
-        host.label_next_write(protocol._transport, summary(b"".join(chunks)))
-    _TLS_WRITE.real(protocol, chunks)
+        host.label_next_write(protocol._transport, summarize_payload(b"".join(chunks)))
+    _TLS_WRITE.original_function(protocol, chunks)
 
 
-_TLS_START = Patch(sslproto.SSLProtocol, "connection_made", _start_tls)
-_TLS_WRITE = Patch(sslproto.SSLProtocol, "_write_appdata", _write_tls)
+_TLS_START = Patch(sslproto.SSLProtocol, "connection_made", _mark_socket_encrypted)
+_TLS_WRITE = Patch(sslproto.SSLProtocol, "_write_appdata", _label_and_write_tls)

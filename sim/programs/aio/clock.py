@@ -19,7 +19,7 @@ class Clock:
         self._reads = self._spun_us = self._remainder = 0
         self.now_us = uptime_us  # monotonic
 
-    def advance(self) -> None:
+    def sync_to_simulated_time(self) -> None:
         """Catch up with simulated time."""
         now, clock = self._node.cluster.engine.now, self._node.clock
         passed, self._seen_us, self._reads = now - self._seen_us, now, 0

@@ -37,10 +37,10 @@ class Names:
 def names_in_file(path: str, modified_ns: int) -> Names:
     """Return the names in a source file. The modification time invalidates the cache."""
     with warnings.catch_warnings(action="ignore"):
-        return names_in(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True))
+        return names_in_code(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True))
 
 
-def names_in(top: CodeType) -> Names:
+def names_in_code(top: CodeType) -> Names:
     """Return the names in a code object and those nested in it."""
     names = Names()
     for code in _nested_code_objects(top):

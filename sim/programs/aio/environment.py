@@ -30,7 +30,7 @@ class Environment:
         self._undo = ExitStack()
         self._pending: list[tuple[str, str]] = []
 
-    def acquire(self) -> None:
+    def begin_run(self) -> None:
         """Begin a run."""
         with self._lock:
             self._runs += 1
@@ -40,12 +40,12 @@ class Environment:
                     self._undo.callback(self.patcher.revert)
                 self.patcher.apply(_core_patches())
                 for cls in hashing.ASYNCIO_CLASSES:
-                    hashing.number_instances(cls, self.patcher)
-                self._undo.enter_context(stdlib.virtual_datetime())
+                    hashing.install_instance_numbering(cls, self.patcher)
+                self._undo.enter_context(stdlib.patch_datetime_clock())
                 self._suspend_gc()
             self.patch_new_modules()
 
-    def release(self) -> None:
+    def end_run(self) -> None:
         """End a run."""
         with self._lock:
             self._runs -= 1
@@ -81,13 +81,13 @@ class Environment:
 ENVIRONMENT = Environment()
 
 
-def finalize(host: Any, action: Callable[[], object]) -> None:
+def run_cleanup_in_dead_host(host: Any, action: Callable[[], object]) -> None:
     """Run cleanup code in a dead host, silencing its complaints about unclosed resources."""
     hook, sys.unraisablehook = sys.unraisablehook, lambda error: None
     # Not catch_warnings, after which every warning that was shown once would be shown again.
     filters, warnings.filters = warnings.filters, [("ignore", None, Warning, None, 0)]
     try:
-        host.call(host.loop.run_cleanup, action)
+        host.call_in_context(host.loop.run_cleanup, action)
     finally:
         warnings.filters = filters
         sys.unraisablehook = hook
@@ -96,16 +96,16 @@ def finalize(host: Any, action: Callable[[], object]) -> None:
 def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
     """Import outside the host: it happens once per process, so it must not affect the run."""
     with outside_simulation():
-        host.globals.leave()
+        host.globals.restore_originals()
         try:
             known = name in sys.modules
-            module = _IMPORT.real(name, *args)
+            module = _IMPORT.original_function(name, *args)
             if not known:
                 ENVIRONMENT.patch_new_modules()
-            host.machine.variables.add(name)
+            host.machine.variables.add_modules(name)
             return module
         finally:
-            host.globals.enter()
+            host.globals.install_host_values()
 
 
 _IMPORT = Patch(sys.modules["importlib._bootstrap"], "_find_and_load", _import_outside_host)
@@ -113,7 +113,9 @@ _IMPORT = Patch(sys.modules["importlib._bootstrap"], "_find_and_load", _import_o
 
 @cache
 def _core_patches() -> list[Patch]:
-    sys.addaudithook(guards.audit)  # it cannot be removed, and does nothing outside a host
+    sys.addaudithook(
+        guards.refuse_unsimulated_operation
+    )  # it cannot be removed, and does nothing outside a host
     return [_IMPORT, *stdlib.patches(), *capture.patches(), *guards.patches()]
 
 

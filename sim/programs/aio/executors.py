@@ -26,37 +26,39 @@ class Executors:
         if getattr(pool, "_shutdown", False):
             raise RuntimeError("cannot schedule new futures after shutdown")
         if getattr(pool, "_initializer", None):
-            self._host.report_unmodelled("the initializer of an executor")
+            self._host.report_unmodelled_option("the initializer of an executor")
         future: Future[Any] = Future()
         job = future, partial(function, *args, **kwargs)
         self._waiting.setdefault(pool, deque()).append(job)
-        self._dispatch(pool)
+        self._start_waiting_jobs(pool)
         return future
 
-    def sleep(self, seconds: float) -> None:
+    def simulate_sleep(self, seconds: float) -> None:
         """Simulate ``time.sleep``, which in a job delays the result."""
         if self._slept_s is not None:
             self._slept_s += seconds
         elif seconds:
-            self._host.refuse("time.sleep() on the event loop", "use await asyncio.sleep()")
+            self._host.raise_not_simulated(
+                "time.sleep() on the event loop", "use await asyncio.sleep()"
+            )
 
     def _draw_delay_s(self) -> float:
         return float(self._host.rng.randrange(50, 500) / 1e6)
 
-    def _dispatch(self, pool: Any) -> None:
+    def _start_waiting_jobs(self, pool: Any) -> None:
         waiting, busy = self._waiting[pool], self._busy.pop(pool, 0)
         while waiting and busy < getattr(pool, "_max_workers", _DEFAULT_WORKERS):
             future, job = waiting.popleft()
             if future.set_running_or_notify_cancel():
                 busy += 1
-                run = partial(self._run, pool, future, job)
+                run = partial(self._run_job, pool, future, job)
                 self._host.loop.call_later(self._draw_delay_s(), run, context=Context())
         if busy:
             self._busy[pool] = busy
         else:
             del self._waiting[pool]
 
-    def _run(self, pool: Any, future: Future[Any], job: Callable[[], Any]) -> None:
+    def _run_job(self, pool: Any, future: Future[Any], job: Callable[[], Any]) -> None:
         self._slept_s = 0.0
         try:
             complete = partial(future.set_result, job())
@@ -64,9 +66,9 @@ class Executors:
             complete = partial(future.set_exception, error)
         finally:
             slept_s, self._slept_s = self._slept_s, None
-        self._host.loop.call_later(slept_s + self._draw_delay_s(), self._finish, pool, complete)
+        self._host.loop.call_later(slept_s + self._draw_delay_s(), self._finish_job, pool, complete)
 
-    def _finish(self, pool: Any, complete: Callable[[], None]) -> None:
+    def _finish_job(self, pool: Any, complete: Callable[[], None]) -> None:
         self._busy[pool] -= 1
-        self._dispatch(pool)
+        self._start_waiting_jobs(pool)
         complete()

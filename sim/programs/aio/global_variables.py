@@ -36,9 +36,13 @@ from types import (
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.error_attribution import is_user_code
-from splitbrain.sim.programs.aio.code_names import Names, names_in, names_in_file
-from splitbrain.sim.programs.aio.hashing import number_instances
-from splitbrain.sim.programs.aio.members import CACHED_FUNCTION, namespaces, unwrapped_functions
+from splitbrain.sim.programs.aio.code_names import Names, names_in_code, names_in_file
+from splitbrain.sim.programs.aio.hashing import install_instance_numbering
+from splitbrain.sim.programs.aio.members import (
+    CACHED_FUNCTION,
+    iter_decorator_chain,
+    iter_owner_and_nested_classes,
+)
 from splitbrain.sim.programs.aio.patching import ABSENT, Patcher
 
 
@@ -85,17 +89,17 @@ def _make_variable(label: str, owner: Any, name: str) -> Variable:
     return Variable(label, partial(read, name, ABSENT), store)
 
 
-def is_real_file(value: Any) -> bool:
+def is_real_writable_file(value: Any) -> bool:
     """Return whether this is, or wraps, a file that was opened for writing outside the run."""
     cls = type(value)
     if cls is BuiltinMethodType:
         # A method that is bound already bypasses the guards on its class.
-        return type(value.__self__) is socket.socket or is_real_file(value.__self__)
+        return type(value.__self__) is socket.socket or is_real_writable_file(value.__self__)
     if (name := f"{cls.__module__}.{cls.__name__}") in _DATABASES:
         return True
     if name in _FILE_WRAPPERS:
         parts = vars(value).values() if cls.__dictoffset__ else gc.get_referents(value)
-        return any(map(is_real_file, parts))
+        return any(map(is_real_writable_file, parts))
     if cls not in (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom, io.FileIO):
         return False
     with suppress(OSError, ValueError):  # in memory, or closed
@@ -125,11 +129,11 @@ class GlobalVariables:
         self._names = Names()
         self._modules: dict[str, Names] = {}
         self._known: dict[tuple[int, str], None] = {}
-        self.add(
+        self.add_modules(
             root, *(name for name in list(sys.modules) if f"{name}.".startswith(self._isolate))
         )
 
-    def isolates(self, module: object) -> bool:
+    def is_module_isolated(self, module: object) -> bool:
         """Return whether each host has its own state of the module with this name."""
         dotted = f"{module}."
         if dotted.startswith(self._share):
@@ -143,10 +147,10 @@ class GlobalVariables:
     def needs_copy(self, value: Any) -> bool:
         """Return whether hosts must not share this value."""
         cls: Any = type(value)
-        if is_real_file(value):
+        if is_real_writable_file(value):
             return True
         if cls is CACHED_FUNCTION:
-            return self.isolates(value.__module__)
+            return self.is_module_isolated(value.__module__)
         if cls is MethodType:
             return self.needs_copy(value.__self__)
         if issubclass(cls, type | Enum | ModuleType | str | int | FunctionType):
@@ -155,9 +159,9 @@ class GlobalVariables:
             return any(map(self.needs_copy, gc.get_referents(value)))
         if getattr(getattr(cls, "__dataclass_params__", None), "frozen", False):
             return any(self.needs_copy(getattr(value, one, 0)) for one in cls.__dataclass_fields__)
-        return issubclass(cls, _MUTABLE) or self.isolates(cls.__module__)
+        return issubclass(cls, _MUTABLE) or self.is_module_isolated(cls.__module__)
 
-    def add(self, *modules: str) -> None:
+    def add_modules(self, *modules: str) -> None:
         """Include these modules and their imports, as far as they are isolated and loaded."""
         pending, before = list(modules), len(self._modules)
         while pending:
@@ -165,20 +169,20 @@ class GlobalVariables:
             module = sys.modules.get(name)
             if module is None or name in self._modules:
                 continue
-            if not self.isolates(name) and not f"{name}.".startswith(self._share):
+            if not self.is_module_isolated(name) and not f"{name}.".startswith(self._share):
                 continue
-            names = self._modules[name] = _names_of(module)
+            names = self._modules[name] = _names_in_module(module)
             self._names.update(names)
             for imported in names.imports:
                 with suppress(ImportError):
                     pending.append(resolve_name(imported, module.__package__))
         if len(self._modules) > before:  # new code may use variables of the earlier modules
             assigned = {name for target, name in self._names.assigned if target}
-            for name in filter(self.isolates, self._modules):
+            for name in filter(self.is_module_isolated, self._modules):
                 self._scan_module(sys.modules[name], self._modules[name], assigned)
 
     def _scan_module(self, module: ModuleType, own: Names, assigned: set[str]) -> None:
-        for owner in namespaces(module, module.__name__):
+        for owner in iter_owner_and_nested_classes(module, module.__name__):
             label = module.__name__ if owner is module else f"{module.__name__}.{owner.__name__}"
             short = owner.__name__.rpartition(".")[2]
             for target, name in self._names.assigned:
@@ -186,18 +190,22 @@ class GlobalVariables:
                 if target == short or (target in local and (target, name) in own.assigned):
                     self._include_variable(f"{label}.{name}", owner, name)
             for name, value in list(vars(owner).items()):
-                for function in unwrapped_functions(value):
-                    if self.isolates(function.__module__):
+                for function in iter_decorator_chain(value):
+                    if self.is_module_isolated(function.__module__):
                         self._scan_function(f"{label}.{name}", function)
                 if name == "_fields_" or (name.startswith("__") and name.endswith("__")):
                     continue  # ctypes forbids assigning _fields_ again
                 rebound = name in assigned and not hasattr(type(value), "__get__")
                 if name in self._names.used and (rebound or self.needs_copy(value)):
                     self._include_variable(f"{label}.{name}", owner, name)
-                if name in self._names.used and _is_container(value) and not self.needs_copy(value):
+                if (
+                    name in self._names.used
+                    and _is_cache_or_web_app(value)
+                    and not self.needs_copy(value)
+                ):
                     self._record_uncopied(f"{label}.{name}")
             if owner is not module:
-                number_instances(owner, self.patcher)
+                install_instance_numbering(owner, self.patcher)
 
     def _scan_function(self, label: str, function: FunctionType) -> None:
         defaults = *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()
@@ -207,7 +215,7 @@ class GlobalVariables:
         for cell in function.__closure__ or ():
             with suppress(ValueError):  # an empty cell
                 value = cell.cell_contents
-                ours = self.isolates(function.__globals__.get("__name__"))
+                ours = self.is_module_isolated(function.__globals__.get("__name__"))
                 if ours and (value is None or type(value) in (int, bool) or self.needs_copy(value)):
                     self._include_variable(label, cell, "cell_contents")
 
@@ -221,7 +229,7 @@ class GlobalVariables:
             self.uncopied[label] = None
 
 
-def _is_container(value: object) -> bool:
+def _is_cache_or_web_app(value: object) -> bool:
     """Recognize a library's caches and web applications."""
     cls = type(value)
     if str(cls.__module__).partition(".")[0] in sys.stdlib_module_names or issubclass(cls, type):
@@ -229,15 +237,15 @@ def _is_container(value: object) -> bool:
     return hasattr(cls, "__setitem__") or hasattr(cls, "add_route")
 
 
-def _names_of(module: ModuleType) -> Names:
+def _names_in_module(module: ModuleType) -> Names:
     with suppress(AttributeError, OSError, SyntaxError, ValueError):
         file = str(module.__file__)
         return names_in_file(file, Path(file).stat().st_mtime_ns)
     names = Names()  # a notebook has no source file
-    for owner in namespaces(module, module.__name__):
+    for owner in iter_owner_and_nested_classes(module, module.__name__):
         for value in list(vars(owner).values()):
             origin = "__name__" if isinstance(value, ModuleType) else "__module__"
             names.imports[str(getattr(value, origin, None))] = None
-            for function in unwrapped_functions(value):
-                names.update(names_in(function.__code__))
+            for function in iter_decorator_chain(value):
+                names.update(names_in_code(function.__code__))
     return names

@@ -39,7 +39,9 @@ _EVENTS = {
 }
 
 
-def audit(event: str, args: tuple[Any, ...], events: Any = _EVENTS, thread: Any = running) -> None:
+def refuse_unsimulated_operation(
+    event: str, args: tuple[Any, ...], events: Any = _EVENTS, thread: Any = running
+) -> None:
     """Refuse the audited operations that no patch has redirected.
 
     The defaults keep it working at interpreter shutdown, when module globals are cleared.
@@ -52,19 +54,21 @@ def audit(event: str, args: tuple[Any, ...], events: Any = _EVENTS, thread: Any 
             return
     if event != "sqlite3.connect" or args[0] != ":memory:":
         what, instead = _EVENTS[event]
-        running.host.refuse(f"{what} ({event})", instead)
+        running.host.raise_not_simulated(f"{what} ({event})", instead)
 
 
-def _refusing_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
-    return Patch(owner, name, lambda host, /, *args, **kwargs: host.refuse(what, instead))
+def _make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
+    return Patch(
+        owner, name, lambda host, /, *args, **kwargs: host.raise_not_simulated(what, instead)
+    )
 
 
-def exempting_patch(owner: Any, name: str) -> Patch:
+def make_passthrough_patch(owner: Any, name: str) -> Patch:
     """Build a patch that runs the real function with all patches and guards suspended."""
 
     def call(host: Any, /, *args: Any, **kwargs: Any) -> Any:
         with outside_simulation():
-            return patch.real(*args, **kwargs)
+            return patch.original_function(*args, **kwargs)
 
     patch = Patch(owner, name, call)
     return patch
@@ -72,35 +76,39 @@ def exempting_patch(owner: Any, name: str) -> Patch:
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield _refusing_patch(threading.Thread, "start", *_THREAD)
-    yield _refusing_patch(_thread, "start_new_thread", *_THREAD)
-    yield _refusing_patch(
+    yield _make_refusal_patch(threading.Thread, "start", *_THREAD)
+    yield _make_refusal_patch(_thread, "start_new_thread", *_THREAD)
+    yield _make_refusal_patch(
         threading.Condition, "wait", "waiting for a thread", "await an asyncio object"
     )
-    yield _refusing_patch(subprocess.Popen, "__init__", *_PROCESS)
-    yield _refusing_patch(BaseProcess, "start", *_PROCESS)
+    yield _make_refusal_patch(subprocess.Popen, "__init__", *_PROCESS)
+    yield _make_refusal_patch(BaseProcess, "start", *_PROCESS)
     for name in ("subprocess_exec", "subprocess_shell"):
-        yield _refusing_patch(asyncio.BaseEventLoop, name, *_PROCESS)
+        yield _make_refusal_patch(asyncio.BaseEventLoop, name, *_PROCESS)
     second_loop = "running another event loop", "await the program's main coroutine instead"
-    yield _refusing_patch(asyncio, "new_event_loop", *second_loop)
-    yield _refusing_patch(asyncio, "run", *second_loop)
-    yield _refusing_patch(asyncio.BaseEventLoop, "_check_running", *second_loop)
+    yield _make_refusal_patch(asyncio, "new_event_loop", *second_loop)
+    yield _make_refusal_patch(asyncio, "run", *second_loop)
+    yield _make_refusal_patch(asyncio.BaseEventLoop, "_check_running", *second_loop)
     for name in ("create_unix_connection", "create_unix_server"):
-        yield _refusing_patch(
+        yield _make_refusal_patch(
             asyncio.AbstractEventLoop, name, "a Unix socket", "use TCP on localhost"
         )
     for name in ("connect_read_pipe", "connect_write_pipe"):
-        yield _refusing_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
-    yield _refusing_patch(socket, "socketpair", "socketpair()", "use TCP on localhost")
+        yield _make_refusal_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
+    yield _make_refusal_patch(socket, "socketpair", "socketpair()", "use TCP on localhost")
     for name in ("send", "sendall", "sendfile", "recv", "recv_into", "recvfrom", "accept"):
-        yield _refusing_patch(socket.socket, name, *_SOCKET)
+        yield _make_refusal_patch(socket.socket, name, *_SOCKET)
     polling = "use the event loop, select.select() or select.poll()"
-    yield _refusing_patch(selectors.DefaultSelector, "__init__", "a selector of one's own", polling)
+    yield _make_refusal_patch(
+        selectors.DefaultSelector, "__init__", "a selector of one's own", polling
+    )
     for name in ("_exit", "abort"):
-        yield _refusing_patch(os, name, f"os.{name}()", "raise an exception, or use a crash fault")
-    yield _refusing_patch(builtins, "input", "input()", "pass the value as a parameter")
+        yield _make_refusal_patch(
+            os, name, f"os.{name}()", "raise an exception, or use a crash fault"
+        )
+    yield _make_refusal_patch(builtins, "input", "input()", "pass the value as a parameter")
     # A debugger stops inside a host, and needs the real terminal, clock and sockets.
     for name in ("__init__", "interaction"):
-        yield exempting_patch(import_module("pdb").Pdb, name)
+        yield make_passthrough_patch(import_module("pdb").Pdb, name)
     if pydevd := sys.modules.get("pydevd"):
-        yield exempting_patch(pydevd.PyDB, "do_wait_suspend")
+        yield make_passthrough_patch(pydevd.PyDB, "do_wait_suspend")

@@ -8,7 +8,7 @@ from inspect import iscoroutine
 from typing import Any
 
 from splitbrain.protocols.api import Map, operation
-from splitbrain.protocols.canonical import is_value_class, plain
+from splitbrain.protocols.canonical import is_value_class, to_json_data
 from splitbrain.protocols.client import Outcome, info, ok
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.loop import is_programming_error
@@ -39,7 +39,7 @@ def frozen_copy(value: Any) -> Any:
     if isinstance(value, set | bytearray):
         return frozenset(value) if isinstance(value, set) else bytes(value)
     try:
-        plain(value)
+        to_json_data(value)
     except TypeError:
         raise TypeError(
             f"cannot record a {type(value).__name__} in the history; expected None, a number, a "
@@ -49,7 +49,7 @@ def frozen_copy(value: Any) -> Any:
     return value
 
 
-async def outcome_of(call: Awaitable[Any], timeout: float | None = None) -> Outcome:
+async def await_outcome(call: Awaitable[Any], timeout: float | None = None) -> Outcome:
     """Await a call. An I/O error, a library's error or a timeout makes it indeterminate."""
     try:
         async with asyncio.timeout(timeout):
@@ -129,11 +129,13 @@ class NodeHandle:
             )
         if self._host.machine.node.alias:  # a twin is Byzantine, so its results prove nothing
             await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
-            return await outcome_of(call, timeout)
+            return await await_outcome(call, timeout)
         host, outcome, number = self._host, info("interrupted"), None
         try:
-            number = await self._invoke(RecordedCall(op, frozen_copy(key), frozen_copy(value)))
-            outcome = await outcome_of(call, timeout)
+            number = await self._schedule_invocation(
+                RecordedCall(op, frozen_copy(key), frozen_copy(value))
+            )
+            outcome = await await_outcome(call, timeout)
         finally:
             if number is None and iscoroutine(call):
                 call.close()
@@ -141,10 +143,12 @@ class NodeHandle:
                 host.ctx.reply(number, outcome)
         return outcome
 
-    def _invoke(self, call: RecordedCall) -> asyncio.Future[int]:
+    def _schedule_invocation(self, call: RecordedCall) -> asyncio.Future[int]:
         """Invoke the operation in a step of its own, as the readers of traces expect."""
         host, node = self._host, self._host.machine.node
-        future = host.component(new_invocation_table)[id(call)] = host.loop.create_future()
+        future = host.get_or_create_component(new_invocation_table)[id(call)] = (
+            host.loop.create_future()
+        )
 
         def invoke(cause: int) -> None:
             if host.alive:

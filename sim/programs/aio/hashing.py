@@ -21,15 +21,15 @@ _numbers: dict[int, tuple[int, object]] = {}  # by id, since an attribute would 
 def _reproducible_hash(instance: object) -> int:
     if entry := _numbers.get(id(instance)):
         return entry[0]
-    return int(_has_own_hash(type(instance))(instance))
+    return int(_original_hash_method(type(instance))(instance))
 
 
-def _has_own_hash(cls: type) -> Any:
+def _original_hash_method(cls: type) -> Any:
     methods = (vars(base).get("__hash__", _reproducible_hash) for base in cls.__mro__)
     return next(method for method in methods if method is not _reproducible_hash)
 
 
-def number_instances(cls: Any, patcher: Patcher) -> None:
+def install_instance_numbering(cls: Any, patcher: Patcher) -> None:
     """Number the instances that hosts create, if the class has an __init__ and the default hash."""
     init = vars(cls).get("__init__")
     if cls.__hash__ is not object.__hash__ or not isinstance(init, FunctionType):
@@ -39,10 +39,10 @@ def number_instances(cls: Any, patcher: Patcher) -> None:
     def numbering_init(self: object, /, *args: Any, **kwargs: Any) -> None:
         host, key, kind = running.host, id(self), type(self)
         new = host is not None and key not in _numbers and kind.__weakrefoffset__
-        if new and _has_own_hash(kind) is object.__hash__:
+        if new and _original_hash_method(kind) is object.__hash__:
             forget = _numbers.pop
             _numbers[key] = next(host.loop.numbers), weakref.ref(self, lambda _: forget(key))
         init(self, *args, **kwargs)
 
-    patcher.replace(cls, "__init__", numbering_init)
-    patcher.replace(cls, "__hash__", _reproducible_hash)
+    patcher.override_attribute(cls, "__init__", numbering_init)
+    patcher.override_attribute(cls, "__hash__", _reproducible_hash)

@@ -70,7 +70,7 @@ class Host:
         self._fields: dict[str, object] = {}
         self._parts: dict[object, object] = {}
 
-    def component(self, create: Callable[[Host], T]) -> T:
+    def get_or_create_component(self, create: Callable[[Host], T]) -> T:
         """Return this incarnation's one result of ``create``."""
         if create not in self._parts:
             self._parts[create] = create(self)
@@ -78,15 +78,15 @@ class Host:
 
     # -- running --------------------------------------------------------------------------
 
-    def call(self, function: Callable[..., T], *args: Any) -> T:
+    def call_in_context(self, function: Callable[..., T], *args: Any) -> T:
         """Call a function with this host's clocks, loop and global variables."""
         loop: Any = _get_running_loop()
         outer, hooks = running.host, sys.get_asyncgen_hooks()
-        self.clock.advance()
+        self.clock.sync_to_simulated_time()
         nested = bool(self.globals.originals)
         task = loop and current_task(loop)  # the caller's own, as in a notebook or an async test
         try:
-            self.globals.enter()
+            self.globals.install_host_values()
             if task is not None:
                 _leave_task(loop, task)
             running.host = self
@@ -103,7 +103,7 @@ class Host:
 
     def _restore_context(self, loop: Any, task: Any, hooks: Any, nested: bool) -> None:
         if not nested:
-            self.globals.leave()
+            self.globals.restore_originals()
         _set_running_loop(loop)
         sys.set_asyncgen_hooks(*hooks)
         if task is not None and current_task(loop) is None:
@@ -115,7 +115,7 @@ class Host:
             return
         self.ctx, due_us = ctx, None
         try:
-            due_us = self.call(self._run, event, args)
+            due_us = self.call_in_context(self._run_event_until_idle, event, args)
         except Halt:
             pass
         finally:
@@ -124,7 +124,7 @@ class Host:
             self.restore_fields()
         if isinstance(error := self._failure, NotSimulatedError):  # this is no verdict
             place = error_location(error)
-            raise self.machine.node.run_error(CannotRun, str(error), None, place) from error
+            raise self.machine.node.build_run_error(CannotRun, str(error), None, place) from error
         if self._failure is not None:
             raise self._failure
         if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
@@ -133,7 +133,9 @@ class Host:
             ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
         self.machine.world.collect_garbage_if_due(1)
 
-    def _run(self, event: Callable[..., object], args: tuple[Any, ...]) -> int | None:
+    def _run_event_until_idle(
+        self, event: Callable[..., object], args: tuple[Any, ...]
+    ) -> int | None:
         event(*args)
         due_us = self.loop.run_until_idle()
         if self.app is not None and self.alive:
@@ -144,23 +146,23 @@ class Host:
         """Note that the `Wake` timer is no longer set."""
         self.wake_us = None
 
-    def spawn(self, coroutine: Coroutine[Any, Any, object]) -> None:
+    def spawn_supervised_task(self, coroutine: Coroutine[Any, Any, object]) -> None:
         """Start a task whose exception ends the run."""
 
         def on_done(task: Any) -> None:
             if not task.cancelled() and task.exception() is not None:
-                self.fail(task.exception())
+                self.fail_run(task.exception())
 
         self.loop.create_task(coroutine, context=Variables()).add_done_callback(on_done)
 
-    def discard(self) -> None:
-        """Release the program's objects. Call this on a dead host, through `call`."""
-        self.loop.discard()
+    def release_program_objects(self) -> None:
+        """Release the program's objects. Call this on a dead host, through `call_in_context`."""
+        self.loop.discard_tasks()
         self.app = self._failure = None
         self.net.connections.clear()
         self.net.accepted.clear()
         self._parts.clear()
-        self.globals.discard()
+        self.globals.discard_host_values()
 
     # -- effects --------------------------------------------------------------------------
 
@@ -176,9 +178,9 @@ class Host:
                 try:
                     self.ctx.observe(observation)
                 except Exception as error:  # the program must not swallow a checker's error
-                    self.fail(error)
+                    self.fail_run(error)
 
-    def output(self, stream: str, text: str) -> None:
+    def write_trace_line(self, stream: str, text: str) -> None:
         """Write a line to the trace, without the object addresses that differ between replays."""
         text = _ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
         self.observe(Output(stream, text))
@@ -191,38 +193,38 @@ class Host:
 
     # -- errors and crashes ---------------------------------------------------------------
 
-    def fail(self, error: BaseException) -> None:
+    def fail_run(self, error: BaseException) -> None:
         """End the run with ``error`` after this step."""
         if self.alive and self._failure is None:
             self._failure = error
-            self.loop.call_soon(self._unwind)
+            self.loop.call_soon(self._raise_halt)
 
-    def _unwind(self) -> NoReturn:
+    def _raise_halt(self) -> NoReturn:
         raise Halt
 
-    def report_unhandled(self, error: BaseException, *, fatal: bool) -> None:
+    def report_unhandled_error(self, error: BaseException, *, fatal: bool) -> None:
         """Report an exception that no task or callback has handled."""
         if fatal and self.process.unhandled == "fail":
             error.add_note("No task handled this. To continue, set the parameter `unhandled: log`.")
-            self.fail(error)
+            self.fail_run(error)
         else:
-            self.output("log", f"ERROR asyncio: unhandled {describe_exception(error)}")
+            self.write_trace_line("log", f"ERROR asyncio: unhandled {describe_exception(error)}")
 
-    def report_unmodelled(self, what: str) -> None:
+    def report_unmodelled_option(self, what: str) -> None:
         """Report, once per run, an option that the simulation ignores."""
         reported = self.machine.world.unmodelled
         if self.alive and what not in reported:
             reported[what] = None
-            self.output("simulator", f"{what} is not modelled")
+            self.write_trace_line("simulator", f"{what} is not modelled")
 
-    def refuse(self, what: str, instead: str) -> NoReturn:
+    def raise_not_simulated(self, what: str, instead: str) -> NoReturn:
         """Raise NotSimulatedError, and end the run even if the program catches it."""
         text, stack = f"{what} is not simulated; {instead}", None
         for frame, line in traceback.walk_stack(sys._getframe(1)):
-            if frame.f_code is Host.call.__code__:
+            if frame.f_code is Host.call_in_context.__code__:
                 break
             stack = TracebackType(stack, frame, frame.f_lasti, line)
-        self.fail(NotSimulatedError(text).with_traceback(stack))
+        self.fail_run(NotSimulatedError(text).with_traceback(stack))
         raise NotSimulatedError(text)
 
     @property
@@ -231,12 +233,12 @@ class Host:
         stepping = self.machine.node.stepping
         return stepping is not None and bool(stepping.escapes)
 
-    def save_fields(self) -> None:
+    def save_fields_at_crash(self) -> None:
         """Remember the process's declared fields as they are at the moment of a crash."""
         self._fields = {name: getattr(self.process, name) for name in self.machine.node.spec.fields}
 
     def restore_fields(self) -> None:
-        """Undo the assignments that ``finally`` blocks have made since `save_fields`."""
+        """Undo the assignments that ``finally`` blocks have made since `save_fields_at_crash`."""
         for name, value in self._fields.items():
             if getattr(self.process, name) is not value:
                 setattr(self.process, name, value)
@@ -245,6 +247,6 @@ class Host:
         """Crash in the middle of a step. Unless a fault is the cause, restart after the delay."""
         if self.alive:
             self.alive, self.ctx = False, None
-            self.save_fields()
-            self.machine.crash_soon(self, restart_us)
+            self.save_fields_at_crash()
+            self.machine.crash_after_step(self, restart_us)
         raise Halt

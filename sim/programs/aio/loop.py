@@ -22,7 +22,7 @@ _FOREVER_S = 1e9
 _Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
 
 
-def _creation_number(future: Any) -> int:
+def _hash_by_creation_order(future: Any) -> int:
     """Hash without the address, so that the sets of ``asyncio.wait`` have a reproducible order."""
     if not future._number:
         future._number = next(future.get_loop().numbers)
@@ -33,14 +33,14 @@ class Task(asyncio.Task[Any]):
     """A task with a reproducible hash."""
 
     _number = 0
-    __hash__ = _creation_number
+    __hash__ = _hash_by_creation_order
 
 
 class Future(asyncio.Future[Any]):
     """A future with a reproducible hash."""
 
     _number = 0
-    __hash__ = _creation_number
+    __hash__ = _hash_by_creation_order
 
 
 def is_programming_error(error: BaseException) -> bool:
@@ -65,11 +65,11 @@ class Loop(_Base):  # type: ignore[misc]
         self._clock_resolution, self._thread_id = 5e-7, threading.get_ident()
         self._debug = False
 
-    def _ignore(self, *args: object) -> None:
+    def _do_nothing(self, *args: object) -> None:
         """Do nothing: no other thread wakes this loop, and it receives no signals."""
 
-    _make_self_pipe = _write_to_self = __del__ = set_debug = _ignore
-    add_signal_handler = remove_signal_handler = _ignore
+    _make_self_pipe = _write_to_self = __del__ = set_debug = _do_nothing
+    add_signal_handler = remove_signal_handler = _do_nothing
 
     def run_until_idle(self) -> int | None:
         """Run all ready callbacks. Return the monotonic time in µs of the next one, if any."""
@@ -79,7 +79,7 @@ class Loop(_Base):  # type: ignore[misc]
             if idle := not ready and not select():
                 break
         while self.failed and self.host.alive:
-            self._watch_failure(self.failed.pop(0)(), idle)
+            self._watch_unawaited_failure(self.failed.pop(0)(), idle)
         if not idle:
             return int(self._clock.now_us + _BUSY_US)
         timers, self._tie_s = self._scheduled, 0.0
@@ -97,7 +97,9 @@ class Loop(_Base):  # type: ignore[misc]
         return self.call_at(when, callback, *args, context=context)
 
     def stop(self) -> None:
-        self.host.refuse("loop.stop()", "return from the node's function, or use a crash fault")
+        self.host.raise_not_simulated(
+            "loop.stop()", "return from the node's function, or use a crash fault"
+        )
 
     def create_future(self) -> Future:
         return Future(loop=self)
@@ -109,13 +111,15 @@ class Loop(_Base):  # type: ignore[misc]
         else:
             task = super().create_task(coro, name=name, **options)
         self.tasks[id(task)] = task
-        task.add_done_callback(self._task_ended)
+        task.add_done_callback(self._on_task_done)
         return task
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> Any:
-        job = self.host.component(Executors).submit(executor or self._default_executor, func, *args)
+        job = self.host.get_or_create_component(Executors).submit(
+            executor or self._default_executor, func, *args
+        )
         future = asyncio.wrap_future(job, loop=self)
-        future.add_done_callback(self.future_ended)
+        future.add_done_callback(self.on_future_done)
         return future
 
     async def _ensure_resolved(self, address: Any, *, loop: Any, **hints: int) -> Any:
@@ -123,19 +127,19 @@ class Loop(_Base):  # type: ignore[misc]
 
     # -- unhandled exceptions -------------------------------------------------------------
 
-    def _task_ended(self, task: Any) -> None:
+    def _on_task_done(self, task: Any) -> None:
         self.tasks.pop(id(task), None)
         if isinstance(task._exception, Overrun | TimeUp):
-            self.host.fail(task._exception)
+            self.host.fail_run(task._exception)
         elif task._exception is not None:
             self.failed.append(weakref.ref(task))
 
-    def future_ended(self, future: Any) -> None:
+    def on_future_done(self, future: Any) -> None:
         """Treat the future of an executor job or of ``gather`` like a task."""
         if future._exception is not None and is_programming_error(future._exception):
             self.failed.append(weakref.ref(future))
 
-    def _watch_failure(self, task: Any, idle: bool) -> None:
+    def _watch_unawaited_failure(self, task: Any, idle: bool) -> None:
         """Report a failed task that the program holds but does not await; asyncio never would."""
         if task is None or not task._log_traceback:
             return
@@ -148,10 +152,12 @@ class Loop(_Base):  # type: ignore[misc]
     def _report_failure(self, task: Any) -> None:
         if task._log_traceback and self.host.alive:
             task._log_traceback = False
-            self.host.report_unhandled(task._exception, fatal=is_programming_error(task._exception))
+            self.host.report_unhandled_error(
+                task._exception, fatal=is_programming_error(task._exception)
+            )
         self._watched.pop(id(task), None)
 
-    def unretrieved_error(self) -> BaseException | None:
+    def oldest_unretrieved_error(self) -> BaseException | None:
         """Return the oldest programming error of a task that has not been awaited."""
         tasks = *self._watched.values(), *(reference() for reference in self.failed)
         errors = (task._exception for task in tasks if task is not None and task._log_traceback)
@@ -159,21 +165,21 @@ class Loop(_Base):  # type: ignore[misc]
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         if isinstance(error := context.get("exception"), Overrun | TimeUp):
-            self.host.fail(error)
+            self.host.fail_run(error)
         elif self.host.ctx is not None:
             super().call_exception_handler(context)
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         error = context.get("exception")
         if error is None or isinstance(error, asyncio.CancelledError):
-            self.host.output("log", f"ERROR asyncio: {context.get('message')}")
+            self.host.write_trace_line("log", f"ERROR asyncio: {context.get('message')}")
         else:
             # A handler that dies with its connection is routine, and so is an abandoned future.
             routine = isinstance(error, ConnectionError | TimeoutError | EOFError) or (
                 type(context.get("future")) in (Future, asyncio.Future)
                 and not is_programming_error(error)
             )
-            self.host.report_unhandled(error, fatal=not routine)
+            self.host.report_unhandled_error(error, fatal=not routine)
 
     def run_cleanup(self, action: Callable[[], object]) -> None:
         """Run finalizers as if in a task, and drop whatever they schedule.
@@ -192,7 +198,7 @@ class Loop(_Base):  # type: ignore[misc]
             self._scheduled.clear()
             asyncio._leave_task(self, task)
 
-    def discard(self) -> None:
+    def discard_tasks(self) -> None:
         """Free the tasks of a dead host. Python runs their ``finally`` blocks; let it be now."""
         for _ in range(3):  # cleanup code may start further tasks
             tasks, self.tasks = self.tasks, {}

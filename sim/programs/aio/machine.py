@@ -8,7 +8,7 @@ from typing import TypeVar, cast
 from splitbrain.protocols.api import Context, timer
 from splitbrain.protocols.step import Fire
 from splitbrain.sim.cluster.node import Node
-from splitbrain.sim.programs.aio.environment import finalize
+from splitbrain.sim.programs.aio.environment import run_cleanup_in_dead_host
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.world import World
 from splitbrain.sim.programs.lifecycle import AppUsage
@@ -30,9 +30,9 @@ class Machine:
 
     def __init__(self, node: Node) -> None:
         self.node, self.rng = node, node.rng
-        self.world = node.cluster.shared_state(World)
-        self.variables = self.world.variables_of(node.process)
-        self.app_usage = node.cluster.shared_state(AppUsage)
+        self.world = node.cluster.get_or_create_shared(World)
+        self.variables = self.world.global_variables_of(node.process)
+        self.app_usage = node.cluster.get_or_create_shared(AppUsage)
         self.host: Host | None = None
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
@@ -45,7 +45,7 @@ class Machine:
             for callback in original.on_twin:
                 callback(self)
 
-    def component(self, create: Callable[[Machine], T]) -> T:
+    def get_or_create_component(self, create: Callable[[Machine], T]) -> T:
         """Return this machine's one result of ``create``."""
         if create not in self._parts:
             self._parts[create] = create(self)
@@ -60,9 +60,9 @@ class Machine:
         if self.host is not None:
             mode = self.node.process.crash
             power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
-            self.node._handle(Fire(Shutdown(power_loss)), -1, 0, None)
+            self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)
 
-    def shut_down(self, ctx: Context, power_loss: bool) -> None:
+    def run_shutdown_step(self, ctx: Context, power_loss: bool) -> None:
         """Run the last step. After a kill, the kernel still closes the process's connections."""
         host = self.host
         assert host is not None
@@ -81,7 +81,7 @@ class Machine:
         self.close()
         self.world.collect_garbage_if_due(_CRASH_WORK)
 
-    def crash_soon(self, host: Host, restart_us: int | None) -> None:
+    def crash_after_step(self, host: Host, restart_us: int | None) -> None:
         """Crash the node after the current step, unless a fault has done so by then."""
         cluster, node, cause = self.node.cluster, self.node.id, self.node.step_cause
 
@@ -97,7 +97,7 @@ class Machine:
         """Return the exception of a failed task that the program has no time left to await."""
         if self.host is None or self.host.process.unhandled != "fail":
             return None
-        error = self.host.loop.unretrieved_error()
+        error = self.host.loop.oldest_unretrieved_error()
         if error is not None:
             error.add_note(
                 "No task had handled this when the node crashed or the run ended. If one would "
@@ -110,6 +110,6 @@ class Machine:
         host, self.host = self.host, None
         if host is not None:
             host.alive = False
-            host.save_fields()
-            finalize(host, host.discard)
+            host.save_fields_at_crash()
+            run_cleanup_in_dead_host(host, host.release_program_objects)
             host.restore_fields()

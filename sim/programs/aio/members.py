@@ -12,7 +12,7 @@ CACHED_FUNCTION: Any = type(cache(int))
 _IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE
 
 
-def namespaces(owner: Any, module: str) -> Iterator[Any]:
+def iter_owner_and_nested_classes(owner: Any, module: str) -> Iterator[Any]:
     """Yield ``owner`` and the mutable classes of ``module`` that are nested in it."""
     yield owner
     for value in list(vars(owner).values()):
@@ -20,10 +20,10 @@ def namespaces(owner: Any, module: str) -> Iterator[Any]:
             continue
         nested = not isinstance(owner, type) or len(value.__qualname__) > len(owner.__qualname__)
         if nested and not value.__flags__ & _IMMUTABLE_TYPE and not issubclass(value, Enum):
-            yield from namespaces(value, module)
+            yield from iter_owner_and_nested_classes(value, module)
 
 
-def unwrapped_functions(value: Any) -> Iterator[FunctionType]:
+def iter_decorator_chain(value: Any) -> Iterator[FunctionType]:
     """Yield a function and those that it decorates; nothing for any other value."""
     seen = []
     while type(value) in (FunctionType, staticmethod, classmethod, CACHED_FUNCTION):

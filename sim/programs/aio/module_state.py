@@ -17,7 +17,7 @@ from typing import Any
 from splitbrain.sim.programs.aio.global_variables import (
     GlobalVariables,
     Variable,
-    is_real_file,
+    is_real_writable_file,
 )
 from splitbrain.sim.programs.aio.members import CACHED_FUNCTION
 
@@ -38,11 +38,11 @@ class _RealFile:
     def __init__(self, host: Any, name: str) -> None:
         self._host, self._name = host, name
 
-    def _refuse(self, *args: object, **kwargs: object) -> None:
+    def _raise_not_simulated(self, *args: object, **kwargs: object) -> None:
         what = f"the file or socket in {self._name}, which was opened at import,"
-        self._host.refuse(what, "open it in the node's function")
+        self._host.raise_not_simulated(what, "open it in the node's function")
 
-    __getattr__ = __call__ = __enter__ = __exit__ = __getitem__ = __setitem__ = _refuse
+    __getattr__ = __call__ = __enter__ = __exit__ = __getitem__ = __setitem__ = _raise_not_simulated
 
 
 class ModuleState:
@@ -55,14 +55,14 @@ class ModuleState:
         self.originals: list[Any] = []  # of the variables that hold the host's values right now
         self._copies: dict[int, Any] = {}  # deepcopy's memo, which keeps aliases intact
 
-    def enter(self) -> None:
+    def install_host_values(self) -> None:
         """Put the host's values in place."""
         found = self._variables.found
         if len(found) > len(self._values):
             self._values += [
                 self._copy_variable(variable) for variable in found[len(self._values) :]
             ]
-            self._redirect_attributes()
+            self._patch_copied_attributes()
             for name in self._variables.uncopied:
                 self._report_uncopyable(name)
         values, originals = self._values, self.originals
@@ -72,8 +72,8 @@ class ModuleState:
             if current is not values[index]:
                 store(values[index])
 
-    def leave(self) -> None:
-        """Put the originals back, also after an interrupted `enter` or `leave`."""
+    def restore_originals(self) -> None:
+        """Put the originals back, also if this call or `install_host_values` was interrupted."""
         values, originals, found = self._values, self.originals, self._variables.found
         for index, original in enumerate(originals):
             _, get, store = found[index]
@@ -82,15 +82,15 @@ class ModuleState:
                 store(original)
         originals.clear()
 
-    def discard(self) -> None:
+    def discard_host_values(self) -> None:
         """Restore the originals and drop the host's values. Call this while the host runs."""
-        self.leave()
+        self.restore_originals()
         self._values.clear()
         self._copies.clear()
 
-    def _redirect_attributes(self) -> None:
+    def _patch_copied_attributes(self) -> None:
         """Give patched functions to the copies of objects such as ``Lease(clock=time.time)``."""
-        redirected = self._variables.patcher.redirected
+        redirected = self._variables.patcher.replacement_for
         for original, copy in self._copies.items():
             cls = type(copy)
             if id(copy) != original and (cls is dict or cls.__dictoffset__):
@@ -106,14 +106,14 @@ class ModuleState:
         if variable.name == "os.environ":
             return dict(value)
         try:
-            for original, shell in self._prepare_memo(value, variable.name):
+            for original, shell in self._prepare_deepcopy_memo(value, variable.name):
                 vars(shell).update(deepcopy(vars(original), self._copies))
             return deepcopy(value, self._copies)
         except Exception:  # a user's class may fail in any way
             self._report_uncopyable(variable.name)
             return value
 
-    def _prepare_memo(self, root: object, name: str) -> list[tuple[object, object]]:
+    def _prepare_deepcopy_memo(self, root: object, name: str) -> list[tuple[object, object]]:
         """Enter in the memo all that ``deepcopy`` must share or cannot copy.
 
         Return the objects whose copies are still empty, with those copies.
@@ -147,4 +147,4 @@ class ModuleState:
             return cls(value.maxsize)
         if issubclass(cls, asyncio.AbstractEventLoop):
             return self._host.loop
-        return _RealFile(self._host, name) if is_real_file(value) else None
+        return _RealFile(self._host, name) if is_real_writable_file(value) else None

@@ -32,13 +32,15 @@ def create_socket(
         # Not a refusal: many libraries try IPv6 first and fall back on this error.
         raise OSError(errno.EAFNOSUPPORT, "the simulated host has no IPv6; configure IPv4 instead")
     if cls is not socket.socket:
-        host.refuse(f"the socket class {cls.__name__}", "use asyncio's streams, with ssl= for TLS")
+        host.raise_not_simulated(
+            f"the socket class {cls.__name__}", "use asyncio's streams, with ssl= for TLS"
+        )
     if fileno in host.net.sockets:
         return host.net.sockets[fileno]  # type: ignore[no-any-return]
     kind = socket.SOCK_STREAM if type == -1 else type & 15
     classes = [one for one in (TcpSocket, UdpSocket) if one.type == kind]
     if family not in (-1, socket.AF_INET) or fileno is not None or not classes:
-        host.refuse("a Unix, raw or inherited socket", "use TCP or UDP on localhost")
+        host.raise_not_simulated("a Unix, raw or inherited socket", "use TCP or UDP on localhost")
     sock: Socket = classes[0](host.net, proto)
     sock.setblocking(type == -1 or not type & getattr(socket, "SOCK_NONBLOCK", 0))
     return sock
@@ -83,14 +85,16 @@ class Net:
         """Return whether the address belongs to this host."""
         return ip in (ANY, self.ip) or ip.startswith("127.")
 
-    def route(self, ip: str) -> str:
+    def node_for_ip(self, ip: str) -> str:
         """Return the node that has this address, or raise OSError."""
-        node: str | None = self.host.name if self.is_local(ip) else self.world.program_at(ip)
+        node: str | None = (
+            self.host.name if self.is_local(ip) else self.world.program_node_at_ip(ip)
+        )
         if node is None:
             raise os_error(errno.ENETUNREACH)
         return node
 
-    def bind(self, sock: Socket, port: int) -> int:
+    def reserve_port(self, sock: Socket, port: int) -> int:
         """Reserve a port, or any free one for 0, and return it."""
         for _ in range(1 if port else len(_EPHEMERAL)):
             self._port += 1
@@ -106,7 +110,7 @@ class Net:
         else:
             self.host.send(node, packet)
 
-    def arrive(self, src: str, packet: Any) -> None:
+    def receive_packet(self, src: str, packet: Any) -> None:
         """Pass a packet to its socket or connection, or reject it."""
         body = getattr(packet, "body", None)
         if body is None:
@@ -118,7 +122,7 @@ class Net:
         connection = self.connections.get(receiver)
         if connection is not None and connection.peer_id in (0, sender):
             connection.peer_id = sender
-            connection.arrive(kind, seq, ack, data)
+            connection.receive_segment(kind, seq, ack, data)
             return
         listener = self._reachable_socket(src, socket.SOCK_STREAM, packet.port)
         if kind == "syn" and listener is not None and listener.listening:
@@ -139,7 +143,7 @@ class Net:
             host = node.guest and node.guest.host
             if host and host is not self.host and connection in host.net.connections:
                 return bool(
-                    cluster.twins.talks_to_both(host.net.connections[connection].peer, name)
+                    cluster.twins.reaches_both_copies(host.net.connections[connection].peer, name)
                 )
         return False
 
@@ -151,8 +155,10 @@ class Net:
     def _deliver_datagram(
         self, src: str, port: int, sender: tuple[str, int], data: bytes | None, connected: bool
     ) -> None:
-        if (sock := self._reachable_socket(src, socket.SOCK_DGRAM, port)) and sock.accepts(sender):
-            sock.arrive(sender, data)
+        if (sock := self._reachable_socket(src, socket.SOCK_DGRAM, port)) and sock.accepts_sender(
+            sender
+        ):
+            sock.enqueue_datagram(sender, data)
         elif connected:  # other sockets ignore ICMP errors
             error = Udp(sender[1], "(port unreachable)")
             attach_body(error, ((self.ip, port), None, False))

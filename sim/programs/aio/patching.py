@@ -12,7 +12,7 @@ from operator import is_
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType, ModuleType
 from typing import Any
 
-from splitbrain.sim.programs.aio.members import namespaces, unwrapped_functions
+from splitbrain.sim.programs.aio.members import iter_decorator_chain, iter_owner_and_nested_classes
 from splitbrain.sim.programs.aio.running import running
 
 ABSENT: Any = object()
@@ -34,16 +34,16 @@ class Patch:
     when: Callable[..., object] | None = None
 
     @cached_property
-    def real(self) -> Any:
+    def original_function(self) -> Any:
         """The original function."""
         return getattr(self.owner, self.name)
 
     @cached_property
-    def dispatcher(self) -> Any:
+    def replacement_function(self) -> Any:
         """The replacement. It remains valid after the run, since a module may have imported it."""
-        return self.wrap(self.real)
+        return self.make_replacement(self.original_function)
 
-    def wrap(self, real: Any) -> Any:
+    def make_replacement(self, real: Any) -> Any:
         """Return a replacement that falls back to ``real``."""
         simulated, when = self.simulated, self.when
 
@@ -83,7 +83,7 @@ class _Aliases:
         self._sizes = 0, 0, 0
         self._bound: tuple[Any, ...] = ()
 
-    def refresh(self, patches: int) -> bool:
+    def check_and_record_change(self, patches: int) -> bool:
         """Return whether the module or the number of patches has changed since the last call."""
         names = vars(self.module)
         bound: tuple[Any, ...] = (names.get("__spec__"),)  # a reload replaces it
@@ -111,8 +111,12 @@ class Patcher:
             if current is None:
                 continue
             # A test may have mocked the function since the last run.
-            new = patch.dispatcher if current is patch.real else patch.wrap(current)
-            self.replace(patch.owner, patch.name, new)
+            new = (
+                patch.replacement_function
+                if current is patch.original_function
+                else patch.make_replacement(current)
+            )
+            self.override_attribute(patch.owner, patch.name, new)
             if isinstance(patch.owner, ModuleType) and not isinstance(current, type):
                 self.replacements[id(current)] = new
                 for capable in _CAPABILITIES:
@@ -127,16 +131,18 @@ class Patcher:
             known = self._aliases.get(name)
             if known is None or known.module is not module:
                 known = self._aliases[name] = _Aliases(name, module)
-            if known.refresh(len(self.replacements)) and not _keeps_originals(name):
+            if known.check_and_record_change(
+                len(self.replacements)
+            ) and not _is_exempt_from_patching(name):
                 # References that are redirected at the moment would not be found again.
                 for owner, key in self._find_references(name, module):
                     known.places[id(owner), key] = owner, key
             for owner, key in known.places.values():
                 old = _read_attribute(owner, key)
-                if (new := self._redirected_in(owner, old)) is not old:
-                    self.replace(owner, key, new)
+                if (new := self._replacement_for_attribute(owner, old)) is not old:
+                    self.override_attribute(owner, key, new)
 
-    def redirected(self, value: Any) -> Any:
+    def replacement_for(self, value: Any) -> Any:
         """Return the replacement of a patched function, and any other value unchanged."""
         if type(value) not in (BuiltinFunctionType, FunctionType, MethodType):
             return value
@@ -146,11 +152,11 @@ class Patcher:
                 return getattr(cls, value.__name__)
         return self.replacements.get(id(value), value)
 
-    def _redirected_in(self, owner: Any, value: Any) -> Any:
+    def _replacement_for_attribute(self, owner: Any, value: Any) -> Any:
         if type(owner) is not FunctionType or not value:
-            return self.redirected(value)
+            return self.replacement_for(value)
         old = value.values() if isinstance(value, dict) else value  # default arguments
-        new = tuple(map(self.redirected, old))
+        new = tuple(map(self.replacement_for, old))
         if all(map(is_, old, new)):
             return value
         return dict(zip(value, new, strict=True)) if isinstance(value, dict) else new
@@ -158,17 +164,24 @@ class Patcher:
     def _find_references(self, name: str, module: ModuleType) -> Iterator[tuple[Any, str]]:
         """Search globals, and in libraries also class attributes, defaults and field factories."""
         library = name.partition(".")[0] not in sys.stdlib_module_names
-        for owner in namespaces(module, module.__name__) if library else (module,):
+        for owner in (
+            iter_owner_and_nested_classes(module, module.__name__) if library else (module,)
+        ):
             for key, value in list(vars(owner).items()):
-                if self.redirected(value) is not value:
+                if self.replacement_for(value) is not value:
                     yield owner, key
-                for function in unwrapped_functions(value) if library else ():
+                for function in iter_decorator_chain(value) if library else ():
                     if function.__globals__ is not vars(module):
                         continue
                     places: list[tuple[Any, str]] = [(function, one) for one in _DEFAULTS]
                     places += [(cell, "cell_contents") for cell in function.__closure__ or ()]
                     for place in places:
-                        if self._redirected_in(place[0], old := _read_attribute(*place)) is not old:
+                        if (
+                            self._replacement_for_attribute(
+                                place[0], old := _read_attribute(*place)
+                            )
+                            is not old
+                        ):
                             yield place
 
     def revert(self) -> None:
@@ -183,7 +196,7 @@ class Patcher:
                     setattr(owner, name, old)
             self._undo.pop()
 
-    def replace(self, owner: Any, name: str, new: Any) -> None:
+    def override_attribute(self, owner: Any, name: str, new: Any) -> None:
         """Set an attribute until `revert`."""
         self._undo.append((owner, name, _read_attribute(owner, name), new))
         setattr(owner, name, new)
@@ -198,6 +211,6 @@ def _read_attribute(owner: Any, name: str) -> Any:
         return ABSENT
 
 
-def _keeps_originals(module: str) -> bool:
+def _is_exempt_from_patching(module: str) -> bool:
     tools = ("splitbrain.sim.", "_pytest", "_pydev", "pydevd", "debugpy", "coverage")
     return module in sys.builtin_module_names or module == "_socket" or module.startswith(tools)

@@ -26,7 +26,7 @@ from splitbrain.sim.programs.aio.handle import NodeHandle, RecordedCall, new_inv
 from splitbrain.sim.programs.aio.host import Host, Wake
 from splitbrain.sim.programs.aio.machine import Machine, Shutdown
 from splitbrain.sim.programs.aio.packets import Packet, Tcp, TcpControl, Udp
-from splitbrain.sim.programs.lifecycle import AsyncioNode, guest_of
+from splitbrain.sim.programs.lifecycle import AsyncioNode, get_or_create_guest
 
 T = TypeVar("T")
 
@@ -36,7 +36,7 @@ class _HostSlot(AsyncioNode):
 
     __slots__ = ("_host",)
 
-    def _boot(self, machine: Machine) -> Host:
+    def _create_host(self, machine: Machine) -> Host:
         self._host = machine.host = Host(machine)
         return self._host
 
@@ -74,7 +74,7 @@ class AsyncioProcess(_HostSlot):
 
     def read(self, function: Callable[[Any], T]) -> T | None:
         """Return ``function(app)`` under the node's clocks and globals; None if there is no app."""
-        return None if self.app is None else self._host.call(function, self.app)
+        return None if self.app is None else self._host.call_in_context(function, self.app)
 
     def check_parameters(self) -> None:
         """Raise ValueError if ``isolate`` names an unknown package."""
@@ -85,29 +85,29 @@ class AsyncioProcess(_HostSlot):
 
     def on_start(self, ctx: Context) -> None:
         """Boot a new incarnation."""
-        host = self._boot(guest_of(ctx, Machine))
-        host.step(ctx, host.spawn, self._start(host))
+        host = self._create_host(get_or_create_guest(ctx, Machine))
+        host.step(ctx, host.spawn_supervised_task, self._run_main_after_boot_delay(host))
 
-    async def _start(self, host: Host) -> None:
+    async def _run_main_after_boot_delay(self, host: Host) -> None:
         await asyncio.sleep(int(host.rng.random() * self.boot_us) / 1e6)
-        await self.main(host.component(NodeHandle))
+        await self.main(host.get_or_create_component(NodeHandle))
 
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:
         host = self._host
-        host.step(ctx, host.net.arrive, src, packet)
+        host.step(ctx, host.net.receive_packet, src, packet)
 
     @on_timer(Wake)
-    def _wake(self, ctx: Context, timer: Wake) -> None:
+    def _on_wake_timer(self, ctx: Context, timer: Wake) -> None:
         self._host.step(ctx, self._host.clear_wake_timer)
 
     @on_timer(Shutdown)
-    def _shut_down(self, ctx: Context, timer: Shutdown) -> None:
-        self._host.machine.shut_down(ctx, timer.power_loss)
+    def _on_shutdown_timer(self, ctx: Context, timer: Shutdown) -> None:
+        self._host.machine.run_shutdown_step(ctx, timer.power_loss)
 
     @on_operation(RecordedCall)
     def _begin_operation(self, ctx: Context, number: int, call: RecordedCall) -> None:
-        future = self._host.component(new_invocation_table).pop(id(call), None)
+        future = self._host.get_or_create_component(new_invocation_table).pop(id(call), None)
         if future is None:
             raise ProtocolError("only node.record() can invoke a RecordedCall, not a workload")
         if future.cancelled():
@@ -116,7 +116,7 @@ class AsyncioProcess(_HostSlot):
             self._host.step(ctx, future.set_result, number)
 
 
-def process_class(function: Callable[..., Any]) -> type:
+def make_process_class(function: Callable[..., Any]) -> type:
     """Make a process class of an ``async def``.
 
     Its argument ``node`` receives the `NodeHandle`, and all others become process parameters.

@@ -11,7 +11,7 @@ from functools import partial
 from selectors import EVENT_READ, EVENT_WRITE
 from typing import Any, NoReturn, Self
 
-from splitbrain.sim.programs.aio.packets import Udp, attach_body, summary
+from splitbrain.sim.programs.aio.packets import Udp, attach_body, summarize_payload
 from splitbrain.sim.programs.aio.running import os_error, running
 from splitbrain.sim.programs.aio.tcp import BUFFER_BYTES, Connection
 
@@ -73,9 +73,9 @@ class Socket(ABC):
 
     def setsockopt(self, level: int, option: int, value: Any) -> None:
         if (level, option) == (socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP):
-            self.net.host.refuse("IP multicast", "use broadcast, or send to each peer")
+            self.net.host.raise_not_simulated("IP multicast", "use broadcast, or send to each peer")
         if (level, option) == (socket.IPPROTO_TCP, getattr(socket, "TCP_USER_TIMEOUT", None)):
-            self.net.host.report_unmodelled("the socket option TCP_USER_TIMEOUT")
+            self.net.host.report_unmodelled_option("the socket option TCP_USER_TIMEOUT")
         self.options[level, option] = value
 
     def getsockopt(self, level: int, option: int, size: int = 0) -> Any:
@@ -103,12 +103,12 @@ class Socket(ABC):
             raise OverflowError("bind(): port must be 0-65535.")
         if self.port or not self.net.is_local(ip):
             raise os_error(errno.EINVAL if self.port else errno.EADDRNOTAVAIL)
-        self.ip, self.port = ip, self.net.bind(self, address[1])
+        self.ip, self.port = ip, self.net.reserve_port(self, address[1])
 
     def connect(self, address: Address) -> None:
         self._check_open()
         ip = self.net.resolve(address[0])
-        self.ip, self.peer = self._source_address(ip)[0], (ip, address[1])
+        self.ip, self.peer = self._autobind_source_address(ip)[0], (ip, address[1])
 
     def connect_ex(self, address: Address) -> int:
         try:
@@ -134,30 +134,32 @@ class Socket(ABC):
         self.fd = -1
         if self.net.bound.get((self.type, self.port)) is self:
             del self.net.bound[self.type, self.port]
-        self._release()
+        self._release_resources()
 
-    def _unsupported(self, *args: object, **kwargs: object) -> None:
-        self.net.host.refuse("this socket method", "use asyncio's streams or transports")
+    def _refuse_unsupported_method(self, *args: object, **kwargs: object) -> None:
+        self.net.host.raise_not_simulated(
+            "this socket method", "use asyncio's streams or transports"
+        )
 
-    dup = detach = makefile = recvmsg = sendfile = _unsupported
+    dup = detach = makefile = recvmsg = sendfile = _refuse_unsupported_method
 
     @abstractmethod
-    def events(self) -> int:
+    def ready_events(self) -> int:
         """Return the selector events for which the socket is ready."""
 
     @abstractmethod
     def _take_error(self) -> int:
         """Return and clear the pending error number, as ``SO_ERROR`` does."""
 
-    def _release(self) -> None:
+    def _release_resources(self) -> None:
         self.queue.clear()
 
-    def _mark_active(self) -> None:
+    def _mark_for_polling(self) -> None:
         self.net.active[self.fd] = self
 
-    def _source_address(self, destination: str) -> Address:
+    def _autobind_source_address(self, destination: str) -> Address:
         if not self.port:
-            self.port = self.net.bind(self, 0)
+            self.port = self.net.reserve_port(self, 0)
         if self.ip != ANY:
             return self.ip, self.port
         return LOOPBACK if destination.startswith("127.") else self.net.ip, self.port
@@ -166,9 +168,9 @@ class Socket(ABC):
         if self.fd < 0 or running.host is not self.net.host:
             raise os_error(errno.EBADF)
 
-    def _would_block(self, number: int = errno.EAGAIN) -> NoReturn:
+    def _raise_would_block(self, number: int = errno.EAGAIN) -> NoReturn:
         if self.timeout != 0:
-            self.net.host.refuse(
+            self.net.host.raise_not_simulated(
                 "a blocking socket call", "use asyncio's streams or an async client"
             )
         raise os_error(number)
@@ -192,13 +194,13 @@ class UdpSocket(Socket):
             raise os_error(self._take_error() or errno.EMSGSIZE)
         if name not in _BROADCAST:
             name = net.resolve(name)
-            nodes = [net.route(name)]
+            nodes = [net.node_for_ip(name)]
         elif self.options.get((socket.SOL_SOCKET, socket.SO_BROADCAST)):
-            nodes = net.world.programs()
+            nodes = net.world.program_node_ids()
         else:
             raise os_error(errno.EACCES)
-        packet, self.label = Udp(port, self.label or summary(data)), ""
-        attach_body(packet, (self._source_address(name), data, self.peer is not None))
+        packet, self.label = Udp(port, self.label or summarize_payload(data)), ""
+        attach_body(packet, (self._autobind_source_address(name), data, self.peer is not None))
         for node in nodes:
             net.send(node, packet)
         return len(data)
@@ -208,7 +210,7 @@ class UdpSocket(Socket):
         if self._error:
             raise os_error(self._take_error())
         if not self.queue:
-            self._would_block()
+            self._raise_would_block()
         data, sender = self.queue[0] if flags & socket.MSG_PEEK else self.queue.popleft()
         return data[:size], sender
 
@@ -220,21 +222,21 @@ class UdpSocket(Socket):
     def recv(self, size: int, flags: int = 0) -> bytes:
         return self.recvfrom(size, flags)[0]
 
-    def accepts(self, sender: Address) -> bool:
+    def accepts_sender(self, sender: Address) -> bool:
         """Return whether the socket is unconnected, or connected to this address."""
         if self.peer is None or self.peer == sender:
             return True
         return self.peer[1] == sender[1] and all(map(self.net.is_local, (self.peer[0], sender[0])))
 
-    def arrive(self, sender: Address, data: bytes | None) -> None:
+    def enqueue_datagram(self, sender: Address, data: bytes | None) -> None:
         """Queue a datagram. None stands for an ICMP "port unreachable"."""
         if data is None:
             self._error = errno.ECONNREFUSED
         elif len(self.queue) < _MAX_QUEUED:
             self.queue.append((data, sender))
-        self._mark_active()
+        self._mark_for_polling()
 
-    def events(self) -> int:
+    def ready_events(self) -> int:
         return EVENT_WRITE | (EVENT_READ if self.queue or self._error else 0)
 
     def _take_error(self) -> int:
@@ -251,33 +253,36 @@ class TcpSocket(Socket):
 
     def listen(self, backlog: int = 0) -> None:
         self._check_open()
-        self._source_address(ANY)
+        self._autobind_source_address(ANY)
         self.listening = True
 
     def queue_after_handshake(self, connection: Connection) -> None:
         """Queue an incoming connection once its handshake completes."""
-        connection.changed = partial(self._handshake_ended, connection)
+        connection.changed = partial(self._on_handshake_done, connection)
 
-    def _handshake_ended(self, connection: Connection) -> None:
+    def _on_handshake_done(self, connection: Connection) -> None:
         connection.changed = None
         if self.fd < 0:
             connection.reset()
         elif not connection.ended:
             self.queue.append(connection)
-            self._mark_active()
+            self._mark_for_polling()
 
     def accept(self) -> tuple[TcpSocket, Address]:
         self._check_open()
         if not self.listening:
             raise os_error(errno.EINVAL)
         if not self.queue:
-            self._would_block()
+            self._raise_would_block()
         connection, sock = self.queue.popleft(), TcpSocket(self.net, self.proto)
         local = connection.peer == self.net.host.name and self.ip != self.net.ip
         ip = LOOPBACK if local else self.net.world.ip_of(connection.peer)
-        (sock.ip, sock.port), sock.peer = self._source_address(ip), (ip, connection.peer_port)
+        (sock.ip, sock.port), sock.peer = (
+            self._autobind_source_address(ip),
+            (ip, connection.peer_port),
+        )
         sock.options.update(self.options)
-        sock._attach(connection)
+        sock._attach_connection(connection)
         return sock, sock.peer
 
     def connect(self, address: Address) -> None:
@@ -285,13 +290,13 @@ class TcpSocket(Socket):
             state = errno.EISCONN if self.connection.established else errno.EALREADY
             raise os_error(self._take_error() or state)
         if self.timeout == 0:
-            node = self.net.route(self.net.resolve(address[0]))
+            node = self.net.node_for_ip(self.net.resolve(address[0]))
             super().connect(address)
-            self._attach(Connection(self.net, self.port, node, address[1]))
-        self._would_block(errno.EINPROGRESS)
+            self._attach_connection(Connection(self.net, self.port, node, address[1]))
+        self._raise_would_block(errno.EINPROGRESS)
 
-    def _attach(self, connection: Connection) -> None:
-        self.connection, connection.changed = connection, self._mark_active
+    def _attach_connection(self, connection: Connection) -> None:
+        self.connection, connection.changed = connection, self._mark_for_polling
         self._configure_keepalive()
 
     def setsockopt(self, level: int, option: int, value: Any) -> None:
@@ -306,7 +311,7 @@ class TcpSocket(Socket):
                     self.options.get((socket.IPPROTO_TCP, getattr(socket, name, -1)), default)
                     for name, default in _KEEPALIVE
                 )
-                self.connection.keep_alive(*settings)
+                self.connection.start_keepalive(*settings)
 
     def _require_connection(self, otherwise: int = errno.ENOTCONN) -> Connection:
         self._check_open()
@@ -319,12 +324,15 @@ class TcpSocket(Socket):
         if connection.ended or connection.shut:
             raise os_error(self._take_error() or errno.EPIPE)
         if connection.unacked_bytes >= BUFFER_BYTES or not connection.established:
-            self._would_block()
+            self._raise_would_block()
         if type(data) is not bytes or len(data) > BUFFER_BYTES:
             data = bytes(memoryview(data).cast("B")[:BUFFER_BYTES])
         if data:
             # OpenSSL's randomness varies the bytes and sizes of a handshake: neither may show.
-            text, self.label = self.label or ("(TLS)" if self.encrypted else summary(data)), ""
+            text, self.label = (
+                self.label or ("(TLS)" if self.encrypted else summarize_payload(data)),
+                "",
+            )
             connection.write(data, text, split=not self.encrypted)
         return len(data)
 
@@ -344,7 +352,7 @@ class TcpSocket(Socket):
             if connection.error:
                 raise os_error(self._take_error())
             if not connection.ended and not self._read_shut:
-                self._would_block()
+                self._raise_would_block()
         if flags and flags & socket.MSG_PEEK:
             return bytes(connection.received[:size])
         return connection.read(size)
@@ -356,9 +364,9 @@ class TcpSocket(Socket):
         if how != socket.SHUT_RD:
             connection.shutdown()
         self._read_shut |= how != socket.SHUT_WR
-        self._mark_active()
+        self._mark_for_polling()
 
-    def events(self) -> int:
+    def ready_events(self) -> int:
         connection = self.connection
         if connection is None:
             return EVENT_READ if self.queue else 0
@@ -374,7 +382,7 @@ class TcpSocket(Socket):
         error, self.connection.error = self.connection.error, 0
         return error
 
-    def _release(self) -> None:
+    def _release_resources(self) -> None:
         while self.queue:
             self.queue.popleft().reset()
         if self.connection is not None:

@@ -40,19 +40,21 @@ def patches() -> Iterator[Patch]:
         yield Patch(os, name, lambda host, *args: None)
     yield Patch(signal, "signal", lambda host, *args: signal.SIG_DFL)  # Ctrl-C still ends the run
     yield Patch(
-        ThreadPoolExecutor, "submit", lambda h, /, *a, **k: h.component(Executors).submit(*a, **k)
+        ThreadPoolExecutor,
+        "submit",
+        lambda h, /, *a, **k: h.get_or_create_component(Executors).submit(*a, **k),
     )
-    yield Patch(vars(asyncio.tasks)["_GatheringFuture"], "set_exception", _gather_failed)
+    yield Patch(vars(asyncio.tasks)["_GatheringFuture"], "set_exception", _track_gather_exception)
 
 
-def _gather_failed(host: Any, future: Any, error: BaseException) -> None:
+def _track_gather_exception(host: Any, future: Any, error: BaseException) -> None:
     """Follow the exception that ``gather`` takes from a task, which then counts as awaited."""
     asyncio.Future.set_exception(future, error)
-    host.loop.future_ended(future)
+    host.loop.on_future_done(future)
 
 
 def _time_patches() -> Iterator[Patch]:
-    def clock(name: str, read_us: Callable[..., int]) -> Iterator[Patch]:
+    def make_clock_patches(name: str, read_us: Callable[..., int]) -> Iterator[Patch]:
         yield Patch(time, name, lambda *args: read_us(*args) / 1e6)
         yield Patch(time, f"{name}_ns", lambda *args: read_us(*args) * 1000)
 
@@ -65,16 +67,20 @@ def _time_patches() -> Iterator[Patch]:
         )
 
     for name in ("monotonic", "perf_counter", "process_time", "thread_time"):
-        yield from clock(name, lambda host: host.clock.monotonic_us())
-    yield from clock("time", lambda host: host.clock.wall_us())
-    yield from clock(
+        yield from make_clock_patches(name, lambda host: host.clock.monotonic_us())
+    yield from make_clock_patches("time", lambda host: host.clock.wall_us())
+    yield from make_clock_patches(
         "clock_gettime", lambda h, id: h.clock.monotonic_us() if id else h.clock.wall_us()
     )
     for name in ("gmtime", "localtime", "ctime"):
         yield default_to_now(name, 0, _unix_time)
     for position, name in enumerate(("asctime", "strftime")):
         yield default_to_now(name, position, lambda: time.localtime(_unix_time()))
-    yield Patch(time, "sleep", lambda host, seconds: host.component(Executors).sleep(seconds))
+    yield Patch(
+        time,
+        "sleep",
+        lambda host, seconds: host.get_or_create_component(Executors).simulate_sleep(seconds),
+    )
 
 
 def _unix_time() -> float:
@@ -82,7 +88,7 @@ def _unix_time() -> float:
 
 
 @contextmanager
-def virtual_datetime() -> Iterator[None]:
+def patch_datetime_clock() -> Iterator[None]:
     """Redirect ``datetime.now`` and its relatives, which read the clock in C.
 
     The methods are replaced in the immutable types themselves. A subclass would miss the modules
@@ -90,7 +96,7 @@ def virtual_datetime() -> Iterator[None]:
     """
     import ctypes
 
-    def store(cls: type, name: str, method: object) -> None:
+    def set_builtin_method(cls: type, name: str, method: object) -> None:
         gc.get_referents(vars(cls))[0][name] = method
         ctypes.pythonapi.PyType_Modified(ctypes.py_object(cls))
 
@@ -106,43 +112,45 @@ def virtual_datetime() -> Iterator[None]:
     )
     originals = [(one, vars(one.owner)[one.name]) for one in methods]
     for one, real in originals:
-        store(one.owner, one.name, classmethod(one.wrap(real)))
+        set_builtin_method(one.owner, one.name, classmethod(one.make_replacement(real)))
     try:
         yield
     finally:
         for one, real in originals:
-            store(one.owner, one.name, real)
+            set_builtin_method(one.owner, one.name, real)
 
 
 def _new_random_state(host: Any) -> Random:
     """Create the state of the ``random`` module, which the program may seed as it likes."""
-    generator: Random = host.machine.world.cluster.streams.private(host.rng)
+    generator: Random = host.machine.world.cluster.streams.new_child_stream(host.rng)
     return generator
 
 
 def _random_patches() -> Iterator[Patch]:
-    def draw(name: str) -> Patch:
+    def make_draw_patch(name: str) -> Patch:
         return Patch(
-            random, name, lambda h, *a, **k: getattr(h.component(_new_random_state), name)(*a, **k)
+            random,
+            name,
+            lambda h, *a, **k: getattr(h.get_or_create_component(_new_random_state), name)(*a, **k),
         )
 
-    def entropy(host: Any, size: int, flags: int = 0) -> bytes:
+    def seeded_urandom(host: Any, size: int, flags: int = 0) -> bytes:
         return int(host.rng.getrandbits(8 * size)).to_bytes(size, "little")
 
-    def file_names(host: Any) -> Iterator[str]:
+    def generate_temp_names(host: Any) -> Iterator[str]:
         while True:
-            yield entropy(host, 4).hex()
+            yield seeded_urandom(host, 4).hex()
 
-    yield from map(draw, filter(str.islower, vars(random)["__all__"]))
-    yield Patch(os, "urandom", entropy)
-    yield Patch(os, "getrandom", entropy)
+    yield from map(make_draw_patch, filter(str.islower, vars(random)["__all__"]))
+    yield Patch(os, "urandom", seeded_urandom)
+    yield Patch(os, "getrandom", seeded_urandom)
     yield Patch(
         Random,
         "seed",
         lambda host, generator, *args, **kwargs: _seed(generator, host.rng.getrandbits(64)),
         when=lambda host, generator, a=None, version=2: a is None,
     )
-    yield Patch(tempfile, "_get_candidate_names", file_names)
+    yield Patch(tempfile, "_get_candidate_names", generate_temp_names)
     yield Patch(uuid, "getnode", lambda host: int.from_bytes(socket.inet_aton(host.net.ip)))
     yield Patch(uuid, "uuid1", _uuid1)
 
@@ -156,20 +164,20 @@ def _uuid1(host: Any, node: int | None = None, clock_seq: int | None = None) -> 
 
 
 def _network_patches() -> Iterator[Patch]:
-    def lookup(host: Any, name: str) -> tuple[str, list[str], list[str]]:
+    def lookup_host(host: Any, name: str) -> tuple[str, list[str], list[str]]:
         ip = host.net.resolve(name)
-        return "localhost" if ip.startswith("127.") else host.net.route(ip), [], [ip]
+        return "localhost" if ip.startswith("127.") else host.net.node_for_ip(ip), [], [ip]
 
-    def name_info(host: Any, address: sockets.Address, flags: int) -> tuple[str, str]:
+    def simulated_getnameinfo(host: Any, address: sockets.Address, flags: int) -> tuple[str, str]:
         numeric = flags & socket.NI_NUMERICHOST
-        return address[0] if numeric else lookup(host, address[0])[0], str(address[1])
+        return address[0] if numeric else lookup_host(host, address[0])[0], str(address[1])
 
     yield Patch(socket.socket, "__new__", create_socket)
     yield Patch(socket, "getaddrinfo", lambda h, /, *a, **k: h.net.getaddrinfo(*a, **k))
     yield Patch(socket, "gethostname", lambda host: host.name)
     yield Patch(socket, "gethostbyname", lambda host, name: host.net.resolve(name))
-    yield Patch(socket, "gethostbyname_ex", lookup)
-    yield Patch(socket, "gethostbyaddr", lookup)
-    yield Patch(socket, "getnameinfo", name_info)
+    yield Patch(socket, "gethostbyname_ex", lookup_host)
+    yield Patch(socket, "gethostbyaddr", lookup_host)
+    yield Patch(socket, "getnameinfo", simulated_getnameinfo)
     yield Patch(select, "select", polling.select_sockets)
     yield Patch(select, "poll", polling.Poll)

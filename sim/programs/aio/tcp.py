@@ -72,16 +72,16 @@ class Connection:
             self.reset()
         elif not self.ended:
             self.shutdown()
-            self._release_orphan()
+            self._end_orphan_when_drained()
 
     def reset(self) -> None:
         """Abort the connection."""
         if not self.ended:
             if self.peer_id:
                 self._send_segment("rst")
-            self._end(errno.ECONNRESET)
+            self._terminate(errno.ECONNRESET)
 
-    def keep_alive(self, idle_s: int, interval_s: int, count: int) -> None:
+    def start_keepalive(self, idle_s: int, interval_s: int, count: int) -> None:
         """Probe the peer after ``idle_s`` of silence, and give up after ``count`` probes."""
         now_us = self.net.host.clock.now_us
         wait_s = idle_s - (now_us - (self._heard_us or now_us)) / 1e6
@@ -89,16 +89,16 @@ class Connection:
             return
         if wait_s <= 0:
             if self._probes >= count:
-                self._end(errno.ETIMEDOUT)
+                self._terminate(errno.ETIMEDOUT)
                 return
             self._probes, wait_s = self._probes + 1, interval_s
             self._send_segment("keepalive")
-        self._start_timer("keepalive", wait_s, self.keep_alive, idle_s, interval_s, count)
+        self._start_timer("keepalive", wait_s, self.start_keepalive, idle_s, interval_s, count)
 
-    def arrive(self, kind: str, seq: int, ack: int, data: bytes) -> None:
+    def receive_segment(self, kind: str, seq: int, ack: int, data: bytes) -> None:
         """Process a segment from the peer."""
         if kind == "rst":
-            self._end(errno.ECONNRESET if self.established else errno.ECONNREFUSED)
+            self._terminate(errno.ECONNRESET if self.established else errno.ECONNREFUSED)
             return
         if self.orphan and data and seq >= self._expected:
             self.reset()
@@ -114,7 +114,7 @@ class Connection:
         if self.changed is not None:
             self.changed()
         elif self.orphan:
-            self._release_orphan()
+            self._end_orphan_when_drained()
 
     def stop_timer(self, timer: str) -> None:
         """Cancel the timer of this name, if it is running."""
@@ -137,7 +137,7 @@ class Connection:
         elif duplicate or not data or len(data) > _FIRST_BYTES or self._expected > self._acked + 16:
             self._send_segment("ack")
         elif "ack" not in self._timers:
-            self._start_timer("ack", _ACK_DELAY_S, self._delayed_ack)
+            self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
 
     def _reassemble(self) -> bool:
         """Accept segments in order. Those that do not fit stay unacknowledged: back-pressure."""
@@ -159,7 +159,7 @@ class Connection:
                 self._backoff = self._silences = 0
                 self._start_retransmit_timer()
 
-    def _delayed_ack(self) -> None:
+    def _send_delayed_ack(self) -> None:
         del self._timers["ack"]
         if self._acked != self._expected:
             self._send_segment("ack")
@@ -196,19 +196,19 @@ class Connection:
             self._backoff += 1
             self._silences += 1
             if self._silences > (_RETRIES if self.established else _SYN_RETRIES):
-                self._end(errno.ETIMEDOUT)
+                self._terminate(errno.ETIMEDOUT)
                 return
             for _, _, segment in self._unacked:
                 self.net.send(self.peer, segment)
         self._start_retransmit_timer()
 
-    def _release_orphan(self) -> None:
+    def _end_orphan_when_drained(self) -> None:
         if self.eof and not self._unacked:
-            self._end(0)
+            self._terminate(0)
         elif not self._unacked:
-            self._start_timer("orphan", _ORPHAN_S, self._end, 0)
+            self._start_timer("orphan", _ORPHAN_S, self._terminate, 0)
 
-    def _end(self, error: int) -> None:
+    def _terminate(self, error: int) -> None:
         self.ended = True
         self.error = errno.EPIPE if self.eof and error == errno.ECONNRESET else error
         self._unacked.clear()

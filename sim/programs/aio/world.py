@@ -8,7 +8,7 @@ from itertools import count
 from typing import Any
 
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.programs.aio.environment import ENVIRONMENT, finalize
+from splitbrain.sim.programs.aio.environment import ENVIRONMENT, run_cleanup_in_dead_host
 from splitbrain.sim.programs.aio.global_variables import GlobalVariables
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.packets import Udp
@@ -29,7 +29,7 @@ class World:
         self._variables: dict[object, GlobalVariables] = {}
         self._work_left = _STEPS_PER_COLLECTION
         cluster.cleanup.callback(self._close)
-        ENVIRONMENT.acquire()
+        ENVIRONMENT.begin_run()
 
     def ip_of(self, name: str) -> str | None:
         """Return a node's address. They count up from 10.0.0.1, in the order of the nodes."""
@@ -40,16 +40,16 @@ class World:
                 self._names[ip] = node
         return self._ips.get(name)
 
-    def program_at(self, ip: str) -> str | None:
+    def program_node_at_ip(self, ip: str) -> str | None:
         """Return the node with this address, if it runs an asyncio program."""
         node = self.cluster.nodes.get(self._names.get(ip, ""))
         return node.id if node is not None and Udp in node.spec.handlers else None
 
-    def programs(self) -> list[str]:
+    def program_node_ids(self) -> list[str]:
         """Return the nodes that run an asyncio program."""
         return [name for name, node in self.cluster.nodes.items() if Udp in node.spec.handlers]
 
-    def variables_of(self, process: Any) -> GlobalVariables:
+    def global_variables_of(self, process: Any) -> GlobalVariables:
         """Return the global variables of which each incarnation of ``process`` needs a copy."""
         key = type(process).__module__, process.isolate, process.share
         if key not in self._variables:
@@ -62,14 +62,14 @@ class World:
         if self._work_left <= 0:
             # A collection traverses the history, so a fixed interval would take quadratic time.
             self._work_left = max(_STEPS_PER_COLLECTION, len(self.cluster.history))
-            finalize(self.collector, gc.collect)
+            run_cleanup_in_dead_host(self.collector, gc.collect)
 
     def _close(self) -> None:
         try:
             if self.collector is not None:
-                finalize(self.collector, gc.collect)
-                finalize(self.collector, self.collector.discard)
+                run_cleanup_in_dead_host(self.collector, gc.collect)
+                run_cleanup_in_dead_host(self.collector, self.collector.release_program_objects)
         finally:
-            ENVIRONMENT.release()
+            ENVIRONMENT.end_run()
         for what in self.unmodelled:
             warnings.warn(f"{what} is not modelled", stacklevel=1)

@@ -34,9 +34,9 @@ if sys.platform == "win32":
                 raise ctypes.WinError(ctypes.get_last_error())
             self.options: dict[str, Any] = {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
 
-        def adopt(self, process: subprocess.Popen[bytes]) -> None:
+        def add_process(self, process: subprocess.Popen[bytes]) -> None:
             """Add a process that was started with `options`."""
-            handle = ctypes.c_void_p(int(cast(Any, process)._handle))
+            handle = ctypes.c_void_p(int(cast(Any, process)._run_handler))
             if not self._api.AssignProcessToJobObject(self._job, handle) and process.poll() is None:
                 raise ctypes.WinError(ctypes.get_last_error())
 
@@ -60,7 +60,7 @@ else:
             )
             self.options: dict[str, Any] = {"process_group": self._leader.pid}
 
-        def adopt(self, process: subprocess.Popen[bytes]) -> None:
+        def add_process(self, process: subprocess.Popen[bytes]) -> None:
             """Do nothing: a process started with `options` is already a member."""
 
         def set_paused(self, paused: bool) -> None:
@@ -87,7 +87,7 @@ class Child:
         )
         after_kill.enter_context(self.process)
         cleanup.callback(self.process.kill)
-        self.group.adopt(self.process)
+        self.group.add_process(self.process)
         pipes = self.process.stdin, self.process.stdout, self.process.stderr
         self.stdin, self.stdout, self.stderr = (
             _make_selectable(cast(RawIOBase, one), after_kill) for one in pipes

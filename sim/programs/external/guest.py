@@ -23,8 +23,8 @@ from splitbrain.sim.programs.external.program import (
 from splitbrain.sim.programs.external.realtime import RealInstance
 from splitbrain.sim.programs.external.selection import (
     choose_runtime,
+    create_virtual_time_instance,
     resolve_command,
-    virtual_instance,
 )
 from splitbrain.sim.programs.lifecycle import NOT_REPLAYABLE, CannotRun, RestartRun
 
@@ -51,19 +51,19 @@ class _RunState:
         self.cpu_s = 0.0
 
 
-def runtime_of(cluster: Cluster) -> Runtime | None:
+def runtime_used_by_run(cluster: Cluster) -> Runtime | None:
     """Return the runtime that a run used, or None if it ran no executable."""
-    return cluster.shared_state(_RunState).runtime
+    return cluster.get_or_create_shared(_RunState).runtime
 
 
 def _use_real_time(runtime: Runtime, cluster: Cluster) -> None:
-    cluster.shared_state(_RunState).runtime = runtime
+    cluster.get_or_create_shared(_RunState).runtime = runtime
     recorder = cluster.recorder
     if recorder is not None and not recorder.amend_header({NOT_REPLAYABLE: runtime.reason}):
-        raise _restart_error(runtime)
+        raise _restart_in_real_time_error(runtime)
 
 
-def _restart_error(runtime: Runtime) -> RestartRun:
+def _restart_in_real_time_error(runtime: Runtime) -> RestartRun:
     error = RestartRun(f"this command needs virtual time, but {runtime.reason}")
     error.prepare = partial(_use_real_time, runtime)
     return error
@@ -84,11 +84,11 @@ class ExternalGuest:
 
     def __init__(self, node: Node, program: Program, wake: object) -> None:
         self._node, self._program, self._wake = node, program, wake
-        self._run = run = node.cluster.shared_state(_RunState)
+        self._run = run = node.cluster.get_or_create_shared(_RunState)
         self.runtime = choose_runtime(program)
-        if run.runtime is None or run.runtime.replayable:
+        if run.runtime is None or run.runtime.is_replayable:
             run.runtime = self.runtime
-            if not self.runtime.replayable:
+            if not self.runtime.is_replayable:
                 _use_real_time(self.runtime, node.cluster)
         elif self.runtime.name == "ptrace" and program.runtime == "auto":
             self.runtime = run.runtime
@@ -112,15 +112,15 @@ class ExternalGuest:
             if line:
                 instance.stdin += line.encode(errors="backslashreplace") + b"\n"
             offset_us = EPOCH_US + now_us - monotonic_us
-            wake_ns = instance.advance(monotonic_us * 1000, offset_us * 1000)
+            wake_ns = instance.run_until_blocked(monotonic_us * 1000, offset_us * 1000)
             stdout, stderr = instance.stdout.take_lines(), instance.stderr.take_lines()
             self._stdout.extend(stdout)
             self._stderr.extend(stderr)
-            self._charge_against_limits(
+            self._enforce_resource_limits(
                 instance, len(stdout) + len(stderr) - _LINES_PER_INPUT * bool(line)
             )
         except Misbehaviour as found:
-            raise self.error(str(found), kind=found.kind) from None
+            raise self.make_program_error(str(found), kind=found.kind) from None
         except Unsupported as reason:
             raise self._cannot_continue_error(str(reason)) from None
         if wake_ns is None:
@@ -131,19 +131,19 @@ class ExternalGuest:
         """Read a clock that follows the drift of the node's clock, but not its jumps."""
         clock, now = self._node.clock, self._node.cluster.engine.now
         if clock is not None:
-            if not self.runtime.replayable:
+            if not self.runtime.is_replayable:
                 raise CannotRun(
                     f"clock faults need virtual time, but {self._node.id} runs in "
                     f"{self.runtime}; remove the clock faults"
                 )
             if clock.ppm != self._monotonic.ppm:
-                self._monotonic.drift(now, clock.ppm - self._monotonic.ppm)
-        return self._monotonic.local(now)
+                self._monotonic.add_drift(now, clock.ppm - self._monotonic.ppm)
+        return self._monotonic.to_local_time(now)
 
     def _start(self) -> Instance:
         program, seed = resolve_command(self._program), self._node.rng.getrandbits(64)
-        if self.runtime.replayable:
-            self._instance = virtual_instance(self.runtime, program, seed)
+        if self.runtime.is_replayable:
+            self._instance = create_virtual_time_instance(self.runtime, program, seed)
         else:
             self._instance = RealInstance(program, self._node, self._wake)
         self._charged_s = 0.0
@@ -156,7 +156,7 @@ class ExternalGuest:
             ) from None
         return self._instance
 
-    def _charge_against_limits(self, instance: Instance, lines: int) -> None:
+    def _enforce_resource_limits(self, instance: Instance, lines: int) -> None:
         now = self._node.cluster.engine.now
         if now >= self._window_end_us:
             self._window_end_us, self._lines_left = now + _FLOOD_WINDOW_US, _FLOOD_LINES
@@ -164,7 +164,7 @@ class ExternalGuest:
         if self._lines_left < 0:
             rate = f"over {_FLOOD_LINES:,} lines within {_FLOOD_WINDOW_US // SECOND} s"
             raise Misbehaviour("flood", f"flooded its output: {rate}")
-        used_s = instance.cpu_s()
+        used_s = instance.cpu_time_s()
         if used_s > self._charged_s:
             self._run.cpu_s += used_s - self._charged_s
             self._charged_s = used_s
@@ -175,7 +175,7 @@ class ExternalGuest:
     def _cannot_continue_error(self, reason: str) -> CannotRun:
         reason = f"node {self._node.id} {reason}"
         if self.runtime.name == "ptrace" and self._program.runtime == "auto":
-            return _restart_error(Runtime("real", reason))
+            return _restart_in_real_time_error(Runtime("real", reason))
         return CannotRun(
             f"the runtime {self.runtime.name} cannot continue: {reason}. "
             "With the runtime auto, a native executable falls back to real time"
@@ -186,7 +186,7 @@ class ExternalGuest:
         """The text on stdout that still lacks its newline."""
         return self._instance.stdout.data.decode(errors="replace") if self._instance else ""
 
-    def silence_error(self, expected: str) -> ProgramError:
+    def overdue_reply_error(self, expected: str) -> ProgramError:
         """Build the error for an overdue reply, with its likely cause."""
         if self.unterminated_output:
             hint = "its output lacks a newline; end each message with one"
@@ -196,9 +196,9 @@ class ExternalGuest:
             hint = f"it used {self._charged_s:.0f} s of CPU; look for an endless loop"
         else:
             hint = "it printed nothing on stdout; flush stdout after each message"
-        return self.error(f"did not send {expected}: {hint}", kind="silent")
+        return self.make_program_error(f"did not send {expected}: {hint}", kind="silent")
 
-    def error(self, what: str, *, kind: str = "protocol") -> ProgramError:
+    def make_program_error(self, what: str, *, kind: str = "protocol") -> ProgramError:
         """Build the error "node n1 <what>", which quotes the program's latest output."""
         node, instance = self._node, self._instance
         stdout: list[str] = []
@@ -239,10 +239,10 @@ def _quote_output(stream: str, lines: list[str]) -> list[str]:
     # Go and Rust print a panic's message first, and Python prints an exception's last.
     if len(lines) > _QUOTED_LINES:
         lines = [*lines[: _QUOTED_LINES // 2], "…", *lines[-_QUOTED_LINES // 2 :]]
-    return [f"  {stream}: {_printable(line)}" for line in lines]
+    return [f"  {stream}: {_escape_and_truncate(line)}" for line in lines]
 
 
-def _printable(line: str) -> str:
+def _escape_and_truncate(line: str) -> str:
     start = line[:_QUOTED_WIDTH].expandtabs(4)
     text = "".join(char if char.isprintable() else repr(char)[1:-1] for char in start)
     return text + "…" * (len(line) > _QUOTED_WIDTH)

@@ -48,12 +48,12 @@ class Runtime:
     reason: str = ""
 
     @property
-    def replayable(self) -> bool:
+    def is_replayable(self) -> bool:
         """Whether the seed determines the run."""
         return self.name != "real"
 
     def __str__(self) -> str:
-        if self.replayable:
+        if self.is_replayable:
             return f"virtual time ({self.name})"
         return f"real time, not replayable ({self.reason})"
 
@@ -80,13 +80,13 @@ class Misbehaviour(Exception):
         self.kind = kind
 
     @classmethod
-    def exit(cls, code: int) -> Misbehaviour:
+    def from_exit_code(cls, code: int) -> Misbehaviour:
         """Report an early exit. A negative code is a signal, as in `subprocess`."""
         how = f"exited with status {code}" if code >= 0 else f"was killed by signal {-code}"
         return cls("exit", f"{how}; a node must keep reading stdin until the run ends")
 
     @classmethod
-    def spin(cls, limit_s: float) -> Misbehaviour:
+    def from_busy_loop(cls, limit_s: float) -> Misbehaviour:
         """Report a busy loop."""
         what = f"used {limit_s:g} s of CPU without waiting for input; look for an endless loop"
         return cls("spin", what)
@@ -136,7 +136,7 @@ class Instance(ABC):
         """Start the program. Call `close` even if this fails."""
 
     @abstractmethod
-    def advance(self, now_ns: int, wall_offset_ns: int) -> int | None:
+    def run_until_blocked(self, now_ns: int, wall_offset_ns: int) -> int | None:
         """Run the program until it waits, and return its next deadline, if any.
 
         Args:
@@ -149,7 +149,7 @@ class Instance(ABC):
         """
 
     @abstractmethod
-    def cpu_s(self) -> float:
+    def cpu_time_s(self) -> float:
         """Return the CPU time used so far, or 0 if the platform does not report it."""
 
     @abstractmethod
@@ -170,7 +170,7 @@ def random_bytes(rng: Random, size: int) -> bytes:
     return rng.getrandbits(8 * size).to_bytes(size, "little")
 
 
-def environment() -> dict[str, str]:
+def reproducible_env_vars() -> dict[str, str]:
     """Return our environment without the variables that differ between terminals and workers."""
     variables = sorted(os.environ.items())
     return {name: value for name, value in variables if not _SESSION_VARIABLES.fullmatch(name)}

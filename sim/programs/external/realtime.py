@@ -29,7 +29,7 @@ _BOOT_US, _BOOT_WALL_US = 100 * MS, 10 * SECOND
 """Simulated time stops this long after a first boot, until there is output or for the wall time."""
 
 
-def _wall_us() -> int:
+def _real_clock_us() -> int:
     return time.perf_counter_ns() // 1000
 
 
@@ -39,7 +39,7 @@ class RealInstance(Instance):
     def __init__(self, program: Program, node: Node, wake: object) -> None:
         super().__init__(program)
         self.node, self._wake = node, Fire(wake)
-        self._pacer = node.cluster.shared_state(Pacer)
+        self._pacer = node.cluster.get_or_create_shared(Pacer)
         self._cleanup = ExitStack()
         self._failure: Misbehaviour | None = None
         self._paused = self._notified = False
@@ -50,29 +50,29 @@ class RealInstance(Instance):
     def start(self) -> None:
         self._child = child = Child(self.program.argv, self._cleanup)
         self._streams = {child.stdout: self.stdout, child.stderr: self.stderr}
-        self._cleanup.callback(self._unregister)
+        self._cleanup.callback(self._unregister_from_pacer)
         for stream in self._streams:
             self._pacer.selector.register(stream, selectors.EVENT_READ, self)
-        self._pacer.add(self)
+        self._pacer.add_instance(self)
 
-    def advance(self, now_ns: int, wall_offset_ns: int) -> None:
+    def run_until_blocked(self, now_ns: int, wall_offset_ns: int) -> None:
         self._notified, self._cause = False, self.node.step_cause
         if self._failure is not None:
             raise self._failure
 
-    def cpu_s(self) -> float:
+    def cpu_time_s(self) -> float:
         return self._cpu_s
 
     def close(self) -> None:
         self._cleanup.close()
 
-    def _unregister(self) -> None:
-        self._pacer.remove(self)
+    def _unregister_from_pacer(self) -> None:
+        self._pacer.remove_instance(self)
         while self._streams:
             with suppress(KeyError):
                 self._pacer.selector.unregister(self._streams.popitem()[0])
 
-    def flush(self) -> None:
+    def sync_pause_and_stdin(self) -> None:
         """Pass the node's pause state and as much input as fits to the process."""
         if self._paused != bool(self.node.paused):
             self._paused = not self._paused
@@ -87,7 +87,7 @@ class RealInstance(Instance):
         """Read a stream that is ready, and notify the node."""
         if stream not in self._streams:  # the node crashed in the meantime
             return
-        if self._read(stream):
+        if self._read_output_chunk(stream):
             if stream is self._child.stdout:
                 self._responsive_s = self._cpu_s
                 self._pacer.booting.pop(self, None)
@@ -97,7 +97,7 @@ class RealInstance(Instance):
                 self._child.process.wait(1)
             self.check_liveness()
 
-    def _read(self, stream: RawIOBase) -> bool:
+    def _read_output_chunk(self, stream: RawIOBase) -> bool:
         data = stream.read(CHUNK)
         try:
             self._streams[stream].add(data or b"")
@@ -113,30 +113,30 @@ class RealInstance(Instance):
         child, before_s = self._child, self._cpu_s
         if (code := child.process.poll()) is not None:
             self._drain_output()
-            self._failure = self._failure or Misbehaviour.exit(code)
+            self._failure = self._failure or Misbehaviour.from_exit_code(code)
         else:
             self._cpu_s = max(before_s, process_cpu_s(child.process.pid))
         if self._responsive_s is not None:  # start-up may be expensive, as on a JVM
             if not child.has_unread_input():
                 self._responsive_s = self._cpu_s
             elif self._cpu_s - self._responsive_s > self.program.spin_s:
-                self._failure = self._failure or Misbehaviour.spin(self.program.spin_s)
+                self._failure = self._failure or Misbehaviour.from_busy_loop(self.program.spin_s)
         if self._failure is not None or int(self._cpu_s) > int(before_s):  # a step checks budgets
             self._wake_node()
 
     def _drain_output(self) -> None:
         """Read an exited process's last output, which on Windows a thread may still be copying."""
-        deadline_us = _wall_us() + _DRAIN_US
+        deadline_us = _real_clock_us() + _DRAIN_US
         while self._streams:
-            if not any(map(self._read, list(self._streams))):
-                if self._failure is not None or _wall_us() >= deadline_us:
+            if not any(map(self._read_output_chunk, list(self._streams))):
+                if self._failure is not None or _real_clock_us() >= deadline_us:
                     return
                 time.sleep(0.001)
 
     def _wake_node(self) -> None:
         if not self._notified:
             self._notified = True
-            self.node.arrive(self._wake, self._cause)
+            self.node.deliver_or_queue(self._wake, self._cause)
 
 
 class Pacer:
@@ -147,54 +147,56 @@ class Pacer:
         self.selector = cluster.cleanup.enter_context(selectors.DefaultSelector())
         self.booting: dict[RealInstance, tuple[int, int]] = {}  # simulated and wall deadline
         self._instances: dict[Node, RealInstance | None] = {}  # None after a crash
-        self._origin_us = _wall_us() - self._engine.now
+        self._origin_us = _real_clock_us() - self._engine.now
         self._inspection_us = 0
-        self._engine.call_later(0, self._tick, [])
-        cluster.cleanup.callback(self._close)
+        self._engine.call_later(0, self._pace_to_real_time, [])
+        cluster.cleanup.callback(self._close_instances)
 
-    def add(self, instance: RealInstance) -> None:
+    def add_instance(self, instance: RealInstance) -> None:
         """Begin to serve a process."""
         if instance.node not in self._instances:
-            self.booting[instance] = self._engine.now + _BOOT_US, _wall_us() + _BOOT_WALL_US
+            self.booting[instance] = self._engine.now + _BOOT_US, _real_clock_us() + _BOOT_WALL_US
         self._instances[instance.node] = instance
 
-    def remove(self, instance: RealInstance) -> None:
+    def remove_instance(self, instance: RealInstance) -> None:
         """Stop serving a process."""
         self._instances[instance.node] = None
         self.booting.pop(instance, None)
 
-    def _close(self) -> None:
+    def _close_instances(self) -> None:
         for instance in filter(None, self._instances.values()):
             instance.close()
 
-    def _tick(self, ready: list[tuple[selectors.SelectorKey, int]]) -> None:
+    def _pace_to_real_time(self, ready: list[tuple[selectors.SelectorKey, int]]) -> None:
         engine = self._engine
         for key, _ in ready:
             key.data.collect_output(key.fileobj)
-        if _wall_us() >= self._inspection_us:
-            self._inspection_us = _wall_us() + _INSPECTION_US
+        if _real_clock_us() >= self._inspection_us:
+            self._inspection_us = _real_clock_us() + _INSPECTION_US
             for instance in filter(None, self._instances.values()):
                 instance.check_liveness()
         due = int(min(engine.peek(), engine.now + _TICK_US))
         for instance in filter(None, self._instances.values()):
-            instance.flush()
+            instance.sync_pause_and_stdin()
             if instance.stdin:
                 due = min(due, engine.now + MS)
-        if self.booting and self._awaits_boot():
-            ready = self._select(_TICK_US)
-            self._origin_us = _wall_us() - engine.now
+        if self.booting and self._is_waiting_for_boot():
+            ready = self._wait_for_output(_TICK_US)
+            self._origin_us = _real_clock_us() - engine.now
         else:
-            ready = self._select(self._origin_us + due - _wall_us())
-            self._origin_us = max(self._origin_us, _wall_us() - due - _MAX_LAG_US)
-        engine.call_at(max(engine.now + 1, _wall_us() - self._origin_us), self._tick, ready)
+            ready = self._wait_for_output(self._origin_us + due - _real_clock_us())
+            self._origin_us = max(self._origin_us, _real_clock_us() - due - _MAX_LAG_US)
+        engine.call_at(
+            max(engine.now + 1, _real_clock_us() - self._origin_us), self._pace_to_real_time, ready
+        )
 
-    def _awaits_boot(self) -> bool:
+    def _is_waiting_for_boot(self) -> bool:
         return any(
-            self._engine.now >= due and _wall_us() < wall_due and not instance.node.paused
+            self._engine.now >= due and _real_clock_us() < wall_due and not instance.node.paused
             for instance, (due, wall_due) in self.booting.items()
         )
 
-    def _select(self, timeout_us: int) -> list[tuple[selectors.SelectorKey, int]]:
+    def _wait_for_output(self, timeout_us: int) -> list[tuple[selectors.SelectorKey, int]]:
         if self.selector.get_map():
             return self.selector.select(timeout_us / SECOND)
         time.sleep(max(0, timeout_us / SECOND))  # Windows cannot select on nothing

@@ -25,7 +25,7 @@ def resolve_command(program: Program) -> Program:
         return program
     found = shutil.which(name) or shutil.which(os.path.join(os.curdir, name))
     is_python = name.lower().endswith(".py") and os.path.isfile(name)
-    if is_python and (not found or os.name == "nt" or not _first_line(name).startswith(b"#!")):
+    if is_python and (not found or os.name == "nt" or not _read_first_line(name).startswith(b"#!")):
         return replace(program, argv=(sys.executable, *program.argv))
     if found is None:
         if os.path.isfile(name):
@@ -33,7 +33,7 @@ def resolve_command(program: Program) -> Program:
         problem = "is a directory" if os.path.isdir(name) else "was not found"
         hint = ", with its arguments as separate words" * (" " in name)
         raise CannotRun(f"{name} {problem}; expected an executable or a .wasm file{hint}")
-    head = _first_line(found)
+    head = _read_first_line(found)
     crlf = head.startswith(b"#!") and head.endswith(b"\r\n")
     if os.name != "nt" and (crlf or head.startswith(b"\xef\xbb\xbf#!")):
         problem = "ends with CRLF" if crlf else "starts with a byte order mark"
@@ -59,7 +59,7 @@ def _interpreter_behind_shim(python: str, directory: str) -> str:
     return os.fsdecode(done.stdout.strip())
 
 
-def _first_line(path: str) -> bytes:
+def _read_first_line(path: str) -> bytes:
     try:
         with open(path, "rb") as file:
             return file.readline(256)
@@ -69,7 +69,7 @@ def _first_line(path: str) -> bytes:
 
 def _is_wasm(path: str) -> bool:
     return os.path.isfile(path) and (
-        path.lower().endswith(".wasm") or _first_line(path)[:4] == b"\0asm"
+        path.lower().endswith(".wasm") or _read_first_line(path)[:4] == b"\0asm"
     )
 
 
@@ -100,7 +100,7 @@ def choose_runtime(program: Program) -> Runtime:
     return Runtime("real", reason)
 
 
-def virtual_instance(runtime: Runtime, program: Program, seed: int) -> Instance:
+def create_virtual_time_instance(runtime: Runtime, program: Program, seed: int) -> Instance:
     """Create an incarnation that runs in virtual time."""
     if runtime.name == "wasm":
         return WasmInstance(program, seed)

@@ -43,7 +43,7 @@ class Descriptors:
 
     def __init__(self, host: Host) -> None:
         self.host = host
-        self.storage = host.machine.component(Storage)
+        self.storage = host.machine.get_or_create_component(Storage)
         self._open: dict[int, OpenFile] = {}
 
     def add(self, file: OpenFile) -> int:
@@ -64,13 +64,13 @@ class Descriptors:
         if offset < 0:
             raise os_error(errno.EINVAL)
         if offset + len(data or b"") > MAX_FILE_BYTES:
-            self.host.refuse(
+            self.host.raise_not_simulated(
                 f"a file of more than {MAX_FILE_BYTES >> 20} MiB ({file.label})",
                 "configure smaller files, because they are kept in memory",
             )
         file.mtime_ns = self.host.clock.wall_us() * 1000
         if data or (data is None and offset != len(file.data)):
-            self.storage.apply(self.host, Write(file, offset, data))
+            self.storage.apply_change(self.host, Write(file, offset, data))
 
     def close(self, fd: int) -> None:
         self.get(fd)
@@ -151,7 +151,7 @@ class Descriptors:
         self.ftruncate(fd, max(offset + length, self.get(fd).inode.size()))
 
     def fsync(self, fd: Any) -> None:
-        self.storage.apply(self.host, Sync(self.get(fd).inode))
+        self.storage.apply_change(self.host, Sync(self.get(fd).inode))
 
     fdatasync = fsync
 
@@ -168,7 +168,7 @@ class Descriptors:
             if other.inode is file.inode and other.lock and (other.lock | operation) & _LOCK_EX:
                 if operation & _LOCK_NB:
                     raise os_error(errno.EAGAIN)
-                self.host.refuse("a flock() that blocks", "pass LOCK_NB and retry")
+                self.host.raise_not_simulated("a flock() that blocks", "pass LOCK_NB and retry")
         file.lock = operation
 
     def fcntl(self, fd: Any, command: int, argument: object = 0) -> int:
@@ -178,7 +178,7 @@ class Descriptors:
         if command == getattr(constants, "F_FULLFSYNC", None):
             self.fsync(fd)
         elif command not in (constants.F_GETFD, constants.F_SETFD):
-            self.host.report_unmodelled(f"fcntl command {command} on a file")
+            self.host.report_unmodelled_option(f"fcntl command {command} on a file")
         return 0
 
     def lockf(self, fd: Any, *args: object) -> None:

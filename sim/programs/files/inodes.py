@@ -73,7 +73,7 @@ class File(Inode):
             return bytearray(file.readall())
 
     @cached_property
-    def unsynced(self) -> deque[Write]:
+    def unsynced_writes(self) -> deque[Write]:
         """The writes that are only in the page cache."""
         return deque()
 
@@ -81,11 +81,11 @@ class File(Inode):
     def data(self) -> bytearray:
         """The contents that a read sees."""
         data = self.durable.copy()
-        for write in self.unsynced:
+        for write in self.unsynced_writes:
             write.apply(data)
         return data
 
-    def reload(self) -> None:
+    def reload_after_crash(self) -> None:
         """Derive `data` again after a crash."""
         vars(self).pop("data", None)
 
@@ -117,12 +117,14 @@ class Directory(Inode):
             return self.entries[name]
         if name not in self.initial and self.real:
             drive = os.path.splitdrive(name)[0]
-            found = _real_inode(drive + os.sep if drive else os.path.join(self.real, name))
+            found = _load_inode_from_real_disk(
+                drive + os.sep if drive else os.path.join(self.real, name)
+            )
             if found is not None:
                 self.initial[name] = found
         return self.initial.get(name)
 
-    def names(self) -> list[str]:
+    def entry_names(self) -> list[str]:
         """List the entries in sorted order."""
         with outside_simulation():
             real = os.listdir(self.real) if self.real else []
@@ -145,7 +147,7 @@ class Entry(NamedTuple):
             entries[self.name] = self.inode
 
 
-def _real_inode(path: str) -> Inode | None:
+def _load_inode_from_real_disk(path: str) -> Inode | None:
     if path.removeprefix("/dev/") in DEVICES:
         return Inode(0, stat.S_IFCHR | 0o666, real=path)
     with outside_simulation():

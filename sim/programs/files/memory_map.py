@@ -11,7 +11,7 @@ from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.running import os_error
 from splitbrain.sim.programs.files.descriptors import Descriptors
 from splitbrain.sim.programs.files.inodes import File
-from splitbrain.sim.programs.files.objects import may_write
+from splitbrain.sim.programs.files.objects import is_owner_running
 
 _MAP_SHARED, _PROT_READ, _PROT_WRITE = 1, 1, 2  # absent from the module on Windows
 
@@ -29,11 +29,11 @@ class MemoryMap:
         access: int = mmap.ACCESS_DEFAULT,
         offset: int = 0,
     ) -> None:
-        self._files = host.component(Descriptors)
+        self._files = host.get_or_create_component(Descriptors)
         file = self._files.get(fileno)
         self._writable = access != mmap.ACCESS_READ and bool(prot & _PROT_WRITE)
         if self._writable and (access == mmap.ACCESS_COPY or not flags & _MAP_SHARED):
-            host.refuse("a copy-on-write mmap", "read the file into a bytearray")
+            host.raise_not_simulated("a copy-on-write mmap", "read the file into a bytearray")
         if not isinstance(file.inode, File) or (self._writable and not file.flags & os.O_RDWR):
             raise os_error(errno.EACCES)
         self._file, self._offset, self._position = file.inode, offset, 0
@@ -47,44 +47,46 @@ class MemoryMap:
             raise ValueError("mmap closed or invalid")
         return self._length
 
-    def _positions(self, index: Any) -> Any:
+    def _to_file_offsets(self, index: Any) -> Any:
         return range(self._offset, self._offset + len(self))[index]
 
     def __getitem__(self, index: Any) -> Any:
-        at, data = self._positions(index), self._file.data
+        at, data = self._to_file_offsets(index), self._file.data
         if isinstance(at, int):
             return data[at]
         return bytes(data[at.start : at.stop] if at.step == 1 else (data[n] for n in at))
 
     def __setitem__(self, index: Any, value: Any) -> None:
-        at = self._positions(index)
+        at = self._to_file_offsets(index)
         if isinstance(at, int):
-            self._change(at, bytes([value]))
+            self._write_or_truncate(at, bytes([value]))
         elif len(data := bytes(memoryview(value))) != len(at):
             raise IndexError("mmap slice assignment is wrong size")
         elif at.step == 1:
-            self._change(at.start, data)
+            self._write_or_truncate(at.start, data)
         else:
             for position, byte in zip(at, data, strict=True):
-                self._change(position, bytes([byte]))
+                self._write_or_truncate(position, bytes([byte]))
 
-    def _change(self, offset: int, data: bytes | None) -> None:
+    def _write_or_truncate(self, offset: int, data: bytes | None) -> None:
         if not self._writable:
             raise TypeError("mmap can't modify a readonly memory map.")
-        if may_write(self._files.host):
+        if is_owner_running(self._files.host):
             self._files.write_or_truncate(self._file, offset, data)
 
     def size(self) -> int:
         return self._file.size()
 
     def resize(self, length: int) -> None:
-        self._change(self._offset + length, None)
+        self._write_or_truncate(self._offset + length, None)
         self._length = length
 
     def flush(self, offset: int = 0, size: int | None = None) -> None:
         if offset or size not in (None, len(self)):
-            self._files.host.report_unmodelled("the range of mmap.flush (the whole file is synced)")
-        if may_write(self._files.host):
+            self._files.host.report_unmodelled_option(
+                "the range of mmap.flush (the whole file is synced)"
+            )
+        if is_owner_running(self._files.host):
             self._files.fsync(self._fd)
 
     def tell(self) -> int:
@@ -113,7 +115,7 @@ class MemoryMap:
         return len(data)
 
     def find(self, part: bytes, start: int | None = None, end: int | None = None) -> int:
-        at = self._positions(slice(self._position if start is None else start, end))
+        at = self._to_file_offsets(slice(self._position if start is None else start, end))
         return max(-1, self._file.data.find(part, at.start, at.stop) - self._offset)
 
     def close(self, *exception: object) -> None:

@@ -23,11 +23,11 @@ _CREATION_FLAGS = {
 }
 
 
-def may_write(owner: Host) -> bool:
+def is_owner_running(owner: Host) -> bool:
     """Return whether an open file's owner is running. Finalizers of dead hosts change nothing."""
     host = running.host
     if host is not None and host is not owner and host.alive and owner.alive:
-        host.report_unmodelled("a write to a file that another node opened")
+        host.report_unmodelled_option("a write to a file that another node opened")
     return host is owner and owner.alive
 
 
@@ -64,20 +64,20 @@ class RawFile(io.RawIOBase):
         return self._files.readinto(self.fileno(), buffer)
 
     def write(self, data: Any) -> int:
-        if self._accepts_write():
+        if self._check_can_write():
             return self._files.write(self.fileno(), data)
         return memoryview(data).nbytes
 
     def truncate(self, size: int | None = None) -> int:
         size = self.tell() if size is None else size
-        if self._accepts_write():
+        if self._check_can_write():
             self._files.ftruncate(self.fileno(), size)
         return size
 
-    def _accepts_write(self) -> bool:
+    def _check_can_write(self) -> bool:
         if not self.writable():
             raise io.UnsupportedOperation("File not open for writing")
-        return may_write(self._files.host)
+        return is_owner_running(self._files.host)
 
     def close(self) -> None:
         if not self.closed:
@@ -112,7 +112,7 @@ def open_file(
         access = os.O_RDWR if update else os.O_RDONLY if kind == "r" else os.O_WRONLY
         flags = access | _CREATION_FLAGS[kind]
         fd = os.open(file, flags, 0o666) if opener is None else opener(file, flags)
-    files = host.component(Descriptors)
+    files = host.get_or_create_component(Descriptors)
     inode = files.get(fd).inode
     raw = RawFile(files, fd, file, f"{kind}b{'+' * update}".replace("wb+", "rb+"), closefd)
     if isinstance(inode, Directory):

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from importlib import import_module
 from typing import Any
 
-from splitbrain.sim.programs.aio.guards import exempting_patch
+from splitbrain.sim.programs.aio.guards import make_passthrough_patch
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import Halt
@@ -37,32 +37,32 @@ def patches() -> Iterator[Patch]:
     """List the patches of the standard library."""
     for name in vars(FileSystem):
         if not name.startswith("_"):
-            when = None if name == "umask" else _is_path_or_simulated
+            when = None if name == "umask" else _is_path_or_simulated_fd
             yield Patch(os, name, _wrap_syscall(FileSystem, name), when)
     for name in _FD_CALLS:
-        applies = _is_simulated_write if name in _FD_WRITES else _is_simulated
+        applies = _check_write_is_simulated if name in _FD_WRITES else _is_simulated_fd
         yield Patch(os, name, _wrap_syscall(Descriptors, name), applies)
     with contextlib.suppress(ImportError):
         for name in ("fcntl", "flock", "lockf"):
             call = _wrap_syscall(Descriptors, name)
-            yield Patch(import_module("fcntl"), name, call, _is_simulated)
+            yield Patch(import_module("fcntl"), name, call, _is_simulated_fd)
     for name in ("readv", "preadv", "pwritev"):
-        yield Patch(os, name, _refusing_function(name), _is_simulated_write)
-    yield Patch(os, "scandir", _scandir, _is_path_or_simulated)
-    yield Patch(builtins, "open", open_file, _is_path_or_simulated)
-    yield Patch(io, "open", open_file, _is_path_or_simulated)
-    yield Patch(mmap, "mmap", MemoryMap, _is_simulated)
-    yield from _library_shortcuts()
+        yield Patch(os, name, _make_unsupported_stub(name), _check_write_is_simulated)
+    yield Patch(os, "scandir", _scandir, _is_path_or_simulated_fd)
+    yield Patch(builtins, "open", open_file, _is_path_or_simulated_fd)
+    yield Patch(io, "open", open_file, _is_path_or_simulated_fd)
+    yield Patch(mmap, "mmap", MemoryMap, _is_simulated_fd)
+    yield from _stdlib_patches_bypassing_os()
 
 
-def _library_shortcuts() -> Iterator[Patch]:
+def _stdlib_patches_bypassing_os() -> Iterator[Patch]:
     """Patch the places where the standard library does not go through module ``os``."""
     closer = vars(tempfile)["_TemporaryFileCloser"]
     method = "cleanup" if hasattr(closer, "cleanup") else "close"
     cleanup = getattr(closer, method)
     yield Patch(closer, method, lambda host, file: cleanup(file, unlink=os.unlink))
     # Its result is cached, so its test file would show only in a process's first run.
-    yield exempting_patch(tempfile, "_get_default_tempdir")
+    yield make_passthrough_patch(tempfile, "_get_default_tempdir")
     yield Patch(shutil, "_fastcopy_fcopyfile", lambda host, a, b, flags: shutil.copyfileobj(a, b))
     globber = getattr(glob, "_StringGlobber", None)
     for name, simulated in (("scandir", _scandir), ("lstat", _wrap_syscall(FileSystem, "lstat"))):
@@ -76,8 +76,8 @@ def _library_shortcuts() -> Iterator[Patch]:
 
 
 class _StaticPatch(Patch):
-    def wrap(self, real: Any) -> Any:
-        return staticmethod(super().wrap(real))
+    def make_replacement(self, real: Any) -> Any:
+        return staticmethod(super().make_replacement(real))
 
 
 def _wrap_syscall(table: Any, name: str) -> Callable[..., Any]:
@@ -87,7 +87,7 @@ def _wrap_syscall(table: Any, name: str) -> Callable[..., Any]:
         if not host.alive:
             raise Halt
         try:
-            return method(host.component(table), *args, **kwargs)
+            return method(host.get_or_create_component(table), *args, **kwargs)
         except OSError as error:
             if table is FileSystem and args and not isinstance(args[0], int):
                 error.filename = os.fspath(args[0] or "")
@@ -102,25 +102,29 @@ def _scandir(host: Host, path: Any = None) -> DirectoryScan:
     return DirectoryScan(path)
 
 
-def _refusing_function(name: str) -> Callable[..., None]:
-    return lambda host, *_, **__: host.refuse(f"os.{name} on a file", "use os.read and os.write")
+def _make_unsupported_stub(name: str) -> Callable[..., None]:
+    return lambda host, *_, **__: host.raise_not_simulated(
+        f"os.{name} on a file", "use os.read and os.write"
+    )
 
 
-def _is_path_or_simulated(host: Host, path: Any = None, *args: Any, **kwargs: Any) -> bool:
+def _is_path_or_simulated_fd(host: Host, path: Any = None, *args: Any, **kwargs: Any) -> bool:
     path = kwargs.get("file", path)
     return not isinstance(path, int) or path >= FIRST_FD
 
 
-def _is_simulated(host: Host, fd: Any = None, *args: Any, **kwargs: Any) -> bool:
+def _is_simulated_fd(host: Host, fd: Any = None, *args: Any, **kwargs: Any) -> bool:
     fd = fd.fileno() if hasattr(fd, "fileno") else kwargs.get("fileno", fd)
     return isinstance(fd, int) and fd >= FIRST_FD
 
 
-def _is_simulated_write(host: Host, fd: Any, *args: Any, **kwargs: Any) -> bool:
-    """Like `_is_simulated`, but end the run if ``fd`` is a file on the real disk."""
-    if _is_simulated(host, fd):
+def _check_write_is_simulated(host: Host, fd: Any, *args: Any, **kwargs: Any) -> bool:
+    """Like `_is_simulated_fd`, but end the run if ``fd`` is a file on the real disk."""
+    if _is_simulated_fd(host, fd):
         return True
     with contextlib.suppress(OSError):
         if fd > 2 and stat.S_ISREG(os.fstat(fd).st_mode):
-            host.refuse("a file that was opened outside the node", "open it in the node")
+            host.raise_not_simulated(
+                "a file that was opened outside the node", "open it in the node"
+            )
     return False

@@ -41,13 +41,13 @@ class Location(NamedTuple):
             raise os_error(errno.ENOENT)
         return self.inode
 
-    def entry(self, inode: Inode | None) -> Entry:
+    def make_directory_entry(self, inode: Inode | None) -> Entry:
         """Return the entry that puts ``inode`` here."""
         if not self.name:
             raise os_error(errno.EINVAL)
         return Entry(self.parents[-1][1], self.name, inode)
 
-    def trail(self) -> Trail:
+    def directory_chain(self) -> Trail:
         """Return the trail into the directory that is here."""
         inode = self.require_inode()
         if not isinstance(inode, Directory):
@@ -60,7 +60,7 @@ class FileSystem:
 
     def __init__(self, host: Host) -> None:
         self._host = host
-        self.descriptors = host.component(Descriptors)
+        self.descriptors = host.get_or_create_component(Descriptors)
         self._volume = self.descriptors.storage.mount()
         self._root: Trail = (("", self._volume.root),)
         self._cwd: Trail = ()  # resolved on first use
@@ -68,7 +68,7 @@ class FileSystem:
         with outside_simulation():
             self._start_directory = os.getcwd()
 
-    def _locate(self, path: Any, dir_fd: DirFd = None, follow: bool = True) -> Location:
+    def _resolve_path(self, path: Any, dir_fd: DirFd = None, follow: bool = True) -> Location:
         if isinstance(path, int):
             file = self.descriptors.get(path)
             return Location(file.trail, "", file.inode)
@@ -80,16 +80,20 @@ class FileSystem:
         if _is_absolute(text):
             start = self._root
         else:
-            start = self._working_directory() if dir_fd is None else self._locate(dir_fd).trail()
-        found = self._walk(start, text, follow)
+            start = (
+                self._working_directory()
+                if dir_fd is None
+                else self._resolve_path(dir_fd).directory_chain()
+            )
+        found = self._walk_path_components(start, text, follow)
         if text.endswith("/") and isinstance(found.inode, File):
             raise os_error(errno.ENOTDIR)
         return found
 
-    def _walk(self, start: Trail, text: str, follow: bool) -> Location:
-        here, names, links = Location(start, "", start[-1][1]), _reversed_names(text), 0
+    def _walk_path_components(self, start: Trail, text: str, follow: bool) -> Location:
+        here, names, links = Location(start, "", start[-1][1]), _reversed_path_components(text), 0
         while names:
-            trail, name = here.trail(), names.pop()
+            trail, name = here.directory_chain(), names.pop()
             if len(os.fsencode(name)) > _MAX_NAME_BYTES:
                 raise os_error(errno.ENAMETOOLONG)
             if name == "..":
@@ -101,18 +105,18 @@ class FileSystem:
                     continue
                 if (links := links + 1) > _MAX_SYMLINKS:
                     raise os_error(errno.ELOOP)
-                names += _reversed_names(inode.target)
+                names += _reversed_path_components(inode.target)
                 trail = self._root if _is_absolute(inode.target) else trail
             here = Location(trail, "", trail[-1][1])
         return here
 
     def _working_directory(self) -> Trail:
-        self._cwd = self._cwd or self._locate(self._start_directory).trail()
+        self._cwd = self._cwd or self._resolve_path(self._start_directory).directory_chain()
         return self._cwd
 
-    def _trace_path(self, at: Location) -> str:
+    def _format_path_for_trace(self, at: Location) -> str:
         """Format a path for the trace, which must not depend on where the run was started."""
-        path = _join(at.parents, at.name)
+        path = _join_absolute_path(at.parents, at.name)
         start = self._start_directory
         return "." if path == start else path.removeprefix(start + os.sep)
 
@@ -120,32 +124,36 @@ class FileSystem:
         now_ns = self._host.clock.wall_us() * 1000
         return kind(next(self._volume.inode_numbers), mode & ~self._umask, now_ns)
 
-    def _relink(self, verb: str, *changes: tuple[Location, Inode | None]) -> None:
-        entries = tuple(at.entry(inode) for at, inode in changes)
-        labels = [self._trace_path(at) for at, _ in changes]
+    def _change_directory_entries(self, verb: str, *changes: tuple[Location, Inode | None]) -> None:
+        entries = tuple(at.make_directory_entry(inode) for at, inode in changes)
+        labels = [self._format_path_for_trace(at) for at, _ in changes]
         for entry, label in zip(entries, labels, strict=True):
             entry.directory.mtime_ns = self._host.clock.wall_us() * 1000
             if entry.inode is not None:
                 entry.inode.label = label
-        self.descriptors.storage.apply(self._host, Relink(entries, " ".join([verb, *labels])))
+        self.descriptors.storage.apply_change(
+            self._host, Relink(entries, " ".join([verb, *labels]))
+        )
 
-    def _create(self, verb: str, path: Any, dir_fd: DirFd, inode: Inode) -> None:
-        at = self._locate(path, dir_fd, follow=False)
+    def _create_entry(self, verb: str, path: Any, dir_fd: DirFd, inode: Inode) -> None:
+        at = self._resolve_path(path, dir_fd, follow=False)
         if at.inode is not None:
             raise os_error(errno.EEXIST)
-        self._relink(verb, (at, inode))
+        self._change_directory_entries(verb, (at, inode))
 
     def open(self, path: Any, flags: int, mode: int = 0o777, *, dir_fd: DirFd = None) -> int:
         exclusive = flags & os.O_CREAT and flags & os.O_EXCL
-        at = self._locate(os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW))
+        at = self._resolve_path(
+            os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW)
+        )
         if at.inode is None and flags & os.O_CREAT:
             at = at._replace(inode=self._new_inode(File, stat.S_IFREG | stat.S_IMODE(mode)))
-            self._relink("create", (at, at.inode))
+            self._change_directory_entries("create", (at, at.inode))
         elif exclusive:
             raise os_error(errno.EEXIST)
         inode = at.require_inode()
-        inode.label = self._trace_path(at)
-        trail = at.trail() if flags & _O_DIRECTORY or isinstance(inode, Directory) else ()
+        inode.label = self._format_path_for_trace(at)
+        trail = at.directory_chain() if flags & _O_DIRECTORY or isinstance(inode, Directory) else ()
         if isinstance(inode, Symlink):
             raise os_error(errno.ELOOP)
         if isinstance(inode, File):
@@ -156,51 +164,58 @@ class FileSystem:
                 # With O_TMPFILE, EISDIR would make tempfile avoid that flag even after the run.
                 raise os_error(errno.EOPNOTSUPP if flags & _O_DIRECTORY else errno.EISDIR)
         elif inode.real.removeprefix("/dev/") not in DEVICES:
-            self._host.refuse(f"the device, pipe or socket {inode.label}", "use a regular file")
+            self._host.raise_not_simulated(
+                f"the device, pipe or socket {inode.label}", "use a regular file"
+            )
         return self.descriptors.add(OpenFile(inode, flags, trail))
 
     def stat(
         self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True
     ) -> os.stat_result:
-        return self._inode(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks).stat()
+        return self._lookup_inode(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks).stat()
 
     def lstat(self, path: Any, *, dir_fd: DirFd = None) -> os.stat_result:
         return self.stat(path, dir_fd=dir_fd, follow_symlinks=False)
 
-    def _inode(self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True) -> Inode:
-        return self._locate(path, dir_fd, follow_symlinks).require_inode()
+    def _lookup_inode(
+        self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True
+    ) -> Inode:
+        return self._resolve_path(path, dir_fd, follow_symlinks).require_inode()
 
     def access(self, path: Any, mode: int, *, effective_ids: bool = False, **lookup: Any) -> bool:
         try:
-            return bool(self._inode(path, **lookup).mode & 0o111 or not mode & os.X_OK)
+            return bool(self._lookup_inode(path, **lookup).mode & 0o111 or not mode & os.X_OK)
         except OSError:
             return False
 
     def listdir(self, path: Any = None) -> list[Any]:
         path = "." if path is None else path
-        names = self._locate(path).trail()[-1][1].names()
+        names = self._resolve_path(path).directory_chain()[-1][1].entry_names()
         return list(map(os.fsencode, names)) if isinstance(path, bytes) else names
 
     def mkdir(self, path: Any, mode: int = 0o777, *, dir_fd: DirFd = None) -> None:
-        self._create("mkdir", path, dir_fd, self._new_inode(Directory, stat.S_IFDIR | mode))
+        self._create_entry("mkdir", path, dir_fd, self._new_inode(Directory, stat.S_IFDIR | mode))
 
     def rmdir(self, path: Any, *, dir_fd: DirFd = None) -> None:
-        at = self._locate(path, dir_fd, follow=False)
-        _check_empty(at)
-        self._relink("rmdir", (at, None))
+        at = self._resolve_path(path, dir_fd, follow=False)
+        _check_directory_empty(at)
+        self._change_directory_entries("rmdir", (at, None))
 
     def unlink(self, path: Any, *, dir_fd: DirFd = None) -> None:
-        at = self._locate(path, dir_fd, follow=False)
+        at = self._resolve_path(path, dir_fd, follow=False)
         if isinstance(at.require_inode(), Directory):
             raise os_error(errno.EISDIR)
-        self._relink("unlink", (at, None))
+        self._change_directory_entries("unlink", (at, None))
 
     remove = unlink
 
     def rename(
         self, src: Any, dst: Any, *, src_dir_fd: DirFd = None, dst_dir_fd: DirFd = None
     ) -> None:
-        old, new = self._locate(src, src_dir_fd, False), self._locate(dst, dst_dir_fd, False)
+        old, new = (
+            self._resolve_path(src, src_dir_fd, False),
+            self._resolve_path(dst, dst_dir_fd, False),
+        )
         inode = old.require_inode()
         if inode is new.inode:
             return
@@ -209,10 +224,10 @@ class FileSystem:
         if any(parent is new.inode for _, parent in old.parents):
             raise os_error(errno.ENOTEMPTY)
         if isinstance(inode, Directory) and new.inode is not None:
-            _check_empty(new)
+            _check_directory_empty(new)
         elif isinstance(new.inode, Directory):
             raise os_error(errno.EISDIR)
-        self._relink("rename", (old, None), (new, inode))
+        self._change_directory_entries("rename", (old, None), (new, inode))
 
     replace = rename
 
@@ -225,43 +240,46 @@ class FileSystem:
         dst_dir_fd: DirFd = None,
         follow_symlinks: bool = False,
     ) -> None:
-        inode = self._locate(src, src_dir_fd, follow_symlinks).require_inode()
-        if isinstance(inode, Directory) and self._locate(dst, dst_dir_fd, False).inode is None:
+        inode = self._resolve_path(src, src_dir_fd, follow_symlinks).require_inode()
+        if (
+            isinstance(inode, Directory)
+            and self._resolve_path(dst, dst_dir_fd, False).inode is None
+        ):
             raise os_error(errno.EPERM)
-        self._create("link", dst, dst_dir_fd, inode)
+        self._create_entry("link", dst, dst_dir_fd, inode)
 
     def symlink(
         self, src: Any, dst: Any, target_is_directory: bool = False, *, dir_fd: DirFd = None
     ) -> None:
         link = self._new_inode(Symlink, 0)
         link.mode, link.target = stat.S_IFLNK | 0o777, os.fsdecode(src)
-        self._create("symlink", dst, dir_fd, link)
+        self._create_entry("symlink", dst, dir_fd, link)
 
     def readlink(self, path: Any, *, dir_fd: DirFd = None) -> str | bytes:
-        link = self._inode(path, dir_fd=dir_fd, follow_symlinks=False)
+        link = self._lookup_inode(path, dir_fd=dir_fd, follow_symlinks=False)
         if not isinstance(link, Symlink):
             raise os_error(errno.EINVAL)
         return os.fsencode(link.target) if isinstance(path, bytes) else link.target
 
     def truncate(self, path: Any, length: int) -> None:
-        inode = self._inode(path)
+        inode = self._lookup_inode(path)
         if not isinstance(inode, File):
             raise os_error(errno.EISDIR if isinstance(inode, Directory) else errno.EINVAL)
         self.descriptors.write_or_truncate(inode, length, None)
 
     def chmod(self, path: Any, mode: int, **lookup: Any) -> None:
-        inode = self._inode(path, **lookup)
+        inode = self._lookup_inode(path, **lookup)
         inode.mode = stat.S_IFMT(inode.mode) | stat.S_IMODE(mode)
 
     def utime(self, path: Any, times: Any = None, *, ns: Any = None, **lookup: Any) -> None:
-        inode = self._inode(path, **lookup)
+        inode = self._lookup_inode(path, **lookup)
         if times is not None:
             ns = [int(seconds * 10**9) for seconds in times]
         inode.atime_ns, inode.mtime_ns = ns or [self._host.clock.wall_us() * 1000] * 2
 
     def chown(self, path: Any, *ids: int, **lookup: Any) -> None:
         """Check only that the file exists: owners and flags are not stored."""
-        self._inode(path, **lookup)
+        self._lookup_inode(path, **lookup)
 
     lchown = chflags = chown
 
@@ -272,27 +290,27 @@ class FileSystem:
     getxattr = setxattr = removexattr = listxattr
 
     def mkfifo(self, path: Any, *args: Any, **kwargs: Any) -> None:
-        self._host.refuse("a named pipe or device", "use a socket or an asyncio.Queue")
+        self._host.raise_not_simulated("a named pipe or device", "use a socket or an asyncio.Queue")
 
     mknod = mkfifo
 
     def statvfs(self, path: Any) -> Any:
         """Report an empty 64 GiB disk, so that runs do not depend on the real one."""
-        self._inode(path)
+        self._lookup_inode(path)
         return os.statvfs_result((4096, 4096, *[1 << 24] * 6, 0, _MAX_NAME_BYTES))
 
     fstatvfs = statvfs
 
     def sync(self) -> None:
-        self.descriptors.storage.apply(self._host, Sync(None))
+        self.descriptors.storage.apply_change(self._host, Sync(None))
 
     def chdir(self, path: Any) -> None:
-        self._cwd = self._locate(path).trail()
+        self._cwd = self._resolve_path(path).directory_chain()
 
     fchdir = chdir
 
     def getcwd(self) -> str:
-        return _join(self._working_directory())
+        return _join_absolute_path(self._working_directory())
 
     def getcwdb(self) -> bytes:
         return os.fsencode(self.getcwd())
@@ -306,15 +324,15 @@ def _is_absolute(text: str) -> bool:
     return text.startswith("/") or os.path.isabs(text)
 
 
-def _reversed_names(text: str) -> list[str]:
+def _reversed_path_components(text: str) -> list[str]:
     return [name for name in reversed(text.replace(os.sep, "/").split("/")) if name]
 
 
-def _join(trail: Trail, last: str = "") -> str:
+def _join_absolute_path(trail: Trail, last: str = "") -> str:
     path = os.sep.join(filter(None, [*(name for name, _ in trail), last]))
     return path if os.path.splitdrive(path)[0] else os.sep + path
 
 
-def _check_empty(at: Location) -> None:
-    if at.trail()[-1][1].names():
+def _check_directory_empty(at: Location) -> None:
+    if at.directory_chain()[-1][1].entry_names():
         raise os_error(errno.ENOTEMPTY)

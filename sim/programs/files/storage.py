@@ -25,15 +25,15 @@ class Storage:
         self._machine = machine
         self.volume = Volume()
         machine.on_crash.append(self._crash)
-        machine.on_twin.append(self._copy_to)
+        machine.on_twin.append(self._copy_files_to_twin)
 
-    def _copy_to(self, twin: Machine) -> None:
+    def _copy_files_to_twin(self, twin: Machine) -> None:
         """Give a twin the files that a kill would leave at this moment."""
         self._mark_changes_complete()
         numbers = self.volume.inode_numbers  # Python 3.14 cannot copy a count
         volume = deepcopy(self.volume, {id(numbers): count(next(numbers))})
         volume.crash(twin.rng, power_loss=False)
-        twin.component(Storage).volume = volume
+        twin.get_or_create_component(Storage).volume = volume
 
     def mount(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
@@ -44,12 +44,12 @@ class Storage:
             self.volume.changes = changes
         return self.volume
 
-    def apply(self, host: Host, change: Change) -> None:
+    def apply_change(self, host: Host, change: Change) -> None:
         """Apply and record a change. A crash inside this step may strike before or after it."""
         was_pending = host.crash_pending
         if was_pending and self._machine.rng.random() < _HALT_PROBABILITY:
             host.crash_mid_step()
-        self.volume.apply(change)
+        self.volume.apply_change(change)
         process = self._machine.node.process
         process.has_files, process.file_changes = True, self.volume.changes
         self._mark_changes_complete()
@@ -60,24 +60,24 @@ class Storage:
     def _mark_changes_complete(self) -> None:
         disk = self._machine.node.disk
         stored = self.volume.changes if disk is None else disk.stored.get("file_changes", 0)
-        self.volume.mark_complete(stored)
+        self.volume.mark_changes_complete(stored)
 
     def _crash(self, power_loss: bool) -> None:
         self._mark_changes_complete()
         for loss in self.volume.crash(self._machine.rng, power_loss=power_loss):
-            self._machine.add_crash_note(_printable(loss))
+            self._machine.add_crash_note(_escape_surrogates(loss))
 
 
 def _to_observation(change: Change) -> object:
     if isinstance(change, Relink):
-        return DirectoryChange(_printable(change.description))
+        return DirectoryChange(_escape_surrogates(change.description))
     if not isinstance(change, Write):
-        return FileSync("/" if change.inode is None else _printable(change.inode.label))
-    path = _printable(change.file.label)
+        return FileSync("/" if change.inode is None else _escape_surrogates(change.inode.label))
+    path = _escape_surrogates(change.file.label)
     if change.data is None:
         return FileTruncate(path, change.offset)
     return FileWrite(path, change.offset, len(change.data))
 
 
-def _printable(text: str) -> str:
+def _escape_surrogates(text: str) -> str:
     return text.encode(errors="backslashreplace").decode()

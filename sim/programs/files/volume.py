@@ -27,7 +27,7 @@ class Relink(NamedTuple):
     entries: tuple[Entry, ...]
     description: str
 
-    def directories(self) -> list[Directory]:
+    def changed_directories(self) -> list[Directory]:
         """List the directories that change."""
         return [entry.directory for entry in self.entries]
 
@@ -59,7 +59,7 @@ class Volume:
         self._journal: deque[Change] = deque()
         self._unsynced: deque[Relink] = deque()
 
-    def apply(self, change: Change) -> None:
+    def apply_change(self, change: Change) -> None:
         """Make a change visible to the program."""
         self.changes += 1
         self._journal.append(change)
@@ -73,12 +73,12 @@ class Volume:
                     entry.inode.links += 1
                 entry.apply(entry.directory.entries)
 
-    def mark_complete(self, count: int) -> None:
+    def mark_changes_complete(self, count: int) -> None:
         """Record that no crash can precede the first ``count`` changes."""
         while len(self._journal) > self.changes - count:
             change = self._journal.popleft()
             if isinstance(change, Write):
-                change.file.unsynced.append(change)
+                change.file.unsynced_writes.append(change)
                 _write_back(change.file, keep=MAX_UNSYNCED)
             elif isinstance(change, Relink):
                 self._unsynced.append(change)
@@ -91,7 +91,7 @@ class Volume:
         if inode is None:
             while self._unsynced:
                 self._unsynced.popleft().persist()
-            for found in self._walk(durable=True):
+            for found in self._walk_inodes(durable=True):
                 self._sync(found)
         elif isinstance(inode, File):
             _write_back(inode)
@@ -100,10 +100,10 @@ class Volume:
             needed, changes, synced = {inode}, self._unsynced, []
             self._unsynced = deque()
             for change in reversed(changes):
-                if needed.isdisjoint(change.directories()):
+                if needed.isdisjoint(change.changed_directories()):
                     self._unsynced.appendleft(change)
                 else:
-                    needed.update(change.directories())
+                    needed.update(change.changed_directories())
                     synced.append(change)
             for change in reversed(synced):
                 change.persist()
@@ -113,48 +113,52 @@ class Volume:
         losses = []
         if self._journal:
             undone = rng.randrange(len(self._journal) + 1)
-            self.mark_complete(self.changes - undone)
+            self.mark_changes_complete(self.changes - undone)
             self._journal.clear()
             if undone:
                 losses.append(f"the crash preceded the last {undone} file operation(s)")
         if power_loss:
-            losses += self._lose_entries(rng)
-        self._rebuild()
-        for inode in self._walk():
+            losses += self._lose_unsynced_entries(rng)
+        self._rebuild_directories()
+        for inode in self._walk_inodes():
             if isinstance(inode, File):
-                if power_loss and inode.unsynced and (loss := _lose_writes(inode, rng)):
+                if (
+                    power_loss
+                    and inode.unsynced_writes
+                    and (loss := _lose_unsynced_writes(inode, rng))
+                ):
                     losses.append(f"power loss: {inode.label}: {loss}")
-                inode.reload()
+                inode.reload_after_crash()
         return losses
 
-    def _lose_entries(self, rng: Random) -> Iterator[str]:
+    def _lose_unsynced_entries(self, rng: Random) -> Iterator[str]:
         """Keep a prefix of each directory's unsynced changes."""
         cut: set[Directory] = set()
         survival = rng.choice((0, 0.5, 1 - 1 / (len(self._unsynced) + 1), 1))
         while self._unsynced:
             change = self._unsynced.popleft()
-            if cut.isdisjoint(change.directories()) and rng.random() < survival:
+            if cut.isdisjoint(change.changed_directories()) and rng.random() < survival:
                 change.persist()
             else:
-                if not cut.issuperset(change.directories()):
+                if not cut.issuperset(change.changed_directories()):
                     yield f"power loss: directory rolled back to before {change.description}"
-                cut.update(change.directories())
+                cut.update(change.changed_directories())
 
-    def _rebuild(self) -> None:
+    def _rebuild_directories(self) -> None:
         """Derive the current directory entries and link counts from the surviving changes."""
         unsynced: dict[Inode, list[Entry]] = {}
         for change in self._unsynced:
             for entry in change.entries:
                 unsynced.setdefault(entry.directory, []).append(entry)
         links: dict[Inode, int] = {}
-        for inode in self._walk():
+        for inode in self._walk_inodes():
             inode.links = links[inode] = links.get(inode, 0) + 1
             if isinstance(inode, Directory):
                 inode.entries = dict(inode.durable)
                 for entry in unsynced.get(inode, ()):
                     entry.apply(inode.entries)
 
-    def _walk(self, *, durable: bool = False) -> Iterator[Inode]:
+    def _walk_inodes(self, *, durable: bool = False) -> Iterator[Inode]:
         """Yield the inode of each known path. A directory is read after it has been yielded."""
         queue: deque[Inode | None] = deque([self.root])
         while queue:
@@ -167,12 +171,12 @@ class Volume:
 
 
 def _write_back(file: File, keep: int = 0) -> None:
-    while len(file.unsynced) > keep:
-        file.unsynced.popleft().apply(file.durable)
+    while len(file.unsynced_writes) > keep:
+        file.unsynced_writes.popleft().apply(file.durable)
 
 
-def _lose_writes(file: File, rng: Random) -> str | None:
-    count = len(file.unsynced)
+def _lose_unsynced_writes(file: File, rng: Random) -> str | None:
+    count = len(file.unsynced_writes)
     outcome = rng.choice(("lost", "lost", "prefix", "torn", "reordered", "kept"))
     loss = None
     if outcome == "kept":
@@ -184,9 +188,9 @@ def _lose_writes(file: File, rng: Random) -> str | None:
         lost = count if outcome == "lost" else 1 + rng.randrange(count)
         _write_back(file, keep=lost)
         loss = f"lost the last {lost} of {count} unsynced write(s)"
-        if outcome == "torn" and (kept := _tear_write(file.unsynced[0], rng)):
+        if outcome == "torn" and (kept := _tear_write(file.unsynced_writes[0], rng)):
             loss += f", except for {kept} byte(s) of a torn write"
-    file.unsynced.clear()
+    file.unsynced_writes.clear()
     return loss
 
 
@@ -206,7 +210,7 @@ def _tear_write(write: Write, rng: Random) -> int:
 def _lose_sectors(file: File, rng: Random) -> int:
     """Persist the file's size, but leave random sectors at an older version. Count those."""
     stale: set[int] = set()
-    for write in file.unsynced:
+    for write in file.unsynced_writes:
         _, offset, data = write
         if data is None:
             write.apply(file.durable)

@@ -13,8 +13,8 @@ from splitbrain.sim.programs.maelstrom.messages import (
     ErrorCode,
     Forwarded,
     Message,
-    count_received,
-    message_of,
+    message_from_body,
+    record_received_message,
     send,
     to_json,
 )
@@ -48,7 +48,9 @@ class MaelstromClient:
         """Send the operation's request."""
         msg_id = id + 1  # Maelstrom's Go library treats 0 as absent
         rpc = WORKLOADS[self.workload][type(call)]
-        request = message_of({"type": rpc.name, "msg_id": msg_id, **rpc.arguments(call)})
+        request = message_from_body(
+            {"type": rpc.name, "msg_id": msg_id, **rpc.request_fields(call)}
+        )
         self.pending = self.pending.set(msg_id, call)
         send(ctx, self.me, self.servers[0], request)
         ctx.set_timer(Timeout(msg_id), after=self.timeout_us)
@@ -56,15 +58,17 @@ class MaelstromClient:
     @on(Message, Forwarded)
     def receive(self, ctx: Context, src: NodeId, reply: Message) -> None:
         """Complete the operation that the reply names, unless it has timed out."""
-        count_received(ctx, src, self.me, reply)
+        record_received_message(ctx, src, self.me, reply)
         msg_id = reply.body.get("in_reply_to")
         if type(msg_id) is int and (call := self.pending.get(msg_id)) is not None:
             self.pending = self.pending.delete(msg_id)
             ctx.cancel_timer(Timeout(msg_id))
-            ctx.reply(msg_id - 1, outcome_of(WORKLOADS[self.workload][type(call)], call, reply))
+            ctx.reply(
+                msg_id - 1, outcome_of_reply(WORKLOADS[self.workload][type(call)], call, reply)
+            )
 
     @on_timer(Timeout)
-    def give_up(self, ctx: Context, timeout: Timeout) -> None:
+    def on_request_timeout(self, ctx: Context, timeout: Timeout) -> None:
         """End an operation without a reply."""
         ctx.reply(
             timeout.msg_id - 1, _indeterminate_outcome(self.pending[timeout.msg_id], "timeout")
@@ -72,11 +76,11 @@ class MaelstromClient:
         self.pending = self.pending.delete(timeout.msg_id)
 
 
-def outcome_of(rpc: Rpc, call: Any, reply: Message) -> Outcome:
+def outcome_of_reply(rpc: Rpc, call: Any, reply: Message) -> Outcome:
     """Interpret the reply to an operation."""
     if reply.type == "error":
         return _error_outcome(call, reply)
-    if problem := _schema_error(rpc, call, reply):
+    if problem := _find_reply_schema_error(rpc, call, reply):
         return info(f"{MALFORMED}: {problem}, in {reply.type} {to_json(reply.body)[:_QUOTED]}")
     result = next((reply.body[key] for key in rpc.reply), None)
     if result is None and call == Read():  # an empty set
@@ -102,7 +106,7 @@ def _error_outcome(call: Any, reply: Message) -> Outcome:
     return _indeterminate_outcome(call, f"error {to_json(code)[:_QUOTED]}{text}")
 
 
-def _schema_error(rpc: Rpc, call: Any, reply: Message) -> str:
+def _find_reply_schema_error(rpc: Rpc, call: Any, reply: Message) -> str:
     if reply.type != f"{rpc.name}_ok":
         return f"expected the type {rpc.name}_ok"
     for key, expected in rpc.reply.items():

@@ -55,40 +55,42 @@ class Forwarded(Message):
 
 
 @cache
-def _class_named(name: str, base: type[Message]) -> Any:
+def _message_class_for_type(name: str, base: type[Message]) -> Any:
     return type(name, (base,), {"__slots__": (), "type": name, "_handled_as": Message})
 
 
 _NAME = re.compile(r"[A-Za-z_][\w.-]{0,63}", re.ASCII)
 
 
-def message_of(body: Mapping[str, Any], forwarded_from: NodeId | None = None) -> Message:
+def message_from_body(body: Mapping[str, Any], forwarded_from: NodeId | None = None) -> Message:
     """Convert a JSON body to a message, or raise ValueError if it is nested too deeply."""
     fields = dict(body)
     cls: Any = Message if forwarded_from is None else Forwarded
     if isinstance(name := fields.get("type"), str) and _NAME.fullmatch(name):
-        cls = _class_named(fields.pop("type"), cls)
-    frozen = freeze(fields)
+        cls = _message_class_for_type(fields.pop("type"), cls)
+    frozen = freeze_json(fields)
     return cast(Message, cls(frozen) if forwarded_from is None else cls(frozen, forwarded_from))
 
 
-def source_of(sender: NodeId, message: Message) -> NodeId:
+def apparent_sender(sender: NodeId, message: Message) -> NodeId:
     """Return the ``src`` that the receiver sees."""
     return message.src if isinstance(message, Forwarded) else sender
 
 
-def freeze(value: Any, depth: int = 0) -> Any:
+def freeze_json(value: Any, depth: int = 0) -> Any:
     """Convert JSON lists and objects to tuples and Maps."""
     if depth > MAX_DEPTH:
         raise ValueError(f"nested more than {MAX_DEPTH} levels deep")
     if type(value) is list:
-        return tuple([one if type(one) is int else freeze(one, depth + 1) for one in value])
+        return tuple([one if type(one) is int else freeze_json(one, depth + 1) for one in value])
     if type(value) is dict:
-        return Map({k: v if type(v) is int else freeze(v, depth + 1) for k, v in value.items()})
+        return Map(
+            {k: v if type(v) is int else freeze_json(v, depth + 1) for k, v in value.items()}
+        )
     return value
 
 
-def _as_dict(value: Map[str, Any]) -> dict[str, Any]:
+def _map_to_sorted_dict(value: Map[str, Any]) -> dict[str, Any]:
     return dict(sorted(value.raw_items()))
 
 
@@ -98,7 +100,7 @@ class _Line(msgspec.Struct):
     body: dict[str, Any]
 
 
-_encode = msgspec.json.Encoder(enc_hook=_as_dict).encode
+_encode = msgspec.json.Encoder(enc_hook=_map_to_sorted_dict).encode
 _decode = msgspec.json.Decoder(_Line).decode
 
 
@@ -107,20 +109,22 @@ def to_json(value: Any) -> str:
     return _encode(value).decode()
 
 
-def format_line(number: int, sender: NodeId, dest: NodeId, message: Message) -> str:
+def format_message_line(number: int, sender: NodeId, dest: NodeId, message: Message) -> str:
     """Encode a message for a program's stdin, without the newline."""
-    body = _as_dict(message.body)
+    body = _map_to_sorted_dict(message.body)
     body = {"type": message.type, **body} if message.type else body
-    return to_json({"id": number, "src": source_of(sender, message), "dest": dest, "body": body})
+    return to_json(
+        {"id": number, "src": apparent_sender(sender, message), "dest": dest, "body": body}
+    )
 
 
-def parse_line(sender: NodeId, line: str) -> tuple[NodeId, Message]:
+def parse_message_line(sender: NodeId, line: str) -> tuple[NodeId, Message]:
     """Parse a line of a program's stdout into (destination, message), or raise ValueError."""
     try:
         parsed = _decode(line)
     except (msgspec.MsgspecError, RecursionError) as error:
         raise ValueError(str(error)) from None
-    return parsed.dest, message_of(parsed.body, None if parsed.src == sender else parsed.src)
+    return parsed.dest, message_from_body(parsed.body, None if parsed.src == sender else parsed.src)
 
 
 class MessageCounts:
@@ -133,7 +137,7 @@ class MessageCounts:
         self.log_received: Callable[[str], None] | None = None
 
 
-def node_of(ctx: Context) -> Node:
+def node_of_context(ctx: Context) -> Node:
     """Return the simulated node on which a handler runs."""
     return cast("SimContext", ctx).node
 
@@ -144,18 +148,18 @@ def _traffic_category(src: NodeId, dest: NodeId) -> str:
 
 def send(ctx: Context, me: NodeId, dest: NodeId, message: Message) -> None:
     """Send a message and count it."""
-    counts = node_of(ctx).cluster.shared_state(MessageCounts)
-    counts.sent[_traffic_category(source_of(me, message), dest)] += 1
+    counts = node_of_context(ctx).cluster.get_or_create_shared(MessageCounts)
+    counts.sent[_traffic_category(apparent_sender(me, message), dest)] += 1
     if counts.log_sent is not None:
-        counts.log_sent(format_line(counts.sent.total(), me, dest, message))
+        counts.log_sent(format_message_line(counts.sent.total(), me, dest, message))
     ctx.send(dest, message)
 
 
-def count_received(ctx: Context, sender: NodeId, me: NodeId, message: Message) -> int:
+def record_received_message(ctx: Context, sender: NodeId, me: NodeId, message: Message) -> int:
     """Count a delivered message and return its number."""
-    counts = node_of(ctx).cluster.shared_state(MessageCounts)
-    counts.received[_traffic_category(source_of(sender, message), me)] += 1
+    counts = node_of_context(ctx).cluster.get_or_create_shared(MessageCounts)
+    counts.received[_traffic_category(apparent_sender(sender, message), me)] += 1
     number = counts.received.total()
     if counts.log_received is not None:
-        counts.log_received(format_line(number, sender, me, message))
+        counts.log_received(format_message_line(number, sender, me, message))
     return number

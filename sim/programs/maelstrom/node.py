@@ -10,16 +10,16 @@ from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.sim.programs.external.guest import ExternalGuest
 from splitbrain.sim.programs.external.program import Program, RuntimeName
 from splitbrain.sim.programs.external.selection import resolve_command
-from splitbrain.sim.programs.lifecycle import CannotRun, ProgramNode, guest_of
+from splitbrain.sim.programs.lifecycle import CannotRun, ProgramNode, get_or_create_guest
 from splitbrain.sim.programs.maelstrom.client import MaelstromClient
 from splitbrain.sim.programs.maelstrom.messages import (
     Forwarded,
     Message,
-    count_received,
-    format_line,
-    message_of,
-    node_of,
-    parse_line,
+    format_message_line,
+    message_from_body,
+    node_of_context,
+    parse_message_line,
+    record_received_message,
     send,
     to_json,
 )
@@ -101,28 +101,30 @@ class MaelstromNode(ProgramNode):
 
     def on_start(self, ctx: Context) -> None:
         """Boot after a random delay, because programs seed their RNGs from the clock."""
-        self._guest(ctx)
+        self._get_or_create_guest(ctx)
         ctx.set_timer(Boot(), after=(0, 50 * MS))
 
     @on_timer(Boot)
     def boot(self, ctx: Context, _: Boot) -> None:
         """Start the program and send it ``init``."""
         ctx.set_timer(SetupTimeout(), after=self.init_timeout_us)
-        self._request(ctx, "init", node_id=self.me, node_ids=self.members)
+        self._send_setup_request(ctx, "init", node_id=self.me, node_ids=self.members)
         self._deliver_deferred(ctx)
 
     @on_timer(SetupTimeout)
-    def give_up(self, ctx: Context, _: SetupTimeout) -> None:
+    def on_setup_timeout(self, ctx: Context, _: SetupTimeout) -> None:
         """End the run, unless a fault may have delayed the program."""
-        cluster = node_of(ctx).cluster
-        if not cluster.lifecycle or self._guest(ctx).unterminated_output:
+        cluster = node_of_context(ctx).cluster
+        if not cluster.lifecycle or self._get_or_create_guest(ctx).unterminated_output:
             limit = format_duration(self.init_timeout_us)
-            raise self._guest(ctx).silence_error(f"{self.phase}_ok within {limit}")
+            raise self._get_or_create_guest(ctx).overdue_reply_error(
+                f"{self.phase}_ok within {limit}"
+            )
 
     @on_timer(Wake)
-    def wake(self, ctx: Context, _: Wake) -> None:
+    def on_wake_timer(self, ctx: Context, _: Wake) -> None:
         """Let the program run without input."""
-        self._step(ctx, "")
+        self._step_program(ctx, "")
 
     @on(Message, Forwarded)
     def receive(self, ctx: Context, src: NodeId, message: Message) -> None:
@@ -130,53 +132,53 @@ class MaelstromNode(ProgramNode):
         if self.phase != "ready" and (self.phase == "boot" or src.startswith("c")):
             self.deferred += ((src, message),)
         else:
-            number = count_received(ctx, src, self.me, message)
-            self._step(ctx, format_line(number, src, self.me, message))
+            number = record_received_message(ctx, src, self.me, message)
+            self._step_program(ctx, format_message_line(number, src, self.me, message))
 
-    def _guest(self, ctx: Context) -> ExternalGuest:
-        return guest_of(ctx, lambda node: ExternalGuest(node, self.program, Wake()))
+    def _get_or_create_guest(self, ctx: Context) -> ExternalGuest:
+        return get_or_create_guest(ctx, lambda node: ExternalGuest(node, self.program, Wake()))
 
-    def _request(self, ctx: Context, phase: str, **fields: object) -> None:
+    def _send_setup_request(self, ctx: Context, phase: str, **fields: object) -> None:
         self.phase = phase
-        request = message_of({"type": phase, "msg_id": _SETUP_IDS[phase], **fields})
-        self._step(ctx, format_line(0, SETUP_CLIENT, self.me, request))
+        request = message_from_body({"type": phase, "msg_id": _SETUP_IDS[phase], **fields})
+        self._step_program(ctx, format_message_line(0, SETUP_CLIENT, self.me, request))
 
-    def _step(self, ctx: Context, line: str) -> None:
-        guest, now = self._guest(ctx), ctx.now()
+    def _step_program(self, ctx: Context, line: str) -> None:
+        guest, now = self._get_or_create_guest(ctx), ctx.now()
         stdout, stderr, wake_us = guest.step(now, line)
         for text in stderr:
             ctx.observe(Output("stderr", text))
-        messages = [self._parse(guest, text) for text in stdout if text.strip()]
+        messages = [self._parse_stdout_line(guest, text) for text in stdout if text.strip()]
         for dest, message in messages:
             if dest != SETUP_CLIENT:
                 self._send(ctx, dest, message)
         if wake_us is not None:
             ctx.set_timer(Wake(), after=wake_us - now)
-        elif Wake() in node_of(ctx).timers:  # keep needless effects out of the trace
+        elif Wake() in node_of_context(ctx).timers:  # keep needless effects out of the trace
             ctx.cancel_timer(Wake())
         for dest, message in messages:  # last, because the next steps print later lines
             if dest == SETUP_CLIENT:
                 self._continue_setup(ctx, message)
 
-    def _parse(self, guest: ExternalGuest, line: str) -> tuple[NodeId, Message]:
+    def _parse_stdout_line(self, guest: ExternalGuest, line: str) -> tuple[NodeId, Message]:
         try:
-            return parse_line(self.me, line)
+            return parse_message_line(self.me, line)
         except ValueError as error:
-            raise guest.error(
+            raise guest.make_program_error(
                 f"printed {line[:200]!r}, which is not a message ({error}); expected one JSON "
                 "object per line with src, dest and body. Write logs to stderr"
             ) from None
 
     def _send(self, ctx: Context, dest: NodeId, message: Message) -> None:
-        cluster = node_of(ctx).cluster
+        cluster = node_of_context(ctx).cluster
         for key, node in (("dest", dest), ("src", getattr(message, "src", self.me))):
             if node not in cluster.nodes:
-                raise self._guest(ctx).error(
+                raise self._get_or_create_guest(ctx).make_program_error(
                     f"sent a message with the {key} {node[:80]!r}; expected a node "
                     f"({', '.join(self.members)}), a client or a service ({', '.join(SERVICES)})"
                 )
         if cluster.network.sent >= self.max_messages:
-            raise self._guest(ctx).error(
+            raise self._get_or_create_guest(ctx).make_program_error(
                 f"exhausted the run's budget of {self.max_messages:,} messages; look for an "
                 "endless exchange, or raise --max-messages (in a scenario: max_messages)",
                 kind="budget",
@@ -189,9 +191,11 @@ class MaelstromNode(ProgramNode):
         if reply.type != f"{self.phase}_ok":
             given = f"{reply.type} {to_json(reply.body)[:200]}"
             what = f"answered {self.phase} with {given}; expected {self.phase}_ok"
-            raise self._guest(ctx).error(what)
+            raise self._get_or_create_guest(ctx).make_program_error(what)
         if self.phase == "init" and self.topology is not None:
-            self._request(ctx, "topology", topology=neighbours(self.topology, self.members))
+            self._send_setup_request(
+                ctx, "topology", topology=neighbours(self.topology, self.members)
+            )
         else:
             self.phase = "ready"
             ctx.cancel_timer(SetupTimeout())

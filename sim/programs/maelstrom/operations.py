@@ -110,7 +110,7 @@ class Rpc:
     request: Mapping[str, Any] = field(default_factory=dict)
     reply: Mapping[str, Any] = field(default_factory=dict)
 
-    def arguments(self, call: Any) -> dict[str, Any]:
+    def request_fields(self, call: Any) -> dict[str, Any]:
         """Return the request's body without ``type`` and ``msg_id``."""
         values = (getattr(call, one.name) for one in fields(call))
         return dict(zip(self.request, values, strict=False))

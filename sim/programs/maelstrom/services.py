@@ -12,10 +12,10 @@ from splitbrain.sim.programs.maelstrom.messages import (
     ErrorCode,
     Forwarded,
     Message,
-    count_received,
-    message_of,
+    apparent_sender,
+    message_from_body,
+    record_received_message,
     send,
-    source_of,
     to_json,
 )
 
@@ -39,7 +39,9 @@ def _error_reply(code: ErrorCode, text: str) -> Body:
     return {"type": "error", "code": code.value, "text": text}
 
 
-def _apply(cell: Cell, request: Message, *, cas_creates: bool = True) -> tuple[Cell, Body]:
+def _apply_kv_request(
+    cell: Cell, request: Message, *, cas_creates: bool = True
+) -> tuple[Cell, Body]:
     """Return a key's new value and the reply. The cell is the same object unless it is written."""
     body = request.body
     if request.type == "write":
@@ -57,11 +59,11 @@ def _apply(cell: Cell, request: Message, *, cas_creates: bool = True) -> tuple[C
     return (body.get("to"),), {"type": "cas_ok"}
 
 
-def _lookup_cell(data: Mapping[str, Any], key: str) -> Cell:
+def _lookup_optional_value(data: Mapping[str, Any], key: str) -> Cell:
     return (data[key],) if key in data else ()
 
 
-def _format_cell(cell: Cell) -> str:
+def _format_optional_value(cell: Cell) -> str:
     return to_json(cell[0]) if cell else "no value"
 
 
@@ -74,10 +76,15 @@ class Service(ABC):
     @on(Message, Forwarded)
     def receive(self, ctx: Context, src: NodeId, request: Message) -> None:
         """Execute a request and reply to its ``src``."""
-        count_received(ctx, src, self.me, request)
-        caller = source_of(src, request)
+        record_received_message(ctx, src, self.me, request)
+        caller = apparent_sender(src, request)
         reply = self.execute(ctx, caller, request)
-        send(ctx, self.me, caller, message_of({**reply, "in_reply_to": request.body.get("msg_id")}))
+        send(
+            ctx,
+            self.me,
+            caller,
+            message_from_body({**reply, "in_reply_to": request.body.get("msg_id")}),
+        )
 
     @abstractmethod
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
@@ -92,8 +99,8 @@ class LinearizableStore(Service):
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
         key = to_json(request.body.get("key"))
-        before = _lookup_cell(self.data, key)
-        after, reply = _apply(before, request)
+        before = _lookup_optional_value(self.data, key)
+        after, reply = _apply_kv_request(before, request)
         if after and after is not before:
             self.data = self.data.set(key, after[0])
         return reply
@@ -116,19 +123,21 @@ class SequentialStore(Service):
         oldest = max(self.seen.get(caller, 0), self.version - len(self.undo))
         version = ctx.choose(range(oldest, self.version + 1))
         later = (self.undo[one] for one in range(version + 1, self.version + 1))
-        latest = _lookup_cell(self.data, key)
+        latest = _lookup_optional_value(self.data, key)
         old = next((cell for changed, cell in later if changed == key), latest)
-        after, reply = _apply(old, request)
-        if _format_cell(after) != _format_cell(old):
-            after, reply = _apply(latest, request)
+        after, reply = _apply_kv_request(old, request)
+        if _format_optional_value(after) != _format_optional_value(old):
+            after, reply = _apply_kv_request(latest, request)
             version = self.version = self.version + 1
             self.undo = self.undo.set(version, (key, latest))
             if len(self.undo) == SEQUENTIAL_STATES:
                 self.undo = self.undo.delete(version - SEQUENTIAL_STATES + 1)
             if after:
                 self.data = self.data.set(key, after[0])
-        elif _format_cell(old) != _format_cell(latest):
-            ctx.observe(StaleRead(caller, key, _format_cell(old), _format_cell(latest)))
+        elif _format_optional_value(old) != _format_optional_value(latest):
+            ctx.observe(
+                StaleRead(caller, key, _format_optional_value(old), _format_optional_value(latest))
+            )
         self.seen = self.seen.set(caller, version)
         return reply
 
@@ -150,7 +159,7 @@ class LastWriteWinsStore(Service):
             self.data = self.data.set((target, key), offered)
         entry = self.data.get((replica, key))
         before: Cell = (entry[2],) if entry else ()
-        after, reply = _apply(before, request, cas_creates=False)
+        after, reply = _apply_kv_request(before, request, cas_creates=False)
         if after and after is not before:
             timestamp = entry[0] + 1 if entry else 0
             self.data = self.data.set((replica, key), (timestamp, replica, after[0]))

@@ -11,7 +11,11 @@ from typing import Any
 from grpc import ChannelConnectivity as State
 from grpc import StatusCode
 
-from splitbrain.sim.programs.rpc.connection import Stream, checked_message, checked_metadata
+from splitbrain.sim.programs.rpc.connection import (
+    Stream,
+    normalize_metadata,
+    validate_serialized_message,
+)
 from splitbrain.sim.programs.rpc.frames import Frame, Metadata
 from splitbrain.sim.programs.rpc.options import Environment, Options, parse_duration
 from splitbrain.sim.programs.rpc.subchannel import Subchannel
@@ -41,7 +45,7 @@ class Channel:
         self, method: bytes, deadline: float | None, credentials: object, wait: bool | None, *_: Any
     ) -> Call:
         self._check_open()
-        if not self._subchannel.on_own_loop():
+        if not self._subchannel.is_own_loop_running():
             self._subchannel.environment.refuse(
                 "a gRPC channel of another node or incarnation",
                 "create the channel in the node that uses it",
@@ -71,7 +75,7 @@ class Channel:
 
     def close(self) -> None:
         self._closed = True
-        if self._subchannel.on_own_loop():
+        if self._subchannel.is_own_loop_running():
             self._subchannel.shut_down()
 
     def _check_open(self) -> None:
@@ -112,18 +116,18 @@ class Call(Stream):
 
     def _start(self, metadata: Metadata, request: bytes | None = None) -> None:
         agent = ("user-agent", self.options["primary_user_agent"])
-        self._metadata = (agent, *checked_metadata(metadata))
+        self._metadata = (agent, *normalize_metadata(metadata))
         if request is not None:
             self._replay += [("request", request), ("half-close", b"")]
             self._sent_bytes = len(request)
-        if not self._try_open():
-            self._opener = self.loop.create_task(self._open_later(0))
+        if not self._try_open_stream():
+            self._opener = self.loop.create_task(self._open_stream_after_delay(0))
 
-    async def _open_later(self, delay: float) -> None:
+    async def _open_stream_after_delay(self, delay: float) -> None:
         await asyncio.sleep(delay)
-        await self._subchannel.wait_until(self._try_open)
+        await self._subchannel.wait_until(self._try_open_stream)
 
-    def _try_open(self) -> bool:
+    def _try_open_stream(self) -> bool:
         """Make an attempt, or return False if it has to wait for the subchannel."""
         subchannel, remaining = self._subchannel, self.time_remaining()
         if self.done() or remaining == 0:
@@ -140,7 +144,7 @@ class Call(Stream):
                 self.send(kind, data)
             self.notify()
         elif subchannel.state is State.SHUTDOWN:
-            self._abandon("CANCELLED", "Channel closed!")
+            self._cancel_with_status("CANCELLED", "Channel closed!")
         elif subchannel.state is State.CONNECTING or self._wait_for_ready:
             return False
         else:
@@ -148,14 +152,14 @@ class Call(Stream):
             self.fail("UNAVAILABLE", details)
         return True
 
-    def _retry(self, code: str, trailers: Metadata = ()) -> bool:
+    def _try_schedule_retry(self, code: str, trailers: Metadata = ()) -> bool:
         """Schedule another attempt if the retry policy allows one."""
         policy = self._policy
         self._attempts += 1
         pushback_ms = dict(trailers).get("grpc-retry-pushback-ms")
         if (
             policy is None
-            or self._committed()
+            or self._is_committed_to_attempt()
             or code not in policy["retryableStatusCodes"]
             or self._attempts >= min(int(policy["maxAttempts"]), _MAX_ATTEMPTS)
             or (pushback_ms is not None and not pushback_ms.isdecimal())
@@ -163,25 +167,25 @@ class Call(Stream):
             return False
         growth = float(policy["backoffMultiplier"]) ** (self._attempts - 1)
         first, longest = (parse_duration(policy[key]) for key in ("initialBackoff", "maxBackoff"))
-        backoff = self._subchannel.environment.jitter(min(first * growth, longest))
+        backoff = self._subchannel.environment.add_jitter(min(first * growth, longest))
         delay = backoff if pushback_ms is None else int(pushback_ms) / 1000
         self.detach()
-        self._opener = self.loop.create_task(self._open_later(delay))
+        self._opener = self.loop.create_task(self._open_stream_after_delay(delay))
         return True
 
-    def _committed(self) -> bool:
+    def _is_committed_to_attempt(self) -> bool:
         return self._initial_metadata is not None or self._sent_bytes > _RETRY_BUFFER_BYTES
 
-    def _write(self, kind: str, data: bytes = b"") -> None:
+    def _send_and_buffer_for_retry(self, kind: str, data: bytes = b"") -> None:
         self._sent_bytes += len(data)
-        if self.connection is None or (self._policy and not self._committed()):
+        if self.connection is None or (self._policy and not self._is_committed_to_attempt()):
             self._replay.append((kind, data))
         self.send(kind, data)
 
     def receive(self, frame: Frame) -> None:
         if frame.kind == "headers":
             self._initial_metadata = frame.metadata
-        elif frame.kind == "status" and not self._retry(frame.code, frame.metadata):
+        elif frame.kind == "status" and not self._try_schedule_retry(frame.code, frame.metadata):
             self._trailers, self.input_ended = frame, True
             self.detach()
             if self.deadline is not None:
@@ -190,10 +194,10 @@ class Call(Stream):
         super().receive(frame)
 
     def fail(self, code: str, details: str) -> None:
-        if code != "UNAVAILABLE" or not self._retry(code):
-            self._abandon(code, details)
+        if code != "UNAVAILABLE" or not self._try_schedule_retry(code):
+            self._cancel_with_status(code, details)
 
-    def _abandon(self, code: str, details: str) -> None:
+    def _cancel_with_status(self, code: str, details: str) -> None:
         self.send("cancel")
         self.detach()
         self.inbox.clear()
@@ -218,7 +222,7 @@ class Call(Stream):
         for callback in callbacks:
             self.loop.call_soon(callback)
 
-    async def _single_response(self) -> bytes | None:
+    async def _await_unary_response(self) -> bytes | None:
         await self.wait_until(lambda: self.input_ended)
         response = self.inbox[0] if self.inbox else None
         self.inbox.clear()
@@ -228,20 +232,20 @@ class Call(Stream):
     # -- the interface of cygrpc._AioCall -------------------------------------------------
 
     async def unary_unary(self, request: bytes | None, metadata: Metadata, *_: Any) -> bytes | None:
-        self._start(metadata, checked_message(request))
-        return await self._single_response()
+        self._start(metadata, validate_serialized_message(request))
+        return await self._await_unary_response()
 
     async def initiate_unary_stream(
         self, request: bytes | None, metadata: Metadata, *_: Any
     ) -> None:
-        self._start(metadata, checked_message(request))
+        self._start(metadata, validate_serialized_message(request))
         await self.initial_metadata()
 
     async def stream_unary(
         self, metadata: Metadata, on_open: Callable[[], None], *_: Any
     ) -> bytes | None:
         await self.initiate_stream_stream(metadata, on_open)
-        return await self._single_response()
+        return await self._await_unary_response()
 
     async def initiate_stream_stream(
         self, metadata: Metadata, on_open: Callable[[], None], *_: Any
@@ -252,11 +256,11 @@ class Call(Stream):
         await self.initial_metadata()
 
     async def send_serialized_message(self, message: bytes | None) -> None:
-        self._write("request", checked_message(message))
-        await self.writable()
+        self._send_and_buffer_for_retry("request", validate_serialized_message(message))
+        await self.wait_until_writable()
 
     async def send_receive_close(self) -> None:
-        self._write("half-close")
+        self._send_and_buffer_for_retry("half-close")
         await asyncio.sleep(0)
 
     async def receive_serialized_message(self) -> Any:
@@ -274,8 +278,8 @@ class Call(Stream):
 
     def cancel(self, details: str) -> None:
         self._locally_cancelled = True
-        if self.on_own_loop():
-            self._abandon("CANCELLED", details)
+        if self.is_own_loop_running():
+            self._cancel_with_status("CANCELLED", details)
 
     def add_done_callback(self, callback: Callable[[], None]) -> None:
         if self.done():

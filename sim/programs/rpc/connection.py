@@ -12,7 +12,7 @@ from typing import Any, cast
 from msgspec import DecodeError
 
 from splitbrain.sim.programs.aio.running import running
-from splitbrain.sim.programs.rpc.frames import Frame, Metadata, encode, take_frames
+from splitbrain.sim.programs.rpc.frames import Frame, Metadata, encode, pop_complete_frames
 from splitbrain.sim.programs.rpc.options import Options
 
 _WINDOW_BYTES = 4 << 20
@@ -20,7 +20,7 @@ _PREFIX_BYTES = 5  # each gRPC message has a flag and a length
 _KEY = re.compile(r"[0-9a-z_.-]+")
 
 
-def checked_metadata(pairs: Iterable[tuple[Any, Any]] | None) -> Metadata:
+def normalize_metadata(pairs: Iterable[tuple[Any, Any]] | None) -> Metadata:
     """Convert metadata to the types that its receiver sees.
 
     Raises:
@@ -43,7 +43,7 @@ def checked_metadata(pairs: Iterable[tuple[Any, Any]] | None) -> Metadata:
     return tuple(checked)
 
 
-def checked_message(data: object) -> bytes:
+def validate_serialized_message(data: object) -> bytes:
     """Validate a serializer's result. Like grpcio, treat None as an empty message."""
     if not isinstance(data, bytes | None):
         raise TypeError(f"expected bytes from the serializer, got {type(data).__name__}")
@@ -73,7 +73,7 @@ class Waitable:
             if not waiter.done():
                 waiter.set_result(None)
 
-    def on_own_loop(self) -> bool:
+    def is_own_loop_running(self) -> bool:
         """Return False in a finalizer that runs after a crash, or while another node runs."""
         host = running.host
         return asyncio._get_running_loop() is self.loop and (host is None or host.alive)
@@ -92,7 +92,7 @@ class Connection(asyncio.Protocol):
         self._input = bytearray()
         self._output: list[Frame] = []
         self._keepalive: asyncio.TimerHandle | None = None
-        self._interval = options.seconds("keepalive_time_ms")
+        self._interval = options.get_seconds("keepalive_time_ms")
         self._reads = 0
         self._last_read = self._loop.time()
 
@@ -110,7 +110,7 @@ class Connection(asyncio.Protocol):
         self._last_read = self._loop.time()
         self._input += data
         try:
-            frames = take_frames(self._input)
+            frames = pop_complete_frames(self._input)
         except DecodeError:
             self.close("the peer does not speak gRPC")
             return
@@ -136,13 +136,13 @@ class Connection(asyncio.Protocol):
             self._options.environment.label(self.transport, output)
             self.transport.write(b"".join(map(encode, output)))
 
-    def remove(self, stream: int) -> None:
+    def remove_stream(self, stream: int) -> None:
         """Forget a finished stream."""
         del self.streams[stream]
         if self._draining:
-            self.drain()
+            self.close_when_idle()
 
-    def drain(self) -> None:
+    def close_when_idle(self) -> None:
         """Close the connection once its streams have finished."""
         self._draining = True
         if not self.streams:
@@ -166,18 +166,20 @@ class Connection(asyncio.Protocol):
             self._keepalive.cancel()
         if not self.closed:
             due = self._last_read + self._interval
-            self._keepalive = self._loop.call_at(due, self._ping, self._reads)
+            self._keepalive = self._loop.call_at(due, self._on_keepalive_timer, self._reads)
 
-    def _ping(self, reads: int) -> None:
+    def _on_keepalive_timer(self, reads: int) -> None:
         options = self._options
         if reads != self._reads:
             self._schedule_ping()
         elif self.streams or options["keepalive_permit_without_calls"]:
             self.send(Frame("ping"))
-            timeout = min(map(options.seconds, ("keepalive_timeout_ms", "http2.ping_timeout_ms")))
+            timeout = min(
+                map(options.get_seconds, ("keepalive_timeout_ms", "http2.ping_timeout_ms"))
+            )
             self._keepalive = self._loop.call_later(timeout, self.close, "ping timeout")
         else:
-            self._keepalive = self._loop.call_later(self._interval, self._ping, reads)
+            self._keepalive = self._loop.call_later(self._interval, self._on_keepalive_timer, reads)
 
 
 class Stream(Waitable, ABC):
@@ -215,13 +217,13 @@ class Stream(Waitable, ABC):
         """Stop sending and receiving frames."""
         connection, self.connection = self.connection, None
         if connection is not None:
-            connection.remove(self._id)
+            connection.remove_stream(self._id)
         self.notify()
 
     def send(self, kind: str, data: bytes = b"", **fields: Any) -> None:
         """Send a frame, unless the stream is detached."""
         if kind in ("request", "response"):
-            self._check_size(data, "Sent", self.options["max_send_message_length"])
+            self._check_message_size(data, "Sent", self.options["max_send_message_length"])
             self._window -= len(data) + _PREFIX_BYTES
         if self.connection is not None:
             self.connection.send(Frame(kind, self._id, self.method, data, **fields))
@@ -230,17 +232,19 @@ class Stream(Waitable, ABC):
         """Handle a frame of this stream."""
         if frame.kind in ("request", "response"):
             self.inbox.append(frame.data)
-            self._check_size(frame.data, "Received", self.options["max_receive_message_length"])
+            self._check_message_size(
+                frame.data, "Received", self.options["max_receive_message_length"]
+            )
         elif frame.kind == "window":
             self._window += frame.number or 0
         self.notify()
 
-    def _check_size(self, data: bytes, verb: str, limit: int) -> None:
+    def _check_message_size(self, data: bytes, verb: str, limit: int) -> None:
         if 0 <= limit < len(data):
             details = f"{verb} message larger than max ({len(data)} vs. {limit})"
             self.fail("RESOURCE_EXHAUSTED", details)
 
-    async def writable(self) -> None:
+    async def wait_until_writable(self) -> None:
         """Yield to other tasks, and wait while the peer has a full window of unread messages."""
         await asyncio.sleep(0)
         await self.wait_until(lambda: self._window > 0 or self.connection is None)

@@ -38,7 +38,7 @@ def encode(frame: Frame) -> bytes:
     return _MAGIC + len(body).to_bytes(4) + body
 
 
-def take_frames(buffer: bytearray) -> list[Frame]:
+def pop_complete_frames(buffer: bytearray) -> list[Frame]:
     """Remove and return the complete frames at the start of ``buffer``.
 
     Raises:
@@ -59,7 +59,7 @@ def take_frames(buffer: bytearray) -> list[Frame]:
     return frames
 
 
-def describe(frames: list[Frame]) -> str:
+def describe_frames(frames: list[Frame]) -> str:
     """Summarize the frames of one write for the trace."""
     streams: dict[int, list[Frame]] = {}
     for frame in frames:
@@ -72,7 +72,7 @@ def _describe_stream(frames: list[Frame]) -> str:
     words = []
     for frame in frames:
         if frame.kind in ("request", "response"):
-            words.append(f"{frame.kind} {{{_message_text(frame)}}}")
+            words.append(f"{frame.kind} {{{_format_payload(frame)}}}")
         elif frame.kind == "status":
             words.append(f"{frame.code} {frame.details[:_MAX_TEXT]}".rstrip())
         elif frame.kind == "cancel":
@@ -81,14 +81,14 @@ def _describe_stream(frames: list[Frame]) -> str:
     return " ".join([name if first.stream else "gRPC", *(words or (f.kind for f in frames))])
 
 
-def _message_text(frame: Frame) -> str:
-    text = _protobuf_text(frame)
+def _format_payload(frame: Frame) -> str:
+    text = _format_as_protobuf(frame)
     if text is None:
         text = repr(frame.data[:_MAX_TEXT])[1:]
     return text if len(text) <= _MAX_TEXT else f"{text[:_MAX_TEXT]}… {len(frame.data)} bytes"
 
 
-def _protobuf_text(frame: Frame) -> str | None:
+def _format_as_protobuf(frame: Frame) -> str | None:
     """Decode a message with the types that generated code has registered for its method."""
     name = _METHOD.fullmatch(frame.method)
     if name is None or "google.protobuf" not in sys.modules:

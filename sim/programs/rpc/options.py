@@ -48,7 +48,7 @@ class Environment:
     label: Callable[[asyncio.Transport, list[Frame]], None]
     """Describes the next write to a transport in the trace."""
 
-    def jitter(self, seconds: float) -> float:
+    def add_jitter(self, seconds: float) -> float:
         """Vary a backoff by ±20%, as gRPC does."""
         return seconds * (0.8 + 0.4 * self.rng.random())
 
@@ -78,7 +78,7 @@ class Options:
     def __getitem__(self, name: str) -> Any:
         return self._values[f"grpc.{name}"]
 
-    def seconds(self, name: str) -> float:
+    def get_seconds(self, name: str) -> float:
         """Convert an option in milliseconds to seconds."""
         return int(self[name]) / 1000
 

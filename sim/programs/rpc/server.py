@@ -88,11 +88,13 @@ class Server(Waitable):
             raise aio.UsageError("Server not in ready state")
         self._state = "running"
         for listener, security in self._sockets:
-            accept = partial(Connection, self._options, partial(self._receive, security))
+            accept = partial(
+                Connection, self._options, partial(self._handle_connection_frame, security)
+            )
             self._listeners.append(await self.loop.create_server(accept, sock=listener))
 
     def is_running(self) -> bool:
-        return self._state == "running" and self.on_own_loop()
+        return self._state == "running" and self.is_own_loop_running()
 
     async def shutdown(self, grace: float | None) -> None:
         if self._state in ("new", "stopped"):
@@ -121,7 +123,7 @@ class Server(Waitable):
                 await self.wait_until(lambda: self._state == "stopped")
         return self._state != "stopped"
 
-    def _receive(self, security: str, connection: Connection, frame: Frame) -> None:
+    def _handle_connection_frame(self, security: str, connection: Connection, frame: Frame) -> None:
         if frame.kind == "connected":
             self._connections[connection] = None
         elif frame.kind == "closed":
@@ -140,7 +142,7 @@ class Server(Waitable):
                 call.fail("RESOURCE_EXHAUSTED", "Concurrent RPC limit exceeded!")
             else:
                 self._calls[call] = None
-                call.task = self.loop.create_task(self._serve(call))
+                call.task = self.loop.create_task(self._serve_call(call))
                 call.task.add_done_callback(partial(self._remove_call, call))
 
     def _remove_call(self, call: ServerCall, task: object) -> None:
@@ -156,7 +158,7 @@ class Server(Waitable):
         generic = (handler.service(details) for handler in self._handlers)
         return self._registered.get(details.method) or next(filter(None, generic), None)
 
-    async def _serve(self, call: ServerCall) -> None:
+    async def _serve_call(self, call: ServerCall) -> None:
         try:
             details = _CallDetails(call.method, call.invocation_metadata)
             call.handler = await self._find_handler(0, details)
@@ -169,7 +171,7 @@ class Server(Waitable):
                 return
             name = type(error).__name__
             _logger.exception("Unexpected [%s] raised by servicer method [%s]", name, call.method)
-            if call.code_name() == "OK":
+            if call.status_code_name() == "OK":
                 call.code = StatusCode.UNKNOWN
             call.details = f"Unexpected {type(error)}: {error}"
         call.finish()
@@ -190,7 +192,7 @@ class Server(Waitable):
         else:
             response = await self._run_in_executor(call, function, request)
         if not handler.response_streaming:
-            if call.code_name() == "OK":
+            if call.status_code_name() == "OK":
                 call.respond(response)
             elif not call.headers_sent:
                 call.send_headers(())  # unlike an abort, this rules out a retry

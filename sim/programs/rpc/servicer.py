@@ -11,8 +11,8 @@ from grpc import StatusCode, aio
 from splitbrain.sim.programs.rpc.connection import (
     Connection,
     Stream,
-    checked_message,
-    checked_metadata,
+    normalize_metadata,
+    validate_serialized_message,
 )
 from splitbrain.sim.programs.rpc.frames import Frame
 from splitbrain.sim.programs.rpc.options import Options
@@ -63,8 +63,8 @@ class ServerCall(Stream):
 
     def finish(self) -> None:
         """Send the status that the handler has set."""
-        trailers = checked_metadata(self.trailers)
-        self.send("status", code=self.code_name(), details=self.details, metadata=trailers)
+        trailers = normalize_metadata(self.trailers)
+        self.send("status", code=self.status_code_name(), details=self.details, metadata=trailers)
         self.status_sent = True
         self._close()
 
@@ -74,13 +74,13 @@ class ServerCall(Stream):
         if self.deadline is not None:
             self.deadline.cancel()
 
-    def code_name(self) -> str:
+    def status_code_name(self) -> str:
         """Name the status code, which handlers may give as a member or a number."""
         if self.code is None:
             return "OK"
         return next((c.name for c in StatusCode if self.code in (c, c.value[0])), "UNKNOWN")
 
-    def check_running(self) -> None:
+    def check_not_ended(self) -> None:
         """Raise if the handler has already ended the call."""
         if self.aborted:
             raise aio.AbortError("Locally aborted.")
@@ -89,20 +89,20 @@ class ServerCall(Stream):
 
     def send_headers(self, metadata: Any) -> None:
         """Send the initial metadata."""
-        self.check_running()
+        self.check_not_ended()
         if self.headers_sent:
             raise aio.UsageError("Send initial metadata failed: already sent")
-        self.send("headers", metadata=checked_metadata(metadata))
+        self.send("headers", metadata=normalize_metadata(metadata))
         self.headers_sent = True
 
     def respond(self, message: Any) -> None:
         """Serialize and send a response."""
-        self.check_running()
+        self.check_not_ended()
         serializer = self.handler.response_serializer
         data = serializer(message) if serializer else message
         if not self.headers_sent:
             self.send_headers(())
-        self.send("response", checked_message(data))
+        self.send("response", validate_serialized_message(data))
 
     def abort(self, code: Any, details: str, trailers: Any) -> None:
         """End the call with an error status."""
@@ -117,7 +117,7 @@ class ServerCall(Stream):
         return self
 
     async def __anext__(self) -> Any:
-        self.check_running()
+        self.check_not_ended()
         data = await self.next_message()
         if data is None:
             raise StopAsyncIteration
@@ -133,7 +133,7 @@ class _Context:
         return self._call.invocation_metadata
 
     def set_trailing_metadata(self, metadata: Any) -> None:
-        self._call.trailers = checked_metadata(metadata)
+        self._call.trailers = normalize_metadata(metadata)
 
     def set_code(self, code: Any) -> None:
         self._call.code = code
@@ -169,7 +169,7 @@ class ServicerContext(_Context):
 
     async def write(self, message: Any) -> None:
         self._call.respond(message)
-        await self._call.writable()
+        await self._call.wait_until_writable()
         if self._call.connection is None and not self._call.status_sent:
             for _ in range(2):  # let a pending cancellation arrive first
                 await asyncio.sleep(0)
@@ -202,7 +202,7 @@ class ServicerContext(_Context):
         return self._call.status_sent
 
     def cancelled(self) -> bool:
-        return self._call.code_name() == "CANCELLED"
+        return self._call.status_code_name() == "CANCELLED"
 
 
 class SyncServicerContext(_Context):

@@ -47,7 +47,7 @@ class Subchannel(Waitable):
         connection, self.connection = self.connection, None
         self._enter_state(State.SHUTDOWN)
         if connection is not None:
-            connection.drain()
+            connection.close_when_idle()
 
     def _enter_state(self, state: State) -> None:
         self.state = state
@@ -63,11 +63,11 @@ class Subchannel(Waitable):
                 async with asyncio.timeout(index * _NEXT_ADDRESS_S):
                     await self.wait_until(lambda: index - 1 in self._failed)
         host, port = self._addresses[index]
-        seconds = self.options.seconds
+        seconds = self.options.get_seconds
         backoff = max(0.1, seconds("initial_reconnect_backoff_ms"))
         longest = max(0.1, seconds("max_reconnect_backoff_ms"))
         while True:
-            retry_at = self.loop.time() + self.environment.jitter(backoff)
+            retry_at = self.loop.time() + self.environment.add_jitter(backoff)
             try:
                 async with asyncio.timeout(max(backoff, seconds("min_reconnect_backoff_ms"))):
                     await self._handshake(host, port)
@@ -81,18 +81,21 @@ class Subchannel(Waitable):
 
     async def _handshake(self, host: str, port: int) -> None:
         _, connection = await self.loop.create_connection(
-            lambda: Connection(self.options, self._receive), host, port, family=socket.AF_INET
+            lambda: Connection(self.options, self._handle_connection_frame),
+            host,
+            port,
+            family=socket.AF_INET,
         )
         try:
             connection.send(Frame("settings", details=self._security))
             await self.wait_until(lambda: connection.closed)
         except asyncio.CancelledError:
             if connection is not self.connection:
-                connection.drain()
+                connection.close_when_idle()
             raise
         raise ConnectionResetError
 
-    def _receive(self, connection: Connection, frame: Frame) -> None:
+    def _handle_connection_frame(self, connection: Connection, frame: Frame) -> None:
         if frame.kind == "settings" and self._dialers:
             self.connection = connection
             self._enter_state(State.READY)
@@ -100,5 +103,5 @@ class Subchannel(Waitable):
             if connection is self.connection:
                 self.connection = None
                 self._enter_state(State.IDLE)
-            connection.drain()
+            connection.close_when_idle()
             self.notify()

@@ -33,7 +33,7 @@ from splitbrain.search.campaign.fix_confidence import (
     known_failure,
     new_seeds,
 )
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 
 _UNCHANGED = "the code is unchanged since the campaign"
 _FIX_SETTINGS = ("protocol", "parameters", "node_parameters", "mistake")
@@ -106,7 +106,7 @@ class FixResult(CheckedResult):
             first = self.failures[0]
             hint = "" if self.changed else f" ({_UNCHANGED}; reload the module if you edited it)"
             why = f"seed {self.failing_seed} fails: {first['kind']}: {first['why']}{hint}"
-            return violation(why, (), first.get("time_us", 0))
+            return build_violation(why, (), first.get("time_us", 0))
         summary = f"none of {self.seeds:,} new seeds failed with {self.kind!r}"
         if not self._complete:
             return Unknown(

@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any, Literal
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain._runtime.gc_tuning import rare_gc
-from splitbrain.protocols.durations import exact_us
+from splitbrain.protocols.durations import parse_fractional_us
 from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
-from splitbrain.sim.check.consistency_models import stronger, strongest
-from splitbrain.sim.check.linearizable import Analysis, Budget, Model, model_for
-from splitbrain.sim.check.result import Result, combine
-from splitbrain.sim.check.workloads.checker import check_workload, required_workload
+from splitbrain.sim.check.consistency_models import stronger_models, strongest_models
+from splitbrain.sim.check.linearizable import Analysis, Budget, Model, select_model
+from splitbrain.sim.check.result import Result, combine_results
+from splitbrain.sim.check.workloads.checker import check_workload, required_workload_name
 from splitbrain.sim.check.workloads.registry import WORKLOADS
-from splitbrain.sim.history import UNSAID, History, Operation, from_records, read_history
+from splitbrain.sim.history import UNSAID, History, Operation, history_from_records, read_history
 from splitbrain.sim.history.from_simulation import Record, as_history
 from splitbrain.sim.units import parse_duration
 
@@ -53,16 +53,16 @@ class HistoryResult(CheckedResult):
         An inconclusive result for one model is ignored if the history satisfies a stronger model.
         """
         holding = set(self._holding())
-        return combine(
+        return combine_results(
             result
             for name, result in self.results.items()
-            if result.verdict != "unknown" or holding.isdisjoint(stronger(name))
+            if result.verdict != "unknown" or holding.isdisjoint(stronger_models(name))
         )
 
     @property
     def strongest(self) -> tuple[str, ...]:
         """The strongest of the checked consistency models that hold."""
-        return tuple(strongest(self._holding()))
+        return tuple(strongest_models(self._holding()))
 
     def _holding(self) -> list[str]:
         return [name for name, result in self.results.items() if result.verdict == "ok"]
@@ -155,7 +155,7 @@ def _check(
     budget: Budget,
     within: int | str | None,
 ) -> HistoryResult:
-    required = required_workload(history, model)
+    required = required_workload_name(history, model)
     if consistency is None:
         consistency = required or "linearizable"
     names = [consistency] if isinstance(consistency, str) else list(consistency)
@@ -179,7 +179,7 @@ def _check(
             f"consistency: expected {required!r}, since no built-in model has the operations "
             f"{', '.join(history.names())}; got {', '.join(others)!r}"
         )
-    spec = model_for(history, model)
+    spec = select_model(history, model)
     if names == ["linearizable"]:
         analysis = analyse_linearizability(history, spec, budget)
         return HistoryResult(history, spec.name, {names[0]: analysis.result}, analysis)
@@ -196,7 +196,7 @@ def search_budget(budget: int | str | Budget | None) -> Budget:
     if isinstance(budget, Budget):
         return budget
     text = str(budget)
-    time_us = exact_us(text)
+    time_us = parse_fractional_us(text)
     try:
         if time_us is not None:
             return Budget(2**62, float(time_us / 1_000_000))
@@ -231,6 +231,6 @@ def _history_of_run(run: RunResult, model: str | Model | None) -> tuple[History,
 
     records = operations_of(run)
     if not isinstance(model, Model):
-        names = tuple(dict.fromkeys(operation.op for operation in from_records(records)))
+        names = tuple(dict.fromkeys(operation.op for operation in history_from_records(records)))
         model = model_of(run.scenario.traffic, model or "", names)
-    return from_records(records, model=model.name), model
+    return history_from_records(records, model=model.name), model

@@ -11,7 +11,7 @@ from typing import Any
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain.search.campaign.campaign import FAILING_VERDICTS
 from splitbrain.search.campaign.sweep_table import points
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 
@@ -49,7 +49,7 @@ class BatchResult(CheckedResult):
         """
         if failed := [row for row in self.rows if row["verdict"] in FAILING_VERDICTS]:
             times = [failure.get("time_us", 0) for failure in failed[0].get("failures", ())]
-            return violation(self._describe(failed, "failed"), (), min(times, default=0))
+            return build_violation(self._describe(failed, "failed"), (), min(times, default=0))
         if unknown := [row for row in self.rows if row["verdict"] != "ok"]:
             return Unknown(self._describe(unknown, "were inconclusive"))
         return (

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._api.argument_validation import output_folder
 from splitbrain._api.errors import ArgumentError
-from splitbrain.sim.notebook_html import table
+from splitbrain.sim.notebook_html import render_table
 from splitbrain.views.sql import query
 from splitbrain.views.sql.cache import tables_of
 
@@ -44,7 +44,7 @@ class QueryResult:
 
     def _repr_html_(self) -> str:
         rows = [[*map(str, row)] for row in self.rows[:_ROWS_IN_NOTEBOOK]]
-        return f"{table(self.columns, rows)}<p>{len(rows):,} of {len(self):,} rows</p>"
+        return f"{render_table(self.columns, rows)}<p>{len(rows):,} of {len(self):,} rows</p>"
 
 
 def ask(run: RunResult | str | Path, sql: str) -> QueryResult:

@@ -21,7 +21,7 @@ from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, Decision, d
 from splitbrain.search.root_cause.deciding_event import Event
 from splitbrain.search.root_cause.outcome_cache import ANSWERS, check_outcome_cache, save_decision
 from splitbrain.search.root_cause.report import root_cause_lines
-from splitbrain.sim.notebook_html import preformatted
+from splitbrain.sim.notebook_html import render_preformatted
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +64,7 @@ class RootCauseResult:
         return f"<RootCauseResult {run.scenario.name} seed {run.seed}: {cause}>"
 
     def _repr_html_(self) -> str:
-        return preformatted(self.report)
+        return render_preformatted(self.report)
 
 
 Decided = RootCauseResult

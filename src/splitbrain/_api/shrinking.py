@@ -27,7 +27,7 @@ from splitbrain.search.shrinking.candidates import (
 )
 from splitbrain.search.shrinking.output import TEST, check_minimal, minimal_raw, write_minimal
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario, size_of
-from splitbrain.sim.notebook_html import facts, preformatted, table
+from splitbrain.sim.notebook_html import render_key_value_table, render_preformatted, render_table
 
 CACHE = "tries.jsonl"
 """The file that caches the outcome of each candidate, so that a search can be resumed."""
@@ -107,9 +107,13 @@ class ShrinkResult:
 
     def _repr_html_(self) -> str:
         rows = [[name, f"{a:,}", f"{b:,}"] for name, (a, b) in self.sizes.items()]
-        sizes = table(("", "before", "after"), rows)
+        sizes = render_table(("", "before", "after"), rows)
         scenario = {name: value for name, value in self.raw.items() if name != "text"}
-        return facts({self.kind: self.story}) + sizes + preformatted(yaml_text(scenario))
+        return (
+            render_key_value_table({self.kind: self.story})
+            + sizes
+            + render_preformatted(yaml_text(scenario))
+        )
 
 
 Shrunk = ShrinkResult

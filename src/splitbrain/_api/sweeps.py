@@ -131,7 +131,7 @@ class SweepRunner:
         def add(row: dict[str, Any]) -> None:
             self.rows[row["job"]] = row
             if store is not None:
-                store.add(row)
+                store.append_row(row)
             expired = time_s is not None and monotonic() - start >= time_s
             if expired and len(self.rows) < len(self.plan):
                 raise _TimeLimitReached

@@ -106,11 +106,15 @@ def _add_aliases(cls: type) -> None:
             elif old not in members:
                 if new in members and not isinstance(members[new], _MethodAlias):
                     setattr(base, old, _MethodAlias(base, (old, new), new, dict(keywords)))
-            elif type(members[old]) is type(members.get(new)) is _MethodAlias:
+            elif _is_alias_of(members[old], new) and _is_alias_of(members.get(new), old):
                 setattr(base, new, members[old].original)  # a patch has been undone
             elif _overrides_by_former_name(base, old, new, cls):
                 reverse = {current: former for former, current in keywords}
                 setattr(base, new, _MethodAlias(base, (old, new), old, reverse))
+
+
+def _is_alias_of(member: object, name: str) -> bool:
+    return isinstance(member, _MethodAlias) and member.target == name
 
 
 def _is_bundled(cls: type) -> bool:

@@ -19,7 +19,7 @@ from types import NoneType, UnionType
 from typing import Any, Literal, Union, get_args, get_origin
 
 from splitbrain.protocols.canonical import is_value_class
-from splitbrain.protocols.durations import NUMBER, exact_us
+from splitbrain.protocols.durations import NUMBER, parse_fractional_us
 from splitbrain.protocols.machines import MACHINES, Machine
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Map
@@ -195,9 +195,9 @@ class ValueParser:
     def duration(self, value: object) -> int:
         """Parse a duration such as "150ms" into µs. Only zero may omit the unit."""
         text = str(value).strip().removeprefix("+")
-        if exact_us(f"{text}s") == 0:
+        if parse_fractional_us(f"{text}s") == 0:
             return 0
-        time_us = exact_us(text)
+        time_us = parse_fractional_us(text)
         if time_us is None:
             raise self.error(value, "a duration such as 150ms or 2s")
         if time_us.denominator != 1:

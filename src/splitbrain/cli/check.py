@@ -176,7 +176,7 @@ def _printable(path: Path) -> str:
 
 
 def _lines(history: History, analysis: Analysis) -> Iterator[str]:
-    from splitbrain.sim.check.linearizable.input_ambiguity import failed_write_read_by
+    from splitbrain.sim.check.linearizable.input_ambiguity import find_observed_failed_write
     from splitbrain.sim.check.result import Violated
 
     result = analysis.result
@@ -191,13 +191,13 @@ def _lines(history: History, analysis: Analysis) -> Iterator[str]:
     objects = len(analysis.parts)
     yield (
         f"  {len(history):,} operations, {returned:,} returned, {objects:,} "
-        f"object{'' if objects == 1 else 's'}, {analysis.steps:,} steps"
+        f"object{'' if objects == 1 else 's'}, {analysis.search_step_count:,} steps"
     )
     yield from _notes(history)
     if analysis.failure is not None:
         yield "" if result.verdict == "violated" else "\nunder the default reading of the file:"
         yield analysis.failure.text(history.unit)
-        if update := failed_write_read_by(history, analysis.failure.operation):
+        if update := find_observed_failed_write(history, analysis.failure.operation):
             yield "written by an operation that failed (if it only timed out, record an info):"
             yield f"  {update}  line {update.line}"
 
@@ -234,7 +234,7 @@ def _as_json(analysis: Analysis) -> dict[str, Any]:
     return {
         "model": analysis.model,
         "result": analysis.result.to_json(),
-        "steps": analysis.steps,
+        "steps": analysis.search_step_count,
         "objects": [
             {"key": _value(part.key), **{name: getattr(part, name) for name in names}}
             for part in analysis.parts

@@ -50,7 +50,7 @@ def client_options(function: F) -> F:
 
 def _call(cluster: PersistentCluster, timeout: float, command: Any, as_json: bool) -> Any:
     """Send ``command`` and return its result. Exits with 4 if a write's outcome is unknown."""
-    from splitbrain.protocols.machines import read_only
+    from splitbrain.protocols.machines import is_read_only
 
     if not any(map(cluster.process_of, cluster.nodes)):
         raise CommandError("the cluster is down; run `splitbrain cluster up` to start it")
@@ -60,7 +60,7 @@ def _call(cluster: PersistentCluster, timeout: float, command: Any, as_json: boo
         print_json({"schema": ANSWER, "outcome": outcome.kind, key: outcome.value})
     if outcome.kind == "ok":
         return outcome.value
-    if outcome.kind == "info" and not read_only(command):
+    if outcome.kind == "info" and not is_read_only(command):
         note(f"splitbrain: the write may have taken effect, or not ({outcome.value}); read the key")
         raise click.exceptions.Exit(INCONCLUSIVE)
     leader_of(cluster)  # raises a more specific error if there is no leader

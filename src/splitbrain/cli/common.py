@@ -118,9 +118,9 @@ _json_flag = click.option(
 def trust_programs(ctx: click.Context, parameter: click.Parameter, trust: bool) -> bool:
     """Extend ``--trust`` to the programs that the command's scenario names."""
     if trust:
-        from splitbrain.sim.programs.program_files import trusting_programs
+        from splitbrain.sim.programs.program_files import program_trust_scope
 
-        ctx.find_root().with_resource(trusting_programs())
+        ctx.find_root().with_resource(program_trust_scope())
     return trust
 
 

@@ -7,7 +7,7 @@ from splitbrain.cli.error_handling import CommandAborted, worst_exit_code
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.model import Scenario
 from splitbrain.search.determinism import HASH_SEEDS, run_twice
-from splitbrain.sim.trace.diff import divergence_json, format_divergence
+from splitbrain.sim.trace.diff import divergence_to_json, format_divergence
 
 SCHEMA = "splitbrain.determinism/1"
 _ADVICE = (
@@ -34,7 +34,7 @@ def compare_runs(scenario: Scenario, seed: int, *, as_json: bool, quiet: bool) -
         "seed": seed,
         "identical": identical,
         "runs": [{"digest": run.digest, "verdict": run.verdict, "why": run.why} for run in (a, b)],
-        "divergence": None if divergence is None else divergence_json(divergence),
+        "divergence": None if divergence is None else divergence_to_json(divergence),
         "nondeterminism": [finding.to_json() for finding in findings],
     }
     if identical:

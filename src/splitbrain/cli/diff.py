@@ -40,7 +40,7 @@ def command(ctx: click.Context, run_a: Path, run_b: Path, context: int, as_json:
     Exits with 0 if the traces are byte-identical, with 1 if they differ.
     """
     from splitbrain.scenarios.runs.run_directory import read_run
-    from splitbrain.sim.trace.diff import diff, divergence_json
+    from splitbrain.sim.trace.diff import diff, divergence_to_json
 
     a, b = read_run(run_a), read_run(run_b)
     found = diff(a.trace, b.trace, context=context)
@@ -49,7 +49,7 @@ def command(ctx: click.Context, run_a: Path, run_b: Path, context: int, as_json:
         "a": {"trace": str(a.path), "digest": a.trace.digest},
         "b": {"trace": str(b.path), "digest": b.trace.digest},
         "identical": found is None,
-        "divergence": None if found is None else divergence_json(found),
+        "divergence": None if found is None else divergence_to_json(found),
     }
     print_result(as_json, data, _lines(found, a, (str(run_a), str(run_b))))
     ctx.exit(0 if found is None else 1)

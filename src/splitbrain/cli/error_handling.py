@@ -162,9 +162,9 @@ def _interrupt_position(error: BaseException) -> str:
     """Describe the simulated time and node that Ctrl-C interrupted, or return ""."""
     if "splitbrain.sim.cluster" not in sys.modules:  # no simulation has started
         return ""
-    from splitbrain.sim.cluster.interrupt_location import position_of_error
+    from splitbrain.sim.cluster.interrupt_location import describe_error_location
 
-    return position_of_error(error)
+    return describe_error_location(error)
 
 
 def _open_streams() -> None:

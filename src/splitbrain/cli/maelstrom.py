@@ -17,7 +17,7 @@ from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.options import out_option, parse_overrides
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
 from splitbrain.sim.programs.maelstrom.topologies import Shape
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 EXIT_CODES = {"violated": 1, "unknown": 2, "ok": 0}
 USAGE = 254
@@ -72,11 +72,11 @@ def _names(text: str) -> tuple[str, ...]:
 
 
 def _faults(text: str) -> tuple[str, ...]:
-    from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, kinds_named
+    from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, find_kinds_by_name
 
     for name in _names(text):
-        if name != "kill" and not kinds_named(name):
-            raise unknown_name(name, ("kill", *FAULT_KEYWORDS), "a kind of fault")
+        if name != "kill" and not find_kinds_by_name(name):
+            raise unknown_name_error(name, ("kill", *FAULT_KEYWORDS), "a kind of fault")
     return _names(text)
 
 
@@ -200,7 +200,7 @@ def test_command(
     from splitbrain.cli.maelstrom_runs import Reporting, run_tests
     from splitbrain.cli.maelstrom_scenario import Options, scenario_data
     from splitbrain.scenarios.loader import scenario_of
-    from splitbrain.sim.programs.program_files import approve, trusting_programs
+    from splitbrain.sim.programs.program_files import mark_command_trusted, program_trust_scope
 
     logs = [name for name in ("stderr", "net_send", "net_recv") if given.pop(f"log_{name}")]
     if node_count is not None:
@@ -211,8 +211,8 @@ def test_command(
         if word.startswith(("\N{EN DASH}", "\N{EM DASH}", "\N{MINUS SIGN}")):
             text = f"{word} starts with a typographic dash, so it is passed to the program"
             warnings.warn(f"{text}; for the option, write --{word[1:].lstrip('-')}", stacklevel=1)
-    with trusting_programs():
+    with program_trust_scope():
         scenario = scenario_of(scenario_data(options), parse_overrides(changes))
-        approve((options.bin, *options.args))
+        mark_command_trusted((options.bin, *options.args))
         seeds = range(seed, seed + test_count)
         ctx.exit(EXIT_CODES[run_tests(scenario, seeds, Reporting(out, as_json, quiet, logs))])

@@ -22,7 +22,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.programs.external.guest import runtime_of
+from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
 from splitbrain.sim.programs.output import Output
 
@@ -52,8 +52,8 @@ def run_tests(scenario: Scenario, seeds: Sequence[int], reporting: Reporting) ->
         if not run.passed:
             break
     result = save_run(run, reporting.out)
-    runtime = runtime_of(run.cluster)
-    replayable = runtime is not None and runtime.replayable
+    runtime = runtime_used_by_run(run.cluster)
+    replayable = runtime is not None and runtime.is_replayable
     print_result(reporting.as_json, result, _lines(run, result, replayable))
     if run.error is None and not reporting.silent:
         note(speed(run))
@@ -90,7 +90,7 @@ def _attach_logs(logs: Collection[str], cluster: Cluster) -> None:
         if isinstance(observation, Output):
             log(node, observation.text)
 
-    counts = cluster.shared_state(MessageCounts)
+    counts = cluster.get_or_create_shared(MessageCounts)
     if "stderr" in logs:
         cluster.observers.append(log_output)
     if "net_send" in logs:
@@ -106,7 +106,7 @@ def _lines(run: RunResult, result: dict[str, Any], replayable: bool) -> Iterator
     else:
         label = "VIOLATED" if verdict == "violated" else "INCONCLUSIVE"
         yield from (f"{coloured(verdict, label)}: {run.error}", "")
-        yield f"runtime:  {runtime_of(run.cluster)}"
+        yield f"runtime:  {runtime_used_by_run(run.cluster)}"
     yield from location_lines(result)
     if replayable and run.error is None:
         yield f"replay:   {replay_command(result)}"

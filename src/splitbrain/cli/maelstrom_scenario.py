@@ -10,7 +10,7 @@ from typing import Any
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.scenarios.checks.maelstrom import REGISTERS
 from splitbrain.scenarios.traffic.maelstrom.spec import COUNTERS, FINAL_POLLS_US, RECOVERY_US, SETS
-from splitbrain.sim.faults.nemesis_spec import kinds_named
+from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name
 from splitbrain.sim.programs.maelstrom.node import INIT_TIMEOUT_US
 from splitbrain.sim.units import format_duration
 
@@ -124,14 +124,14 @@ def _traffic(options: Options) -> dict[str, Any]:
 def _nemesis(options: Options) -> dict[str, Any] | None:
     kinds: list[str] = []
     for name in options.nemesis:
-        if min((kind.nodes for kind in kinds_named(name)), default=0) > len(options.nodes):
+        if min((kind.nodes for kind in find_kinds_by_name(name)), default=0) > len(options.nodes):
             warnings.warn(f"--nemesis {name} needs more nodes and is ignored", stacklevel=1)
         else:
             kinds += _FAULTS.get(name, [name])
     if not kinds:
         return None
     # Liveness mode leaves out the variants with permanent effects, unless a kind has no other.
-    heals = all(any(not kind.harm for kind in kinds_named(name)) for name in kinds)
+    heals = all(any(not kind.harm for kind in find_kinds_by_name(name)) for name in kinds)
     return {
         "mode": "liveness" if heals else "safety",
         "kinds": kinds,

@@ -33,12 +33,12 @@ def command(protocol: str | None, checks: bool, as_json: bool) -> None:
     """
     from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
     from splitbrain.search.mutants.results import TOOLS, caught_by, format_effort
-    from splitbrain.sim.validation import unknown_name
+    from splitbrain.sim.validation import unknown_name_error
 
     chosen = [m for m in SEEDED_BUGS.values() if protocol in (None, m.protocol)]
     if not chosen:
         known = dict.fromkeys(mistake.protocol for mistake in SEEDED_BUGS.values())
-        raise unknown_name(protocol, known, "a protocol with seeded bugs")
+        raise unknown_name_error(protocol, known, "a protocol with seeded bugs")
     if checks:
         caught = caught_by([mistake.name for mistake in chosen])
         data = {"schema": SCHEMA, "checks": caught}

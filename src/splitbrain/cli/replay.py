@@ -58,7 +58,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         ctx.exit(_replay_shared(*shared, as_json=as_json, quiet=quiet))
     from splitbrain.scenarios.runs.code_trust import importing_for
     from splitbrain.scenarios.runs.run_directory import read_run
-    from splitbrain.sim.trace.diff import divergence_json
+    from splitbrain.sim.trace.diff import divergence_to_json
 
     stored = read_run(run)
     warn_if_truncated(stored)
@@ -70,7 +70,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         again = rerun(trace, stored.path, quiet=quiet or as_json)
     recorder, name, seed = again.cluster.recorder, again.scenario.name, again.seed
     assert recorder is not None
-    verdict, end = again.verdict, recorder.end_line(again.end_us)
+    verdict, end = again.verdict, recorder.footer_line(again.end_us)
     del again  # a long run takes as much memory as its trace
     gc.collect()
     found = None
@@ -87,7 +87,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         "digest": {"recorded": trace.digest, "replayed": recorder.digest},
         "code": {"recorded": codes[0], "current": codes[1], "same": codes[0] == codes[1]},
         "verdict": verdict.verdict,
-        "divergence": None if found is None else divergence_json(found),
+        "divergence": None if found is None else divergence_to_json(found),
     }
     what = f"{name} seed {seed}", f"{events:,} events"
     print_result(as_json, data, _lines(trace, what, verdict, found, codes))

@@ -151,7 +151,7 @@ def _events(trace: Trace, why: int | None, cone: int | None) -> Iterable[dict[st
             return query.causal_chain(trace, why)
         if cone is None:
             return trace.events
-        past, future = order.light_cone(trace, cone)
+        past, future = order.causal_past_and_future(trace, cone)
     except ValueError as error:
         raise CommandError(str(error)) from None
     return _EventSubset(trace.events, [*past, cone, *future])
@@ -240,9 +240,9 @@ def _with_clocks(
 
 def _write_shiviz(trace: Trace, path: Path) -> None:
     from splitbrain.scenarios.runs.manifest import write_long_file
-    from splitbrain.sim.trace.shiviz import PARSER, shiviz_text
+    from splitbrain.sim.trace.shiviz import PARSER, format_shiviz_file
 
-    pieces = iter(shiviz_text(trace))
+    pieces = iter(format_shiviz_file(trace))
     together = iter(lambda: "".join(islice(pieces, _BATCH_LINES)), "")
     if str(path) == "-":
         for text in together:

@@ -90,8 +90,8 @@ def _plain(given: object) -> object:
 
     Simple values are returned unchanged; others become a short string.
     """
-    from splitbrain.sim.validation import format_given
+    from splitbrain.sim.validation import format_value_for_error
 
     if given is None or isinstance(given, (bool, int)):
         return given
-    return given if isinstance(given, str) and len(given) <= 100 else format_given(given)
+    return given if isinstance(given, str) and len(given) <= 100 else format_value_for_error(given)

@@ -100,4 +100,4 @@ def read_machine(path: Path) -> Machine:
     try:
         return fields.build(lambda: Machine(**found))
     except FieldError as error:
-        raise error.under(path.name) from None
+        raise error.with_path_prefix(path.name) from None

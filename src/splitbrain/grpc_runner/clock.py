@@ -37,7 +37,9 @@ class RunClock:
         else:
             self._early.append((time_us, fn, arg))
 
-    def call_first(self, time_us: int, rank: int, fn: Callable[[A], object], arg: A) -> None:
+    def call_at_with_priority(
+        self, time_us: int, rank: int, fn: Callable[[A], object], arg: A
+    ) -> None:
         """Schedule a callback exactly as :meth:`call_at` does.
 
         ``rank`` orders simultaneous events in the simulator, and is ignored in real time.

@@ -49,7 +49,7 @@ class NodeMonitor:
         if target.kind == "role":
             up = [node for node in nodes if self.conditions.of[node].up]
             return [node for node in up if self._roles.get(node) == target.name]
-        return self.topology.members(target.kind, target.name)
+        return self.topology.nodes_in_domain(target.kind, target.name)
 
     async def poll(self) -> None:
         """Poll the nodes' roles and counters; a paused node keeps its last known role."""

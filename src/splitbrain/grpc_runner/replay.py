@@ -41,7 +41,7 @@ from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.cluster.replay import RecordedStep, Replayer
 from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan
-from splitbrain.sim.history import HistoryError, from_records, history_lines
+from splitbrain.sim.history import HistoryError, history_from_records, serialize_history_lines
 
 Progress = Callable[[int, int], None]
 UNCHANGED = "runs-unchanged"
@@ -71,9 +71,9 @@ class RealRun(RunResult):
     @property
     def more_files(self) -> Mapping[str, bytes]:
         """Extra files for the run directory: the replayable recordings and the history."""
-        history = from_records(operations_of(self))
+        history = history_from_records(operations_of(self))
         with contextlib.suppress(HistoryError):  # some operations have no JSON form
-            text = "".join(history_lines(history))
+            text = "".join(serialize_history_lines(history))
             return {**self.recorded, "history.jsonl": text.encode()}
         return self.recorded
 
@@ -106,7 +106,7 @@ def replay_run(
             cluster.add(line.node, line.record.process)
     if trace:
         head = {**header(scenario, account.seed, plan), "on": "grpc"}
-        cluster.record(Recorder(head))
+        cluster.attach_recorder(Recorder(head))
     run = RealRun(
         replace(
             scenario, metrics=with_single_run_metrics(scenario).metrics
@@ -211,7 +211,7 @@ class _RunReplay:
             recorder = self.cluster.recorder
             if recorder is not None:
                 details = {"fault": one.fault, **one.more}
-                self.causes[one.fault] = recorder.event(
+                self.causes[one.fault] = recorder.record_event(
                     self.cluster.now, None, one.kind, -1, **details
                 )
         elif one.kind == "crash":

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from splitbrain.grpc_demo.codec import Codec
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster import OperationRecord
-from splitbrain.sim.cluster.recorder import write_bytes
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 SCHEMA = "splitbrain.account/1"
 FILE = "account.json"
@@ -87,7 +87,7 @@ class RunLog:
                 for r in self.history
             ],
         }
-        write_bytes(folder / FILE, json.dumps(data).encode())
+        write_bytes_atomically(folder / FILE, json.dumps(data).encode())
 
     @classmethod
     def read(cls, folder: Path, codec: Codec) -> RunLog:

@@ -20,7 +20,7 @@ def check(scenario: Scenario, plan: Plan) -> None:
     errors = [*_setting_errors(scenario)]
     for index, fault in enumerate(plan.faults):
         found = (*_fault_errors(fault), *_client_target_errors(fault, scenario))
-        errors += [error.under(index).under("faults") for error in found]
+        errors += [error.with_path_prefix(index).with_path_prefix("faults") for error in found]
     if errors:
         raise FieldErrors(errors)
 

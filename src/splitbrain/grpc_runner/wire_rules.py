@@ -31,7 +31,9 @@ def link_rules(topology: Topology) -> tuple[WireRule, ...]:
     for src in topology.nodes:
         for dst in topology.nodes:
             if src != dst:
-                by_route.setdefault(topology.route(src, dst), {}).setdefault(src, []).append(dst)
+                by_route.setdefault(topology.links_on_route(src, dst), {}).setdefault(
+                    src, []
+                ).append(dst)
     return tuple(
         _link_rule(route, src, dsts)
         for route, pairs in by_route.items()
@@ -124,7 +126,7 @@ def pairs_of(
     Random partition shapes are drawn from ``rng``.
     """
     if isinstance(fault, f.Partition):
-        blocked = PartitionRule.of_shape(fault.shape, groups, nodes, rng).blocked
+        blocked = PartitionRule.from_shape(fault.shape, groups, nodes, rng).blocked
         found = [(a, b) for a in nodes for b in nodes if a != b and blocked(a, b)]
     else:
         src, dst = groups

@@ -9,7 +9,7 @@ from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.preceding_faults import altered_messages
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.report.value_summary import brief, describe_event, truncate
-from splitbrain.sim.trace.fold_repeats import Repetition, fold_chain
+from splitbrain.sim.trace.fold_repeats import Repetition, collapse_chain_repeats
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -28,7 +28,11 @@ def causes(run: RunResult, event_ids: Sequence[int]) -> Iterator[str]:
     known = [number for number in event_ids if number >= 0]
     if recorder is None or not known:
         return
-    chain = [*fold_chain(causal_chain(Trace(recorder.header, LazyEvents(recorder), ""), known[-1]))]
+    chain = [
+        *collapse_chain_repeats(
+            causal_chain(Trace(recorder.header, LazyEvents(recorder), ""), known[-1])
+        )
+    ]
     if len(chain) == 1:
         return
     shown, network_effects = chain[:_MAX_CAUSES], altered_messages(run)

@@ -12,5 +12,9 @@ def client_links(scenario: Scenario) -> Iterator[str]:
     """Note that clients bypass ``link``, which may leave their retries untested."""
     link = scenario.topology.uniform_link
     # Maelstrom traffic, a subclass, has client links of its own.
-    if type(scenario.traffic) is Traffic and link and not (link.is_plain or link.recording):
+    if (
+        type(scenario.traffic) is Traffic
+        and link
+        and not (link.has_only_latency_and_loss or link.recording)
+    ):
         yield "clients:  lossless 1ms links; they use `link` only if it has just latency and loss"

@@ -10,7 +10,7 @@ from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.table import columns
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.report.value_summary import truncate
-from splitbrain.sim.history.from_simulation import from_records
+from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.history.operations import READS
 
 if TYPE_CHECKING:
@@ -106,7 +106,9 @@ def transaction_requests(run: RunResult) -> dict[str, str]:
     """Map each transaction id, such as ``n1.1.2``, to its formatted client request."""
     from splitbrain.protocols.commit.messages import Began
 
-    records = from_records(record for record in run.history if isinstance(record.call, Transact))
+    records = history_from_records(
+        record for record in run.history if isinstance(record.call, Transact)
+    )
     calls, recorder = {one.id: format_request(one) for one in records}, run.cluster.recorder
     return {
         ".".join(map(str, effect["observe"]["tx"])): calls[event["operation"]]

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.report.causal_chain import causes
 from splitbrain.report.client_operations import format_short, operation_lines, replies
 from splitbrain.report.linearizability_failure import explain_nonlinearizable, trace_hint
@@ -81,14 +81,14 @@ def _lines(run: RunResult, name: str, found: Violated, folder: str) -> Iterator[
 
 def _leaders(run: RunResult, from_us: int, to_us: int) -> Iterator[str]:
     """List the nodes that were leader during a time interval; yield nothing if none ever led."""
-    from splitbrain.sim.check.elections import elections, leader_events
+    from splitbrain.sim.check.elections import leader_events, summarize_elections
 
-    found = elections(leader_events(run.observations), run.cluster.lifecycle, run.end_us)
+    found = summarize_elections(leader_events(run.observations), run.cluster.lifecycle, run.end_us)
     if found is None:
         return
     views = any(hasattr(run.cluster.nodes[node].process, "view") for node in run.scenario.nodes)
     term = "view" if views else "term"
-    led = [f"{one.node} ({term} {one.term})" for one in found.leading_at(from_us, to_us)]
+    led = [f"{one.node} ({term} {one.term})" for one in found.tenures_overlapping(from_us, to_us)]
     yield f"  leader at that time: {', '.join(led) or 'none'}"
 
 
@@ -102,12 +102,13 @@ def _rare_observations(run: RunResult, until_us: int) -> Iterator[str]:
     emitted = [
         one
         for one in run.observations
-        if one[0] <= until_us and one[1] in nodes and nodes & {*leaves(plain(one[2]))}
+        if one[0] <= until_us and one[1] in nodes and nodes & {*leaves(to_json_data(one[2]))}
     ]
     counts = Counter(type(seen) for _, _, seen, _ in emitted)
     for at_us, node, seen, _ in [one for one in emitted if counts[type(one[2])] <= _RARE][-2:]:
         yield (
-            f"  {node} emitted at {format_timestamp(at_us)}: {truncate(brief(plain(seen)), _WIDTH)}"
+            f"  {node} emitted at {format_timestamp(at_us)}: "
+            f"{truncate(brief(to_json_data(seen)), _WIDTH)}"
         )
 
 

@@ -16,7 +16,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.faults.plan import describe
-from splitbrain.sim.programs.output import Output, without_colours
+from splitbrain.sim.programs.output import Output, strip_ansi_colours
 from splitbrain.sim.units import format_duration
 
 MAX_NARRATIVE_EVENTS = (
@@ -69,12 +69,12 @@ def _narrative_events(run: RunResult, bad: Violated) -> Iterator[NarrativeEvent]
 
 def _faults(run: RunResult) -> Iterator[tuple[int, int, str]]:
     for usage in run.usage:
-        text = describe(usage.fault) + usage.trigger_note
+        text = describe(usage.fault) + usage.trigger_status_suffix
         if text.startswith("from "):  # other descriptions may start with a node's id
             text = f"F{text[1:]}"
         hit = ", ".join(usage.targets)
         whom = "" if not hit or all(node in text for node in usage.targets) else f" ({hit})"
-        yield usage.at_us, 0, f"{text}{whom}"
+        yield usage.start_time_us, 0, f"{text}{whom}"
 
 
 def _calls(run: RunResult) -> Iterator[tuple[int, int, str]]:
@@ -123,7 +123,7 @@ def _observations(run: RunResult, involved: set[str]) -> Iterator[tuple[int, int
 
 def _sentence(at_us: int, node: str, does: str, value: Any) -> str:
     if isinstance(value, Output):
-        text = truncate(without_colours(value.text), 120)
+        text = truncate(strip_ansi_colours(value.text), 120)
         return f"At {format_duration(at_us)} {node} logs {text!r}"
     return f"At {format_duration(at_us)} {node} {does} {_as_prose(value)}"
 

@@ -10,7 +10,7 @@ from splitbrain._runtime import shell
 from splitbrain.report.client_operations import format_short, operation_lines
 from splitbrain.report.timeline_rows import WIDTH
 from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.sim.history.from_simulation import from_records
+from splitbrain.sim.history.from_simulation import history_from_records
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -80,7 +80,7 @@ def _stale_value_source(failure: Failure, answered: Mapping[int, Event]) -> Iter
 
 def _failed_write(run: RunResult, wrong: Operation, answered: Mapping[int, Event]) -> Iterator[str]:
     """Show a write that was reported as failed, but whose value a read returned."""
-    for one in from_records(operations_of(run)):
+    for one in history_from_records(operations_of(run)):
         wrote = one.value is not None and str(wrong.result).endswith(str(one.value))
         if one.kind == "fail" and one.key == wrong.key and wrote:
             yield "  the value was written by an operation that was reported as failed"

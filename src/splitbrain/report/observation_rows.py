@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.report.state_changes import LIFECYCLE_KINDS
 from splitbrain.report.timeline_rows import Row, add_row, format_rows
 from splitbrain.report.value_summary import brief, leaves
@@ -37,7 +37,7 @@ def relevant_observations(run: RunResult, found: Violated) -> list[Row]:
     ranked = []
     for at_us, node, seen, _ in run.observations:
         if at_us <= found.counterexample.time_us and node in run.scenario.nodes:
-            value = plain(seen)
+            value = to_json_data(seen)
             rank = (node in words) + sum(map(_weight, words & {*leaves(value)}))
             ranked.append((rank, at_us, node, value))
     ranks = sorted((rank for rank, *_ in ranked), reverse=True)[:_TOP_RANKS]

@@ -24,14 +24,14 @@ _PAST_TENSE = {"drop": "dropped", "duplicate": "duplicated", "corrupt": "corrupt
 
 def faults_before(run: RunResult, at_us: int) -> Iterator[str]:
     """Yield sentences on Byzantine nodes, the latest fault and network errors up to ``at_us``."""
-    started = [usage for usage in run.usage if usage.touched and usage.at_us <= at_us]
+    started = [usage for usage in run.usage if usage.touched and usage.start_time_us <= at_us]
     for usage in started:
         if isinstance(usage.fault, Twin):
             yield f"{', '.join(usage.targets)} is Byzantine: {_with_targets(usage)}."
     others = [usage for usage in started if not isinstance(usage.fault, Twin)]
     network = _network(run, at_us)
     if others:
-        last = max(others, key=lambda usage: usage.at_us)
+        last = max(others, key=lambda usage: usage.start_time_us)
         yield f"Last fault before the violation: {_with_targets(last)}."
         if network:
             yield f"{network[0].upper()}{network[1:]}."
@@ -49,7 +49,7 @@ def format_fault(fault: Fault, note: str = "") -> str:
 
 def _with_targets(usage: Usage) -> str:
     """Describe a fault, adding its target nodes if the description does not name them."""
-    text = format_fault(usage.fault, usage.trigger_note)
+    text = format_fault(usage.fault, usage.trigger_status_suffix)
     whom = ", ".join(node for node in usage.targets[:3] if node not in text)
     return f"{text} ({whom})" if whom and len(usage.targets) <= 3 else text
 
@@ -60,7 +60,9 @@ def _network(run: RunResult, at_us: int) -> str:
     Without a trace, the counts cover the whole run.
     """
     network, recorder = run.cluster.network, run.cluster.recorder
-    counts = Counter({"drop": network.drops().get("loss", 0), "duplicate": network.duplicated})
+    counts = Counter(
+        {"drop": network.drop_counts_by_reason().get("loss", 0), "duplicate": network.duplicated}
+    )
     if recorder is not None:
         counts = Counter(
             event["kind"]

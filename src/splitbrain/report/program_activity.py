@@ -11,7 +11,7 @@ from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.report.value_summary import brief, truncate
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.sim.programs.output import Output, without_colours
+from splitbrain.sim.programs.output import Output, strip_ansi_colours
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -28,7 +28,7 @@ def program_activity(run: RunResult) -> Iterator[str]:
     until_us = min(violation.counterexample.time_us for _, violation in found)
     messages = [*islice(_deliveries(LazyEvents(recorder), until_us), _MAX_MESSAGES)]
     output = [
-        (at_us, event, f"{node} {seen.stream}: {without_colours(seen.text)}")
+        (at_us, event, f"{node} {seen.stream}: {strip_ansi_colours(seen.text)}")
         for at_us, node, seen, event in run.observations
         if isinstance(seen, Output) and at_us <= until_us
     ]

@@ -67,7 +67,7 @@ def speed(run: RunResult) -> str:
 
     wall_s = max(run.wall_s, 1e-6)
     times = run.end_us / 1e6 / wall_s
-    rate = f"{count(round(run.cluster.delivered / wall_s))} messages/s"
+    rate = f"{count(round(run.cluster.delivered_count / wall_s))} messages/s"
     simulated = format_duration(run.end_us)
     return f"{simulated} simulated in {wall_s:.2f}s: {count(round(times))} × real time, {rate}"
 
@@ -177,12 +177,12 @@ def _faults(run: RunResult, until_us: int) -> Iterator[str]:
         [
             count(usage.touched) if usage.touched else coloured("unused", "unused"),
             ", ".join(usage.targets[:6]) + (", ..." if len(usage.targets) > 6 else ""),
-            format_fault(usage.fault, usage.trigger_note),
+            format_fault(usage.fault, usage.trigger_status_suffix),
         ]
         for usage in run.usage
-        if usage.at_us <= until_us and (usage.touched or until_us == run.end_us)
+        if usage.start_time_us <= until_us and (usage.touched or until_us == run.end_us)
     ]
-    later = sum(usage.at_us > until_us for usage in run.usage)
+    later = sum(usage.start_time_us > until_us for usage in run.usage)
     if run.usage:
         yield ""
     if rows:

@@ -39,7 +39,7 @@ from splitbrain.reproduce.detector_simulations import (
     star,
 )
 from splitbrain.reproduce.detectors import QUALITY
-from splitbrain.sim.check.qos import Metric, pool
+from splitbrain.sim.check.qos import Metric, summarise_pooled_qos
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.links.latency import Exponential
 from splitbrain.sim.links.links import LinkSpec
@@ -68,7 +68,7 @@ def nfd_s_plain(
     records = _watch(deltas, 20, beats // 20, seed)
     for delta, recurrence, *_ in QUALITY:
         if delta in deltas:
-            found = pool(records[f"{delta:.2f}"]).t_mr
+            found = summarise_pooled_qos(records[f"{delta:.2f}"]).t_mr
             assert found is not None
             source = _CHEN.assuming(f"20 pairs, {beats:,} heartbeats: {_describe_sample(found)}")
             name, ours = f"NFD-S delta {delta:.2f}, plain run: E(T_MR), s", found.value / SECOND

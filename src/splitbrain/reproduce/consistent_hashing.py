@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator
 
-from splitbrain.protocols.replication.placement import Ring, jump, rendezvous, ring_position
+from splitbrain.protocols.replication.placement import (
+    Ring,
+    jump_hash,
+    rendezvous_owner,
+    ring_position,
+)
 from splitbrain.reproduce.comparison_table import Row, Source
 
 _GUAVA = Source("Guava, HashingTest.java, and dgryski/go-jump", "the reference code in C++")
@@ -18,10 +23,10 @@ SINGLE = ((10863919174838991, 11, 6), (2016238256797177309, 11, 3), (2201, 10000
 
 def jump_rows() -> Iterator[Row]:
     """Compare jump consistent hashing with the published test vectors."""
-    right = sum(jump(key, 100) == bucket for key, bucket in enumerate(GOLDEN))
+    right = sum(jump_hash(key, 100) == bucket for key, bucket in enumerate(GOLDEN))
     yield _GUAVA.row("jump hash: golden keys in their bucket of 100", len(GOLDEN), right)
     for key, buckets, bucket in SINGLE:
-        yield _GUAVA.row(f"jump hash: key {key} of {buckets}", bucket, jump(key, buckets))
+        yield _GUAVA.row(f"jump hash: key {key} of {buckets}", bucket, jump_hash(key, buckets))
 
 
 def share_rows(rings: int = 200) -> Iterator[Row]:
@@ -65,8 +70,8 @@ def move_rows(keys: int = 20_000) -> Iterator[Row]:
     before, after = Ring(nodes[:9]), Ring(nodes)
     ways: dict[str, Callable[[str], tuple[str, ...]]] = {
         "ring": lambda key: (before.owner(key), after.owner(key)),
-        "jump hash": lambda key: tuple(nodes[jump(ring_position(key), n)] for n in (9, 10)),
-        "rendezvous": lambda key: (rendezvous(key, nodes[:9]), rendezvous(key, nodes)),
+        "jump hash": lambda key: tuple(nodes[jump_hash(ring_position(key), n)] for n in (9, 10)),
+        "rendezvous": lambda key: (rendezvous_owner(key, nodes[:9]), rendezvous_owner(key, nodes)),
         "key % n": lambda key: (nodes[ring_position(key) % 9], nodes[ring_position(key) % 10]),
     }
     for name, owners in ways.items():

@@ -25,7 +25,7 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.links.latency import Constant, Exponential, Latency
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.random_graphs import Edge
-from splitbrain.sim.topology.shapes import grid, tree
+from splitbrain.sim.topology.shapes import grid_edges, tree_edges
 from splitbrain.sim.topology.topology import GraphTopology
 
 NODES = 25
@@ -40,8 +40,8 @@ _MAELSTROM = Source(
 )
 EDGES: dict[str, list[Edge]] = {
     "line": [(node, node + 1) for node in range(NODES - 1)],
-    "grid": grid(NODES, 5),
-    "tree": tree(NODES, 4),
+    "grid": grid_edges(NODES, 5),
+    "tree": tree_edges(NODES, 4),
     "total": list(combinations(range(NODES), 2)),
 }
 

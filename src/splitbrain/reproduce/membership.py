@@ -10,7 +10,7 @@ from math import e
 from random import Random
 
 from splitbrain.protocols.membership.lifeguard import remaining_suspicion_us
-from splitbrain.protocols.membership.swim import Ping, Swim, retransmit_limit, suspicion_us
+from splitbrain.protocols.membership.swim import Ping, Swim, retransmit_limit, suspicion_timeout_us
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.cluster import Cluster
@@ -80,7 +80,7 @@ def detection_rows(runs: int = 2_000, size: int = 100) -> Iterator[Row]:
 def memberlist_rows() -> Iterator[Row]:
     """Compare suspicion timeouts and retransmit limits with memberlist's test vectors."""
     for size, factor_ms in {5: 1000, 50: 1698, 100: 2000, 500: 2698, 1000: 3000}.items():
-        ours = suspicion_us(3, size, SECOND) / 3 / MS
+        ours = suspicion_timeout_us(3, size, SECOND) / 3 / MS
         yield _MEMBERLIST.row(f"{size} members: suspicion timeout / 3, ms", factor_ms, ours)
     for size, copies in {0: 0, 1: 3, 99: 6}.items():
         yield _MEMBERLIST.row(

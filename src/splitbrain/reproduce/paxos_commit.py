@@ -22,7 +22,7 @@ from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.reproduce.two_phase_commit_costs import DELAY_US, Run, measure, run
-from splitbrain.sim.check.commit import in_doubt_periods, transactions
+from splitbrain.sim.check.commit import collect_transactions, in_doubt_periods
 
 _GRAY = Source(
     "Gray, Lamport, ACM TODS 31(1), 2006 (MSR-TR-2003-96)",
@@ -143,5 +143,5 @@ def _in_doubt(protocol: type[TwoPhaseCommit], down_us: int, **parameters: Any) -
     """Return the longest time that any participant is in doubt, in µs."""
     found = run(protocol, 3, ("n2", "n3"), down_us=down_us, inquire_us=ASK_US, **parameters)
     end_us = found.cluster.now
-    spans = in_doubt_periods(transactions(found.observations), end_us)
+    spans = in_doubt_periods(collect_transactions(found.observations), end_us)
     return max((until or end_us) - since for _, _, since, until in spans)

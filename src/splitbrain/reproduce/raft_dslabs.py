@@ -144,7 +144,9 @@ def run_with_partitions(
     waits.begin()
     waits.stop_us = start_us + LASTS_US
     cluster.run_until(waits.stop_us)
-    assert not injector.unused_faults(), "a partition that blocked no message proves nothing"
+    assert not injector.faults_without_effect(), (
+        "a partition that blocked no message proves nothing"
+    )
     return waits
 
 

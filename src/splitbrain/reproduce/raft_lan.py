@@ -179,7 +179,7 @@ def _make_disks(cluster: Cluster, write: Callable[[], int]) -> None:
     """
     for node in cluster.nodes.values():
         node.ensure_disk().sync_us = partial(_sync_us, node, write)
-        node.refresh_flags()
+        node.refresh_fast_path_flags()
 
 
 def _sync_us(node: Node, write: Callable[[], int]) -> int:

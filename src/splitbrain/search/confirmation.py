@@ -50,4 +50,4 @@ def _fingerprint(run: RunResult) -> object:
     violations = [(kind, found.counterexample.time_us) for kind, found in failures(run)]
     # The digest does not cover a step that raised.
     output = [seen for _, _, seen, _ in run.observations if isinstance(seen, Output)]
-    return run.digest, run.cluster.delivered, violations, output
+    return run.digest, run.cluster.delivered_count, violations, output

@@ -30,8 +30,8 @@ from typing import Any, Literal, NamedTuple
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import Transaction, format_tx_id, transactions
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.commit import Transaction, collect_transactions, format_tx_id
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import PASS, Drop, Envelope, Rule, Stage, Verdict
 from splitbrain.sim.cluster.node import Node
@@ -129,7 +129,7 @@ class CrashPointRule(Rule):
         self.pending: Crash | None = None  # drop its node's sends, and crash it when its step ends
         cluster.network.rules.append(self)
         for node in cluster.nodes.values():
-            watch(node, self.after_step)
+            add_after_step_callback(node, self.after_step)
 
     def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
         """Count the moment before this send as a possible crash point.
@@ -199,7 +199,7 @@ def crash_map(
         known = ", ".join(scenario.nodes)
         raise CrashMapError(f"no node {unknown[0]!r}; the nodes are {known}")
     base, _ = _run(fault_free, seed, 0)
-    begun = list(transactions(base.observations).values())
+    begun = list(collect_transactions(base.observations).values())
     if not begun:
         raise CrashMapError(
             f"{scenario.name}: no transaction begins, and a crash map needs one; "
@@ -286,7 +286,7 @@ def _run(
 
 def _fate(run: RunResult, wanted: Transaction) -> Fate:
     """Classify the outcome of the transaction ``wanted`` in this run."""
-    one = transactions(run.observations).get(wanted.tx)
+    one = collect_transactions(run.observations).get(wanted.tx)
     if one is None:
         return "nothing"
     if len({commit for _, _, commit, _ in one.decided}) > 1:

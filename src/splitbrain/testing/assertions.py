@@ -155,10 +155,10 @@ def divergence(made: RunResult) -> int:
 
     Each state field contributes its number of distinct values across the nodes, minus one.
     """
-    from splitbrain.protocols.step import field_names, flat, snapshot
+    from splitbrain.protocols.step import field_names, flatten_snapshot, snapshot
 
     nodes = [made.cluster.nodes[n] for n in made.scenario.nodes if n in made.cluster.nodes]
-    states = [flat(node.process, snapshot(node.process)) for node in nodes]
+    states = [flatten_snapshot(node.process, snapshot(node.process)) for node in nodes]
     names = [field_names(node.process) for node in nodes]
     if len(dict.fromkeys(names)) != 1:
         return 0

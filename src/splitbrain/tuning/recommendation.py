@@ -108,7 +108,7 @@ def tune(
 
 
 def _is_mostly_down(recording: Recording, max_rtt_us: float) -> bool:
-    failed = [not 0 <= us <= max_rtt_us for us in recording.round_trips()]
+    failed = [not 0 <= us <= max_rtt_us for us in recording.round_trip_times()]
     split = round(len(failed) * (1 - _HELD_OUT))
     return any(2 * sum(part) > len(part) for part in (failed[:split], failed[split:]))
 

@@ -34,7 +34,7 @@ class Heartbeats:
             # A run that starts in an outage needs an earlier heartbeat for its silence to count.
             earlier = (segment.sent_us[0] - period_us, recording.median_rtt_us)
             assumed = [earlier] if segment.rtt_us[0] == LOST else []
-            probes = enumerate(chain(assumed, recording.sample(segment, period_us)), 1)
+            probes = enumerate(chain(assumed, recording.resample_at_period(segment, period_us)), 1)
             beats = sorted(
                 (sent + rtt // divisor, number) for number, (sent, rtt) in probes if rtt != LOST
             )
@@ -77,7 +77,7 @@ def failure_streaks(recording: Recording, period_us: int, timeout_us: int) -> li
     """Return (start time, length) of each run of periodic probes that get no reply in time."""
     streaks = []
     for segment in recording.segments:
-        probes = recording.sample(segment, period_us)
+        probes = recording.resample_at_period(segment, period_us)
         for answered, run in groupby(probes, lambda probe: 0 <= probe[1] <= timeout_us):
             if not answered:
                 times = [sent_us for sent_us, _ in run]

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from functools import partial
 from math import ceil, inf
 
-from splitbrain.protocols.detectors.catalogue import estimator
-from splitbrain.protocols.membership.swim import suspicion_us
+from splitbrain.protocols.detectors.catalogue import build_estimator
+from splitbrain.protocols.membership.swim import suspicion_timeout_us
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.recordings.recording import Recording
 from splitbrain.sim.units import format_duration
@@ -65,7 +65,7 @@ class System:
 def _cassandra(deployment: Deployment) -> Iterator[Setting]:
     """Try the range that DatabaseDescriptor.java accepts. The timeout is proportional to φ."""
     beats, key = deployment.heartbeats(SECOND), "phi_convict_threshold"
-    timeouts = beats.timeouts(estimator("cassandra", threshold=8))
+    timeouts = beats.timeouts(build_estimator("cassandra", threshold=8))
     for phi in range(5, 17):
         outcome = beats.outcome(timeouts, scale=phi / 8)
         yield Setting(key, str(phi), f"{key}: {phi}", outcome, default=phi == 8)
@@ -76,7 +76,7 @@ def _akka(prefix: str, deployment: Deployment) -> Iterator[Setting]:
     beats = deployment.heartbeats(SECOND, round_trip=True)  # the monitor requests each heartbeat
     key = "acceptable-heartbeat-pause"
     for pause in (1, 2, 3, 5, 7, 10, 15, 30, 60):
-        timeouts = beats.timeouts(estimator("akka", acceptable_pause_us=pause * SECOND))
+        timeouts = beats.timeouts(build_estimator("akka", acceptable_pause_us=pause * SECOND))
         config = f"{prefix}.cluster.failure-detector.{key} = {pause}s"
         yield Setting(key, f"{pause}s", config, beats.outcome(timeouts), default=pause == 3)
 
@@ -101,7 +101,7 @@ def _memberlist(
     """Count unrefuted suspicions. An ack counts until the probe interval ends (state.go)."""
     streaks = failure_streaks(deployment.recording, period_us, period_us)
     for mult in (1, 2, 3, 4, 5, 6, 8, 10, 12, 16, 24):
-        timeout_us = suspicion_us(mult, deployment.members, period_us)
+        timeout_us = suspicion_timeout_us(mult, deployment.members, period_us)
         times = [at for at, length in streaks if length > ceil(timeout_us / period_us)]
         outcome = Outcome(1.5 * period_us + timeout_us, times)
         yield Setting(key, str(mult), template % (key, mult), outcome, period_us, mult == default)
@@ -152,11 +152,11 @@ def _detectors(deployment: Deployment) -> Iterator[Setting]:
         ("phi", "acceptable_pause", {"first_heartbeat_estimate_us": period_us}),
         ("nfd-e", "alpha", {"eta_us": period_us, "alpha_us": 0}),
     ):
-        timeouts = beats.timeouts(estimator(name, **parameters))
+        timeouts = beats.timeouts(build_estimator(name, **parameters))
         for us in _margins(period_us):
             outcome = beats.outcome(timeouts, extra_us=us)
             yield _own_setting(name, key, format_duration(us), outcome, period_us)
-    outcome = beats.outcome(beats.timeouts(estimator("bertier", eta_us=period_us)))
+    outcome = beats.outcome(beats.timeouts(build_estimator("bertier", eta_us=period_us)))
     yield _own_setting("bertier", "phi", "4", outcome, period_us)
 
 

@@ -37,11 +37,11 @@ def run_html(run: RunResult) -> str:
     )
     if scenario.drawn:
         about += f"; drawn: {format_settings(scenario.drawn)}"
-    rows = [[name, html.verdict(found.verdict), found.why] for name, found in run.checks]
+    rows = [[name, html.format_verdict(found.verdict), found.why] for name, found in run.checks]
     return "".join(
         (
             f"<p><b>{escape(scenario.title)}</b><br>{escape(about)}</p>",
-            html.table(("check", "verdict", "reason"), rows) if rows else "",
+            html.render_table(("check", "verdict", "reason"), rows) if rows else "",
             _counterexample(run),
             frame(run),
         )
@@ -54,7 +54,7 @@ def _counterexample(run: RunResult) -> str:
         return ""
     lines = (*summarize_violation(run), *counterexample(run, first.check, first.found, "RUN"))
     kept = (line for line in lines if not line.lstrip().startswith("see more:"))
-    return html.preformatted(click.unstyle("\n".join(kept)).strip("\n"))
+    return html.render_preformatted(click.unstyle("\n".join(kept)).strip("\n"))
 
 
 def frame(run: RunResult) -> str:
@@ -93,12 +93,16 @@ def campaign_html(summary: Mapping[str, Any]) -> str:
         [one["kind"], one["count"], ", ".join(map(str, one["seeds"])), one["why"]]
         for one in summary["failures"][:_MAX_ITEMS]
     ]
-    shown = html.facts(facts)
-    return shown + (html.table(("failure", "count", "seeds", "reason"), rows) if rows else "")
+    shown = html.render_key_value_table(facts)
+    return shown + (
+        html.render_table(("failure", "count", "seeds", "reason"), rows) if rows else ""
+    )
 
 
 def _counts(verdicts: Mapping[str, int]) -> str:
-    return ", ".join(f"{count:,} {html.verdict(name)}" for name, count in verdicts.items() if count)
+    return ", ".join(
+        f"{count:,} {html.format_verdict(name)}" for name, count in verdicts.items() if count
+    )
 
 
 def sweep_html(name: str, found: Sequence[Point], metrics: Sequence[str]) -> str:
@@ -107,13 +111,13 @@ def sweep_html(name: str, found: Sequence[Point], metrics: Sequence[str]) -> str
     A row gives the verdict counts and each metric's mean and confidence interval.
     """
     if not found:
-        return html.facts({"scenario": name, "runs": "none"})
+        return html.render_key_value_table({"scenario": name, "runs": "none"})
     shown = metrics[:_MAX_ITEMS]
     rows = [
         [*point.settings.values(), _counts(point.verdicts), *(_cell(point, path) for path in shown)]
         for point in found
     ]
-    return f"<p><b>{escape(name)}</b></p>" + html.table(
+    return f"<p><b>{escape(name)}</b></p>" + html.render_table(
         (*found[0].settings, "verdicts", *map(label_with_unit, shown)), rows
     )
 

@@ -198,7 +198,7 @@ def test_description_is_regenerated_when_faults_change() -> None:
 def test_action_targets_one_of_several_timers() -> None:
     live = session({**RUMOR, "protocol": "heartbeat", "parameters": {}, "workload": []})
     node = live.course.cluster.nodes["n1"]
-    set_now = [type(timer.value).__name__ for timer in node.next_timers()]
+    set_now = [type(timer.value).__name__ for timer in node.timers_by_deadline()]
     assert set_now.count("Expire") > 1
     expire = {"$": "Expire", "detector": "heartbeat", "peer": "n3"}
     after = last_event_before(live, 2 * SECOND)

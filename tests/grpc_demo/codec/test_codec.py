@@ -19,7 +19,7 @@ from splitbrain.protocols.consensus.raft.messages import AppendEntries
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.consensus.raft.state import Role
 from splitbrain.protocols.machines.kv import Put
-from splitbrain.protocols.values import signed
+from splitbrain.protocols.values import make_signed
 
 CODEC = Codec.for_process(RaftServer)
 
@@ -41,7 +41,7 @@ VALUE = st.recursive(
         st.frozensets(st.one_of(st.integers(), st.text(max_size=3)), max_size=4),
         st.builds(Entry, st.integers(0, 9), inner, st.integers(0, 9)),
         st.builds(Put, KEY, inner),
-        st.builds(signed, KEY, inner),
+        st.builds(make_signed, KEY, inner),
         st.sampled_from(Role),
         st.builds(range, st.integers(0, 5), st.integers(0, 9)),
     ),
@@ -100,7 +100,7 @@ def test_truncated_or_corrupted_bytes_never_decode_to_the_original() -> None:
         except CodecError:
             continue
         changed += 1
-        assert canonical.why_mutable(value) is None
+        assert canonical.describe_mutability(value) is None
         assert CODEC.encode(value) != data
     assert changed > 0  # a digit of a number, a letter of a text
 

@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.grpc_demo.codec.field_types import field_checks
 from splitbrain.protocols.api import Log, Map, Signed
-from splitbrain.protocols.values import signed
+from splitbrain.protocols.values import make_signed
 
 
 class Machine(Protocol):
@@ -29,7 +29,7 @@ class Machine(Protocol):
         (frozenset[str], (frozenset("ab"),), (frozenset({1}), {"a"})),
         (Log[int], (Log([1]),), (Log(["a"]), (1,))),
         (Log[Any], (Log(["a"]),), ((1,),)),
-        (Signed[int], (signed("n1", 1),), (signed("n1", "a"), 1)),
+        (Signed[int], (make_signed("n1", 1),), (make_signed("n1", "a"), 1)),
         (Map[str, int], (Map({"a": 1}),), (Map({"a": "b"}), Map({1: 1}))),
     ],
 )

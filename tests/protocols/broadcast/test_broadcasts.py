@@ -91,9 +91,9 @@ def test_nothing_is_delivered_before_the_sequencer_says_so() -> None:
 # -- random schedules -----------------------------------------------------------------------------
 
 CLAIMS = {
-    FifoBroadcast: [check.fifo_order],
-    CausalBroadcast: [check.fifo_order, check.causal_order],
-    SequencedBroadcast: [check.fifo_order, check.causal_order, check.total_order],
+    FifoBroadcast: [check.check_fifo_order],
+    CausalBroadcast: [check.check_fifo_order, check.check_causal_order],
+    SequencedBroadcast: [check.check_fifo_order, check.check_causal_order, check.check_total_order],
 }
 
 
@@ -109,10 +109,10 @@ def test_all_nodes_deliver_the_same_messages_in_the_guaranteed_order(cls, events
     )
     group.play(events, lambda number: Broadcast(f"text {number}"))
     group.settle()
-    told = check.extract_steps(group.told)
+    told = check.extract_sends_and_deliveries(group.told)
     sent = sum(step.sent for step in told)
     assert len(told) == sent + 3 * sent
-    for demand in (check.integrity, *CLAIMS[cls]):
+    for demand in (check.check_integrity, *CLAIMS[cls]):
         assert demand(told).verdict != "violated"  # unknown: too few messages to have an order
 
 

@@ -147,7 +147,7 @@ def test_each_increment_is_applied_once(seed: int) -> None:
     assert sorted(answers) == list(range(1, total + 1))
     # Of 240 messages at least a tenth, 24 on average, are lost, and as many duplicated.
     assert made.network.duplicated >= 10
-    assert made.network.drops()["loss"] >= 10
+    assert made.network.drop_counts_by_reason()["loss"] >= 10
 
 
 @pytest.mark.parametrize("seed", range(12))
@@ -217,7 +217,7 @@ class Forgetful(SessionClient):
 class Certain(SessionClient):
     """A buggy client that treats a timeout as a definite failure."""
 
-    def surely_had_no_effect(self) -> bool:
+    def call_surely_had_no_effect(self) -> bool:
         return True
 
 

@@ -305,7 +305,7 @@ def test_unsent_operation_fails_at_its_deadline() -> None:
         step(c, Invoke(number, Add(number)))
     assert step(c, Fire(DeadlineDue(2)))[0] == Reply(2, fail(TIMEOUT))
     assert asked_in(answer(c, "n1", ok(1))) == ["n1"]
-    assert (c.sequence, c.command) == (2, Add(3))
+    assert (c.sequence, c.current_command) == (2, Add(3))
 
 
 def test_operation_fails_at_the_queueing_limit() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from splitbrain.protocols.clients.messages import Request
-from splitbrain.protocols.clients.timestamps import stamp, unstamp
+from splitbrain.protocols.clients.timestamps import add_timestamp, split_timestamp
 from splitbrain.protocols.machines import Bank, Counter, KeyValueStore, LockService, Machine
 from splitbrain.protocols.machines.transactions import TransactionalStore
 
@@ -18,9 +18,9 @@ class ExpiringStore(KeyValueStore):
 
 @pytest.mark.parametrize("machine", [Bank, Counter, KeyValueStore, TransactionalStore])
 def test_time_independent_machine_keeps_the_wire_format(machine: type[Machine]) -> None:
-    assert stamp(REQUEST, 9, machine()) == REQUEST
+    assert add_timestamp(REQUEST, 9, machine()) == REQUEST
 
 
 @pytest.mark.parametrize("machine", [LockService, ExpiringStore])
 def test_other_machines_get_the_time(machine: type[Machine]) -> None:
-    assert unstamp(stamp(REQUEST, 9, machine())) == (REQUEST, 9)
+    assert split_timestamp(add_timestamp(REQUEST, 9, machine())) == (REQUEST, 9)

@@ -20,7 +20,7 @@ from splitbrain.protocols.commit.messages import (
     StillInDoubt,
     Vote,
 )
-from splitbrain.protocols.commit.transactions import Transact, Tx, Work, shard_of, split
+from splitbrain.protocols.commit.transactions import Transact, Tx, Work, shard_of, split_by_shard
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit, check_parameters
 from splitbrain.protocols.seeded_bugs.commit import AsksOnlyOthers, ForgetsWhatItTold
 from splitbrain.protocols.step import (
@@ -63,7 +63,7 @@ def restart(process: TwoPhaseCommit) -> TwoPhaseCommit:
 def test_keys_are_sharded_by_prefix_or_hash() -> None:
     assert shard_of("n3/x", ("n2", "n3")) == "n3"
     assert {shard_of(f"key{i}", ("n2", "n3")) for i in range(20)} == {"n2", "n3"}
-    parts = split(Transact(read=("n3/b", "n3/a"), add=Map({"n2/x": 1})), ("n2", "n3"))
+    parts = split_by_shard(Transact(read=("n3/b", "n3/a"), add=Map({"n2/x": 1})), ("n2", "n3"))
     assert parts == (("n2", Work(add=(("n2/x", 1),))), ("n3", Work(read=("n3/a", "n3/b"))))
 
 

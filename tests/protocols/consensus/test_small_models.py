@@ -10,7 +10,7 @@ from splitbrain.protocols.consensus.multi_paxos import HeartbeatDue, MultiPaxos,
 from splitbrain.protocols.seeded_bugs.ben_or import DecidesOnOneProposal
 from splitbrain.protocols.seeded_bugs.multi_paxos import KeepsOnlyItsOwnVotes
 from splitbrain.sim.explore import Model, always, explore, witness
-from splitbrain.sim.explore.log_invariants import with_replicated_log
+from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.explore.state import State
 
 NODES = ("n1", "n2", "n3")
@@ -27,13 +27,13 @@ class Proposer(MultiPaxos):
 
 @process
 class BuggyProposer(Proposer):
-    highest_votes = KeepsOnlyItsOwnVotes.highest_votes
+    highest_ballot_votes = KeepsOnlyItsOwnVotes.highest_ballot_votes
 
 
 @pytest.mark.parametrize(("cls", "verdict"), [(Proposer, "ok"), (BuggyProposer, "violated")])
 def test_competing_leaders_choose_one_value(cls: type[MultiPaxos], verdict: str) -> None:
     nodes = {node: cls(me=node, members=NODES) for node in NODES}
-    found = explore(with_replicated_log(Model(nodes=nodes, timeouts={"n1": 1, "n2": 1})))
+    found = explore(with_log_invariants(Model(nodes=nodes, timeouts={"n1": 1, "n2": 1})))
     assert found.verdict.verdict == verdict
 
 

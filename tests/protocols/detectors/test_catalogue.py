@@ -1,7 +1,7 @@
 import pytest
 
 from splitbrain.protocols.detectors.bertier import Bertier
-from splitbrain.protocols.detectors.catalogue import KINDS, estimator
+from splitbrain.protocols.detectors.catalogue import KINDS, build_estimator
 from splitbrain.protocols.detectors.chen import NfdE, NfdS
 from splitbrain.protocols.detectors.phi_accrual import PhiAccrual, PhiOptions
 from splitbrain.protocols.detectors.phi_presets import akka
@@ -18,44 +18,44 @@ NEEDED = {
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_every_kind_can_be_made_and_used(kind: str) -> None:
-    fresh = estimator(kind, **NEEDED.get(kind, {}))
+    fresh = build_estimator(kind, **NEEDED.get(kind, {}))
     assert fresh.last_us is None
     assert fresh.heartbeat(1, 7).last_us == 7
 
 
 def test_parameters_are_passed_to_the_estimator() -> None:
-    assert estimator("fixed", timeout_us=5) == FixedTimeout(5)
-    assert estimator("phi", threshold=3, form="exponential") == PhiAccrual(
+    assert build_estimator("fixed", timeout_us=5) == FixedTimeout(5)
+    assert build_estimator("phi", threshold=3, form="exponential") == PhiAccrual(
         PhiOptions(threshold=3, form="exponential")
     )
-    assert estimator("akka", window=9) == akka(window=9)
-    assert estimator("nfd-s", eta_us=5, delta_us=6) == NfdS(5, 6)
-    assert estimator("nfd-e", eta_us=5, alpha_us=6, window=7) == NfdE(5, 6, Window(7))
-    assert estimator("nfd-e", eta_us=5, alpha_us=6) == NfdE(5, 6)
-    assert estimator("bertier", eta_us=5, window=9, gamma=0.2) == Bertier(
+    assert build_estimator("akka", window=9) == akka(window=9)
+    assert build_estimator("nfd-s", eta_us=5, delta_us=6) == NfdS(5, 6)
+    assert build_estimator("nfd-e", eta_us=5, alpha_us=6, window=7) == NfdE(5, 6, Window(7))
+    assert build_estimator("nfd-e", eta_us=5, alpha_us=6) == NfdE(5, 6)
+    assert build_estimator("bertier", eta_us=5, window=9, gamma=0.2) == Bertier(
         5, gamma=0.2, window=Window(9)
     )
-    assert estimator("akka", first_heartbeat_estimate_us=None) == akka(
+    assert build_estimator("akka", first_heartbeat_estimate_us=None) == akka(
         first_heartbeat_estimate_us=None
     )
 
 
 def test_an_unknown_kind_gets_a_hint() -> None:
     with pytest.raises(ValueError, match="no detector is called 'bertie'; did you mean 'bertier'"):
-        estimator("bertie")
+        build_estimator("bertie")
     with pytest.raises(ValueError, match="choose one of fixed, deadline, phi"):
-        estimator("xxxxx")
+        build_estimator("xxxxx")
 
 
 def test_an_unknown_parameter_lists_the_allowed_ones() -> None:
     hint = r"no parameter 'timeout'; did you mean 'timeout_us'\?; it takes: timeout_us$"
     with pytest.raises(TypeError, match=hint):
-        estimator("fixed", timeout=5)
+        build_estimator("fixed", timeout=5)
 
 
 def test_a_missing_parameter_is_named() -> None:
     with pytest.raises(TypeError, match="'nfd-s' needs eta_us, delta_us"):
-        estimator("nfd-s")
+        build_estimator("nfd-s")
 
 
 @pytest.mark.parametrize(
@@ -74,4 +74,4 @@ def test_parameter_of_the_wrong_type_is_rejected(
     kind: str, params: dict[str, object], message: str
 ) -> None:
     with pytest.raises(TypeError, match=message):
-        estimator(kind, **params)
+        build_estimator(kind, **params)

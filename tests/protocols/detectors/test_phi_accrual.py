@@ -7,7 +7,7 @@ import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
-from splitbrain.protocols.canonical import digest, why_mutable
+from splitbrain.protocols.canonical import describe_mutability, digest
 from splitbrain.protocols.detectors.estimator import feed_heartbeats
 from splitbrain.protocols.detectors.phi_accrual import Form, PhiAccrual, PhiOptions
 from splitbrain.protocols.detectors.phi_presets import (
@@ -212,7 +212,7 @@ def test_a_guess_may_be_a_single_sample() -> None:
 
 def test_state_is_immutable_and_has_a_digest() -> None:
     fd = after(akka(), [0, 1000, 2000])
-    assert why_mutable(fd) is None
+    assert describe_mutability(fd) is None
     assert digest(fd) == digest(after(akka(), [0, 1000, 2000])) != digest(akka())
 
 

@@ -11,9 +11,9 @@ from splitbrain.protocols.detectors.phi_accrual import (
     FORMS,
     Form,
     inverse_phi,
+    logistic_phi,
+    normal_phi,
     phi,
-    standard_logistic,
-    standard_normal,
 )
 
 FORM_NAMES: tuple[Form, ...] = ("normal", "logistic", "exponential", "ratio")
@@ -64,9 +64,9 @@ def test_long_silence_follows_the_asymptote_of_the_exponent() -> None:
 def test_asymptotic_expansion_joins_erfc_without_a_jump() -> None:
     """Both agree to the last digits from where the expansion begins to where erfc underflows."""
     for y in (37.0, 37.1, 37.25, 37.4):
-        assert standard_normal(y) == pytest.approx(-log10(0.5 * erfc(y / sqrt(2))), rel=1e-14)
+        assert normal_phi(y) == pytest.approx(-log10(0.5 * erfc(y / sqrt(2))), rel=1e-14)
     below, at = nextafter(37.0, 0.0), 37.0
-    assert standard_normal(below) <= standard_normal(at) <= standard_normal(nextafter(at, 99.0))
+    assert normal_phi(below) <= normal_phi(at) <= normal_phi(nextafter(at, 99.0))
 
 
 @pytest.mark.parametrize("form", FORM_NAMES)
@@ -112,9 +112,9 @@ def test_y_at_is_the_least_float_that_reaches_the_threshold(form: Form, threshol
 
 @pytest.mark.parametrize(("y", "above"), [(3.0, 0.0139), (5.0, 0.1157), (10.0, 0.6258)])
 def test_logistic_approximation_departs_from_the_normal_tail(y: float, above: float) -> None:
-    assert standard_logistic(y) / standard_normal(y) - 1 == pytest.approx(above, abs=5e-5)
+    assert logistic_phi(y) / normal_phi(y) - 1 == pytest.approx(above, abs=5e-5)
 
 
 @pytest.mark.parametrize("y", [x / 16 for x in range(33)])
 def test_the_approximation_is_good_to_a_thousandth_up_to_two_deviations(y: float) -> None:
-    assert standard_logistic(y) == pytest.approx(standard_normal(y), rel=1e-3)
+    assert logistic_phi(y) == pytest.approx(normal_phi(y), rel=1e-3)

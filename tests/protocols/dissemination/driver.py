@@ -111,7 +111,7 @@ class Driver:
 # -- inspection of sites and messages ---------------------------------------------------------
 
 
-status = RumorMongering.status
+status = RumorMongering.infection_status
 
 
 def entries_in(message: object) -> int:

@@ -189,7 +189,7 @@ ORDERED = (
 
 @pytest.mark.parametrize(("low", "high"), list(combinations(ORDERED, 2)))
 def test_entries_are_ordered_by_version_writer_and_activation(low: Entry, high: Entry) -> None:
-    assert low.stamp < high.stamp
+    assert low.ordering_key < high.ordering_key
     for first, second in ((low, high), (high, low)):
         made = site({"x": first})
         receive(made, Entries(Map({"x": second})))

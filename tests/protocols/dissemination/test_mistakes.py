@@ -18,7 +18,7 @@ from splitbrain.protocols.dissemination.anti_entropy import (
     Get,
     Put,
 )
-from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering, updates_in
+from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering, count_rumors
 from splitbrain.protocols.dissemination.rumor_messages import Feedback, Push
 from splitbrain.protocols.seeded_bugs.dissemination import (
     ArrivalWins,
@@ -55,7 +55,7 @@ def spread(kind: type[RumorMongering], seed: int, cycles: int = 60) -> Driver:
 
 
 def traffic(driver: Driver) -> float:
-    return sum(updates_in(message) for _, _, message in driver.sends) / SITES
+    return sum(count_rumors(message) for _, _, message in driver.sends) / SITES
 
 
 @cache

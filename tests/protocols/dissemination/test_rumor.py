@@ -24,7 +24,7 @@ from splitbrain.protocols.dissemination.rumor import (
     Removed,
     RumorMongering,
     Status,
-    updates_in,
+    count_rumors,
 )
 from splitbrain.protocols.step import (
     Fire,
@@ -522,4 +522,4 @@ def test_parameters_out_of_range_are_refused(parameters: Any, said: str) -> None
 
 def test_traffic_counts_the_updates_carried() -> None:
     messages = [Push(("q", "r"), 1), Exchange((), 1), Answer(("r",), 1), Pull(1), Refused(1)]
-    assert [updates_in(m) for m in messages] == [2, 0, 1, 0, 0]
+    assert [count_rumors(m) for m in messages] == [2, 0, 1, 0, 0]

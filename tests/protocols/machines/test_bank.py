@@ -15,7 +15,7 @@ TRANSFERS = st.builds(Transfer, SOME, SOME, st.integers(-2, 30))
 
 @given(st.lists(TRANSFERS, max_size=40))
 def test_the_total_is_conserved_and_no_account_goes_below_zero(transfers: list[Transfer]) -> None:
-    bank = Bank.of(ACCOUNTS, 20)
+    bank = Bank.with_equal_balances(ACCOUNTS, 20)
     for transfer in transfers:
         bank, _ = bank.apply(transfer)
         held = [bank.apply(Balance(account))[1] for account in ACCOUNTS]
@@ -26,7 +26,7 @@ def test_the_total_is_conserved_and_no_account_goes_below_zero(transfers: list[T
 
 @given(st.lists(TRANSFERS, max_size=40))
 def test_bank_matches_a_dict_model(transfers: list[Transfer]) -> None:
-    bank, held = Bank.of(ACCOUNTS, 20), dict.fromkeys(ACCOUNTS, 20)
+    bank, held = Bank.with_equal_balances(ACCOUNTS, 20), dict.fromkeys(ACCOUNTS, 20)
     for t in transfers:
         bank, done = bank.apply(t)
         possible = t.src in held and t.dst in held and t.amount >= 0 and held[t.src] >= t.amount
@@ -50,7 +50,7 @@ def test_bank_matches_a_dict_model(transfers: list[Transfer]) -> None:
     ],
 )
 def test_transfer_checks_its_preconditions(transfer: Any, done: bool, a: int, b: int) -> None:
-    bank, answer = Bank.of(("a", "b"), 10).apply(transfer)
+    bank, answer = Bank.with_equal_balances(("a", "b"), 10).apply(transfer)
     assert (answer, bank.accounts["a"], bank.accounts["b"]) == (done, a, b)
 
 
@@ -59,10 +59,10 @@ def test_a_bank_that_loses_money_is_found_by_total() -> None:
         def _transfer(self, src: str, dst: str, amount: int) -> Any:
             return type(self)(self.accounts.set(src, self.accounts[src] - amount)), True
 
-    bank, _ = Leaky.of(("a", "b"), 10).apply(Transfer("a", "b", 1))
+    bank, _ = Leaky.with_equal_balances(("a", "b"), 10).apply(Transfer("a", "b", 1))
     assert bank.apply(Total())[1] == 19
 
 
 def test_accounts_begin_at_zero_or_above() -> None:
     with pytest.raises(ValueError, match="the initial balance must be at least 0, got -1"):
-        Bank.of(("a",), -1)
+        Bank.with_equal_balances(("a",), -1)

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.protocols.api import Map
-from splitbrain.protocols.canonical import encode, why_mutable
+from splitbrain.protocols.canonical import describe_mutability, encode
 from splitbrain.protocols.machines import (
     COMMANDS,
     MACHINES,
@@ -17,7 +17,7 @@ from splitbrain.protocols.machines import (
     Bank,
     KeyValueStore,
     Machine,
-    read_only,
+    is_read_only,
 )
 from splitbrain.protocols.machines.bank import Balance, Total, Transfer
 from splitbrain.protocols.machines.counter import Add, Counter, Read
@@ -39,7 +39,7 @@ OF_MACHINE: dict[str, tuple[Machine, st.SearchStrategy[Any]]] = {
         ),
     ),
     "bank": (
-        Bank.of("ab", 10),
+        Bank.with_equal_balances("ab", 10),
         st.one_of(
             st.builds(Transfer, NAMES, NAMES, SMALL), st.builds(Balance, NAMES), st.builds(Total)
         ),
@@ -82,8 +82,8 @@ def test_equal_commands_give_equal_machines_and_answers(run: Run) -> None:
     first, second = applied(*run), applied(*run)
     assert first == second
     assert encode(first[0]) == encode(second[0])
-    assert why_mutable(first[0]) is None
-    assert [why_mutable(answer) for answer in first[1]] == [None] * len(first[1])
+    assert describe_mutability(first[0]) is None
+    assert [describe_mutability(answer) for answer in first[1]] == [None] * len(first[1])
 
 
 @given(RUNS)
@@ -99,7 +99,7 @@ def test_a_read_only_command_gives_the_machine_itself(run: Run) -> None:
     machine, commands = run
     for command, now_us in commands:
         after, _ = machine.apply(command, now_us)
-        assert machine.read_only(command) == read_only(command) == (type(command) in READS)
+        assert machine.read_only(command) == is_read_only(command) == (type(command) in READS)
         if machine.read_only(command):
             assert after is machine
         machine = after
@@ -113,7 +113,7 @@ def test_parts_are_bounded_immutable_and_round_trip(run: Run, size: int) -> None
     assert again == machine
     assert encode(again) == encode(machine)
     assert len(parts) >= 1
-    assert why_mutable(parts) is None
+    assert describe_mutability(parts) is None
     if not isinstance(machine, LockService):  # whose first part holds two scalars
         assert all(len(part) <= size for part in parts)
 
@@ -175,8 +175,8 @@ GROWN: list[tuple[Machine, Machine, list[Any]]] = [
         [c for k in BIG[:100] for c in (Put(k, "v"), Get(k), Append(k, "x"), Cas(k, "vx", ""))],
     ),
     (
-        Bank.of(BIG[:100], 10),
-        Bank.of(BIG, 10),
+        Bank.with_equal_balances(BIG[:100], 10),
+        Bank.with_equal_balances(BIG, 10),
         [c for k in BIG[:100] for c in (Transfer(k, "k7", 1), Balance(k))],
     ),
     (

@@ -21,7 +21,7 @@ from splitbrain.protocols.membership.swim import (
     Swim,
     all_agree,
     retransmit_limit,
-    suspicion_us,
+    suspicion_timeout_us,
 )
 from splitbrain.protocols.step import Fire, Observe, Receive, Send, Start, step
 from splitbrain.scenarios.loader import ScenarioError, from_value, scenario_of
@@ -77,7 +77,7 @@ def test_invalid_parameters_are_rejected() -> None:
 def test_timeouts_and_retransmit_limits_match_memberlist() -> None:
     """TestSuspicionTimeout and TestRetransmitLimit."""
     sizes = {5: 1000, 10: 1000, 50: 1698, 100: 2000, 500: 2698, 1000: 3000}
-    assert {n: suspicion_us(3, n, SECOND) // 3000 for n in sizes} == sizes
+    assert {n: suspicion_timeout_us(3, n, SECOND) // 3000 for n in sizes} == sizes
     assert [retransmit_limit(3, n) for n in (0, 1, 99)] == [0, 3, 6]
 
 
@@ -124,10 +124,10 @@ def test_a_members_work_does_not_grow_with_the_group() -> None:
             cluster.add(node, Swim(me=node, members=nodes, exchange_us=None))
         cluster.start()
         cluster.run_until(2 * SECOND)
-        before, profile = cluster.delivered, Profile()
+        before, profile = cluster.delivered_count, Profile()
         profile.runcall(cluster.run_until, (2 + periods) * SECOND)
         calls = sum(entry.callcount for entry in profile.getstats())
-        return calls / (cluster.delivered - before)
+        return calls / (cluster.delivered_count - before)
 
     assert calls_per_message(1_000, 2) < 1.05 * calls_per_message(50, 40)
 

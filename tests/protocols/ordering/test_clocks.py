@@ -60,7 +60,7 @@ def test_all_clocks_respect_happened_before(moments: list[tuple[str, int | None,
         caused = i in b["past"]
         assert (a["v"] < b["v"]) is caused
         assert not b["v"] < a["v"]
-        assert a["v"].concurrent(b["v"]) is not caused
+        assert a["v"].is_concurrent_with(b["v"]) is not caused
         if caused:
             assert a["l"].time < b["l"].time
             assert (a["h"].l, a["h"].c) < (b["h"].l, b["h"].c)
@@ -72,7 +72,7 @@ def test_a_lower_number_does_not_mean_earlier() -> None:
     """Not the converse: "we cannot expect the converse condition to hold" (Lamport 1978)."""
     busy, idle = VectorClock().tick("n1").tick("n1"), VectorClock().tick("n2")
     assert LamportClock().tick().time < LamportClock().tick().tick().time
-    assert idle.concurrent(busy)
+    assert idle.is_concurrent_with(busy)
 
 
 def test_sending_and_receiving_are_events() -> None:

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from splitbrain.protocols.replication.merkle import ROOT, MerkleTree, leaf_of
+from splitbrain.protocols.replication.merkle import ROOT, MerkleTree, leaf_index_of_key
 
 KEYS = {f"k{number}": number for number in range(200)}
 
@@ -20,8 +20,12 @@ def test_equal_trees_need_one_comparison() -> None:
 def test_one_difference_takes_two_hashes_a_level_and_the_root(depth, change) -> None:
     mine, theirs = MerkleTree.of(KEYS, depth), MerkleTree.of({**KEYS, **change}, depth)
     (key,) = change
-    assert mine.compare(theirs) == ((leaf_of(key, depth),), 2 * depth + 1)
-    assert mine.depth == depth and mine.is_leaf(leaf_of(key, depth)) and len(mine.hashes) > ROOT
+    assert mine.compare(theirs) == ((leaf_index_of_key(key, depth),), 2 * depth + 1)
+    assert (
+        mine.depth == depth
+        and mine.is_leaf(leaf_index_of_key(key, depth))
+        and len(mine.hashes) > ROOT
+    )
 
 
 @settings(max_examples=30, derandomize=True, deadline=None)
@@ -29,7 +33,7 @@ def test_one_difference_takes_two_hashes_a_level_and_the_root(depth, change) -> 
 def test_a_key_that_differs_lies_in_a_leaf_that_differs(one, other) -> None:
     differing = {k for k in {*one, *other} if one.get(k) != other.get(k)}
     leaves, _ = MerkleTree.of(one, 4).compare(MerkleTree.of(other, 4))
-    assert set(leaves) == {leaf_of(key, 4) for key in differing}
+    assert set(leaves) == {leaf_index_of_key(key, 4) for key in differing}
 
 
 def test_negative_depth_is_rejected() -> None:

@@ -27,7 +27,7 @@ from splitbrain.sim.check.replicated_log.adapter import OPTIONAL_RULES
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.history_properties import agreement_property, linearizable
 from splitbrain.sim.explore.history_variables import Entry
-from splitbrain.sim.explore.log_invariants import with_replicated_log
+from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.validation import FieldError
 from tests.scenarios.checks import scripted
@@ -138,7 +138,7 @@ def explored(cls: type, script: Script, check: str) -> Any:
     model = (
         model.but(properties=(agreement_property(),))
         if check == "agreement"
-        else with_replicated_log(model)
+        else with_log_invariants(model)
     )
     with patch.object(Actor, "script", lambda self: script):
         return explore(model).verdict

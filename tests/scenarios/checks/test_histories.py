@@ -76,7 +76,7 @@ def test_a_total_that_changes_is_found() -> None:
     from splitbrain.scenarios.checks.histories import bank_model
     from splitbrain.sim.check.linearizable import Call
 
-    model = bank_model(Bank.of(("a", "b"), 10))
+    model = bank_model(Bank.with_equal_balances(("a", "b"), 10))
     assert model.step(model.initial, Call("total", None, None), 20)[0]
     possible, after = model.step(model.initial, Call("transfer", None, ("a", "b", 4)), True)
     assert possible and model.step(after, Call("balance", "a", None), 6)[0]

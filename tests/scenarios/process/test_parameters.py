@@ -180,7 +180,7 @@ def test_servers_begin_with_the_machine_of_the_traffic() -> None:
     traffic = {"machine": "bank", "keys": 2, "balance": 7}
     for parameters in ({}, {"machine": "bank"}):
         cluster = build(scenario(traffic=traffic, parameters=parameters), 1)
-        assert cluster.nodes["n2"].process.initial == Bank.of(("a1", "a2"), 7)
+        assert cluster.nodes["n2"].process.initial == Bank.with_equal_balances(("a1", "a2"), 7)
 
 
 def test_machine_parameter_applies_without_traffic() -> None:

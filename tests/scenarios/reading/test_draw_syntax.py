@@ -127,7 +127,7 @@ def test_the_draw_of_a_seed_is_stable() -> None:
 def test_a_drawn_run_has_the_events_of_the_same_settings_written_out() -> None:
     run = run_scenario(fuzzed("nodes: 4..5", "parameters.compare: 100ms..200ms"), 3)
     plain = run_scenario(scenario_of(fuzzed(), run.scenario.drawn), 3)
-    assert run.cluster.recorder and plain.cluster.recorder and run.cluster.delivered
+    assert run.cluster.recorder and plain.cluster.recorder and run.cluster.delivered_count
     assert list(run.cluster.recorder.lines())[1:-1] == list(plain.cluster.recorder.lines())[1:-1]
     assert run_scenario(from_value(run.scenario.raw), 3).digest == run.digest
     assert "drawn" not in plain.to_json()

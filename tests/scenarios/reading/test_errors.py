@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.scenarios.loader import ScenarioError, load
 from splitbrain.scenarios.reading.errors import Problem
-from splitbrain.sim.validation import format_given
+from splitbrain.sim.validation import format_value_for_error
 
 BAD = Path(__file__).parents[1] / "bad"
 
@@ -20,7 +20,8 @@ def brief(problem: Problem) -> str:
     """Format a problem without its long list of allowed values."""
     field = f"{problem.field}: " if problem.field else ""
     hint = f"; {problem.hint}" if problem.hint else ""
-    return f"{problem.line}:{problem.column} {field}given {format_given(problem.given)}{hint}"
+    given = format_value_for_error(problem.given)
+    return f"{problem.line}:{problem.column} {field}given {given}{hint}"
 
 
 def problems_of(path: Path) -> list[Problem]:

@@ -90,7 +90,7 @@ def test_initial_machine_matches_the_traffic() -> None:
     assert parse_traffic({"machine": "lock"}).initial_machine() == LockService()
     assert parse_traffic({"machine": "counter"}).initial_machine() == Counter()
     bank = parse_traffic({"machine": "bank", "keys": 2, "balance": 7}).initial_machine()
-    assert bank == Bank.of(("a1", "a2"), 7)
+    assert bank == Bank.with_equal_balances(("a1", "a2"), 7)
 
 
 @pytest.mark.parametrize(

@@ -192,7 +192,7 @@ def test_a_probe_changes_nothing_in_a_run_of_raft() -> None:
     plain = run_scenario(short, 3, trace=False)
     assert watched.history == plain.history
     assert watched.checks == plain.checks
-    assert watched.cluster.delivered == plain.cluster.delivered
+    assert watched.cluster.delivered_count == plain.cluster.delivered_count
     assert {"Role.LEADER", "Role.FOLLOWER", "Role.CANDIDATE"} <= set(probe.roles)
     assert {"RaftServer.AppendEntries", "RaftServer.RequestVote"} <= set(probe.handled)
     assert any(not name.startswith("RaftServer.") for name in probe.handled)  # clients too

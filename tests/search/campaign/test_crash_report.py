@@ -117,7 +117,7 @@ def test_a_killed_worker_reports_its_stack(tmp_path: Path, monkeypatch: pytest.M
         pool,
         ended=lambda seed: hung_at(folder, seed) or None,
     )
-    found = {outcome.key: outcome for outcome in drive.outcomes()}
+    found = {outcome.key: outcome for outcome in drive.run_and_yield_outcomes()}
     pool.close()
     assert found.pop(3).value[-1].startswith("test_crash_report.py:")
     assert found == {seed: Outcome(seed, seed) for seed in (1, 2, 4, 5, 6)}

@@ -57,7 +57,7 @@ def test_a_row_matches_the_run_result(campaign: Campaign) -> None:
     for seed in (1, 2, FIRST_BAD):
         row, plain = job(seed), run_scenario(campaign.scenario, seed, trace=False)
         assert row["verdict"] == plain.verdict.verdict and row["why"] == plain.verdict.why
-        assert row["delivered"] == plain.cluster.delivered
+        assert row["delivered"] == plain.cluster.delivered_count
     assert [failure["kind"] for failure in row["failures"]] == ["converged"]
 
 

@@ -23,12 +23,12 @@ class Idle:
 def test_a_resumed_sweep_matches_an_uninterrupted_one(planned: Sweep, tmp_path: Path) -> None:
     whole, broken = tmp_path / "whole", tmp_path / "broken"
     with Store(whole, planned, resume=False) as store:
-        store.finish(run_sweep(planned, keep=store.add))
+        store.finish(run_sweep(planned, keep=store.append_row))
 
     with Store(broken, planned, resume=False) as store, pytest.raises(KeyboardInterrupt):
 
         def interrupt(row: Row) -> None:
-            store.add(row)
+            store.append_row(row)
             if row["job"] == 4:
                 raise KeyboardInterrupt
 
@@ -38,14 +38,14 @@ def test_a_resumed_sweep_matches_an_uninterrupted_one(planned: Sweep, tmp_path: 
 
     with Store(broken, planned, resume=True) as store:
         assert [row["job"] for row in store.done] == [0, 1, 2, 3, 4]
-        store.finish(run_sweep(planned, done=store.done, keep=store.add))
+        store.finish(run_sweep(planned, done=store.done, keep=store.append_row))
     assert (broken / "rows.jsonl").read_bytes() == (whole / "rows.jsonl").read_bytes()
 
 
 def test_rows_are_written_immediately(planned: Sweep, tmp_path: Path) -> None:
     with Store(tmp_path / "out", planned, resume=False) as store:
         row: Row = {"job": 0, "verdict": "ok"}
-        store.add(row)
+        store.append_row(row)
         lines = store.path.read_text().splitlines()
         assert json.loads(lines[1]) == row
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from splitbrain.protocols.machines import read_only
+from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.loader import load
 from splitbrain.search.model_checking.client_calls import (
     traffic_calls_by_client,
@@ -13,7 +13,7 @@ from splitbrain.search.model_checking.client_calls import (
 def test_clients_alternate_between_writing_and_reading_one_key() -> None:
     for name in ("abd-register", "raft-lease-clock-skew", "raft-leader-churn"):
         calls = traffic_calls_by_client(load(name).traffic, 2, None, 1)
-        assert [[read_only(call) for call in own] for own in calls.values()] == [
+        assert [[is_read_only(call) for call in own] for own in calls.values()] == [
             [False] * 2,
             [True] * 2,
         ]

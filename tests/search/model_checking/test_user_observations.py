@@ -9,7 +9,7 @@ from splitbrain.sim.explore.history_properties import (
     consistent,
     snapshot_property,
 )
-from splitbrain.sim.explore.log_invariants import with_replicated_log
+from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.validation import FieldError
 from tests.scenarios.checks.scripted import Actor, Mixed, Raft, value
 
@@ -94,20 +94,20 @@ class Amnesiac:
 def test_slot_keeps_its_value_across_a_crash_unless_byzantine(crashable, expected):
     nodes = {node: Amnesiac() for node in (*NODES, "twin")}
     model = sb.Model(nodes=nodes, twins={"twin": "n2"}, crashes=1, crashable=(crashable,))
-    assert sb.explore(with_replicated_log(model)).verdict.verdict == expected
+    assert sb.explore(with_log_invariants(model)).verdict.verdict == expected
 
 
 def test_client_field_named_chosen_does_not_disable_the_raft_invariants(monkeypatch):
     script = [(node, {"current_term": 1, "role": "leader"}) for node in NODES]
     monkeypatch.setattr(Actor, "script", lambda self: script)
     nodes = {node: Raft(me=node) for node in NODES} | {"c1": Mixed(me="c1")}
-    model = with_replicated_log(sb.Model(nodes=nodes, timeouts=1))
+    model = with_log_invariants(sb.Model(nodes=nodes, timeouts=1))
     assert "election safety" in sb.explore(model).verdict.why
 
 
 def test_log_without_a_state_machine_is_checked_beside_raft():
     nodes = {"n1": Raft(me="n1"), "w1": Amnesiac(), "w2": Amnesiac()}
-    assert "for slot 1" in sb.explore(with_replicated_log(sb.Model(nodes=nodes))).verdict.why
+    assert "for slot 1" in sb.explore(with_log_invariants(sb.Model(nodes=nodes))).verdict.why
 
 
 @sb.message

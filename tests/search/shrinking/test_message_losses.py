@@ -29,7 +29,7 @@ LOSSY = {
 def _case() -> tuple[Case, str]:
     for seed in range(1, 200):
         run = run_scenario(from_value(LOSSY), seed, trace=False)
-        lost = run.cluster.network.drops().get("loss", 0)
+        lost = run.cluster.network.drop_counts_by_reason().get("loss", 0)
         for kind, bad in failures(run):
             if lost:
                 raw = explicit_scenario(run, kind.split(":")[0])

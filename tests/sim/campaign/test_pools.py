@@ -20,7 +20,9 @@ from tests.sim.campaign.jobs import Deadly, Logged, refuses, squared
 
 def test_process_pool_matches_sequential_results(tmp_path: Path) -> None:
     pool = ProcessPool(2)
-    found = list(ChunkScheduler(Logged(tmp_path, 0.01), range(40), pool, chunk=3).outcomes())
+    found = list(
+        ChunkScheduler(Logged(tmp_path, 0.01), range(40), pool, chunk=3).run_and_yield_outcomes()
+    )
     pool.close()
     assert sorted(o.key for o in found) == list(range(40))
     assert all(o.value == squared(o.key) for o in found)
@@ -31,9 +33,9 @@ def test_process_pool_matches_sequential_results(tmp_path: Path) -> None:
 def test_killed_worker_loses_no_results_and_fatal_key_is_reported(tmp_path: Path) -> None:
     pool = ProcessPool(2)
     once = Deadly((3, 17), marks=tmp_path)
-    found = list(ChunkScheduler(once, range(24), pool, chunk=4).outcomes())
+    found = list(ChunkScheduler(once, range(24), pool, chunk=4).run_and_yield_outcomes())
     assert sorted(found, key=lambda o: o.key) == [Outcome(k, squared(k)) for k in range(24)]
-    always = list(ChunkScheduler(Deadly((2,)), range(4), pool, chunk=2).outcomes())
+    always = list(ChunkScheduler(Deadly((2,)), range(4), pool, chunk=2).run_and_yield_outcomes())
     pool.close()
     assert sorted(o.key for o in always) == [0, 1, 2, 3]
     assert [o.key for o in always if o.dead] == [2]
@@ -42,14 +44,16 @@ def test_killed_worker_loses_no_results_and_fatal_key_is_reported(tmp_path: Path
 def test_job_exception_propagates() -> None:
     pool = ProcessPool(1)
     with pytest.raises(ValueError, match="five"):
-        list(ChunkScheduler(refuses, range(9), pool, chunk=2).outcomes())
+        list(ChunkScheduler(refuses, range(9), pool, chunk=2).run_and_yield_outcomes())
     pool.close(kill=True)
 
 
 def test_forced_close_leaves_no_process(tmp_path: Path) -> None:
     others = multiprocessing.active_children()
     pool = ProcessPool(2)
-    outcomes = ChunkScheduler(Logged(tmp_path, 0.05), range(1000), pool, chunk=1).outcomes()
+    outcomes = ChunkScheduler(
+        Logged(tmp_path, 0.05), range(1000), pool, chunk=1
+    ).run_and_yield_outcomes()
     next(outcomes)
     pool.close(kill=True)
     assert not [p for p in multiprocessing.active_children() if p not in others]

@@ -11,13 +11,13 @@ def test_rows_are_in_the_file_as_soon_as_they_are_added(tmp_path: Path) -> None:
     rows = Rows(tmp_path / "new" / "rows.jsonl", "seed")
     assert rows.read() == {}
     with rows:
-        line = rows.add({"seed": 7, "text": "é"})
+        line = rows.append_row({"seed": 7, "text": "é"})
         assert (
             (tmp_path / "new" / "rows.jsonl").read_bytes()
             == line
             == b'{"seed":7,"text":"\xc3\xa9"}\n'
         )
-        rows.add({"seed": 3})
+        rows.append_row({"seed": 3})
         assert list(rows.read()) == [3, 7]
 
 
@@ -33,8 +33,8 @@ def test_truncated_and_invalid_lines_are_skipped(tmp_path: Path) -> None:
 def test_last_row_wins_for_a_duplicate_key(tmp_path: Path) -> None:
     rows = Rows(tmp_path / "rows.jsonl", "seed")
     with rows:
-        rows.add({"seed": 1, "try": 1})
-        rows.add({"seed": 1, "try": 2})
+        rows.append_row({"seed": 1, "try": 1})
+        rows.append_row({"seed": 1, "try": 2})
     assert [decode_row(line)["try"] for line in rows.read().values()] == [2]
 
 

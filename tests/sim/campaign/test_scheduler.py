@@ -70,7 +70,9 @@ def never_waits() -> Iterator[None]:
 
 
 def drive(pool: Scripted, keys: Sequence[int], **options: Any) -> list[Outcome]:
-    return list(ChunkScheduler(squared, keys, pool, tick=pool.work, **options).outcomes())
+    return list(
+        ChunkScheduler(squared, keys, pool, tick=pool.work, **options).run_and_yield_outcomes()
+    )
 
 
 def squares(keys: Sequence[int]) -> list[Outcome]:
@@ -95,13 +97,13 @@ def test_each_key_has_one_outcome_whatever_the_chunks(
 
 
 def test_inline_pool_runs_keys_in_order() -> None:
-    assert list(ChunkScheduler(squared, range(9), InlinePool(), chunk=5).outcomes()) == squares(
-        range(9)
-    )
+    assert list(
+        ChunkScheduler(squared, range(9), InlinePool(), chunk=5).run_and_yield_outcomes()
+    ) == squares(range(9))
 
 
 def test_job_exception_aborts_the_campaign() -> None:
-    outcomes = ChunkScheduler(refuses, range(9), InlinePool()).outcomes()
+    outcomes = ChunkScheduler(refuses, range(9), InlinePool()).run_and_yield_outcomes()
     with pytest.raises(ValueError, match="five"):
         list(outcomes)
 

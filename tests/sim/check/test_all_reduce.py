@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from splitbrain.protocols.training.all_reduce import Contributed, Reduced
-from splitbrain.sim.check.all_reduce import Record, all_reduce
+from splitbrain.sim.check.all_reduce import Record, check_all_reduce_results
 
 
 def records(inputs: dict[str, Any], result: Any) -> list[Record]:
@@ -38,14 +38,14 @@ def records(inputs: dict[str, Any], result: Any) -> list[Record]:
 def test_result_is_the_sum_over_all_ranks(
     inputs: dict[str, Any], result: Any, verdict: str
 ) -> None:
-    assert all_reduce(records(inputs, result), (), 0, 100).verdict == verdict
+    assert check_all_reduce_results(records(inputs, result), (), 0, 100).verdict == verdict
 
 
 @pytest.mark.parametrize(("crash_us", "verdict"), [(10, "ok"), (11, "violated")])
 def test_only_a_crash_within_the_bound_excuses_a_rank(crash_us: int, verdict: str) -> None:
     seen = records({"a": (1,), "b": (2,)}, (3,))
-    assert all_reduce(seen, [(crash_us, "b", "crash")], 10, 100).verdict == verdict
+    assert check_all_reduce_results(seen, [(crash_us, "b", "crash")], 10, 100).verdict == verdict
 
 
 def test_run_without_results_is_unknown() -> None:
-    assert all_reduce([], (), 0, 100).verdict == "unknown"
+    assert check_all_reduce_results([], (), 0, 100).verdict == "unknown"

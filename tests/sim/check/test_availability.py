@@ -14,10 +14,10 @@ from splitbrain.sim.check.availability import (
     ClientOperation,
     Gap,
     client_operations,
-    gaps,
-    latency,
-    summary,
-    unavailable,
+    find_outages,
+    gaps_between_successes,
+    latency_percentiles,
+    summarize_operations,
 )
 
 
@@ -66,7 +66,7 @@ def test_records_convert_to_client_operations() -> None:
 
 
 def test_outcomes_are_counted_by_kind_of_operation_and_reason() -> None:
-    found = summary(
+    found = summarize_operations(
         [
             op(0, 4, name="get"),
             op(0, 8),
@@ -89,43 +89,45 @@ def test_latencies_cover_successful_operations_only() -> None:
     many = [op(0, took) for took in range(1, 1002)] + [op(0, 9_999, "fail")]
     # 1 to 1001: rank (n - 1) * p = 1000 * p, so the value is 1 + 1000 * p.
     expected = {"p50": 501, "p90": 901, "p99": 991, "p999": 1000, "max": 1001}
-    assert latency(many) == pytest.approx(expected)
+    assert latency_percentiles(many) == pytest.approx(expected)
 
 
 def test_percentile_with_too_few_samples_is_none() -> None:
     expected = {"p50": 1.5, "p90": None, "p99": None, "p999": None, "max": 2}
-    assert latency([op(0, 1), op(0, 2)]) == expected
-    assert latency([op(0, 1)] * 99)["p90"] == 1
-    assert latency([op(0, 1)] * 99)["p99"] is None
-    assert latency([]) == dict.fromkeys(expected)
+    assert latency_percentiles([op(0, 1), op(0, 2)]) == expected
+    assert latency_percentiles([op(0, 1)] * 99)["p90"] == 1
+    assert latency_percentiles([op(0, 1)] * 99)["p99"] is None
+    assert latency_percentiles([]) == dict.fromkeys(expected)
 
 
 # -- gaps ----------------------------------------------------------------------------------------
 
 
 def test_gap_starts_at_the_last_success_if_an_operation_is_pending() -> None:
-    assert gaps([op(0, 10), op(5, 30)], 100) == [Gap(0, 10, 2), Gap(10, 30, 1)]
+    assert gaps_between_successes([op(0, 10), op(5, 30)], 100) == [Gap(0, 10, 2), Gap(10, 30, 1)]
 
 
 def test_gap_starts_at_the_next_invocation_if_clients_are_idle() -> None:
-    assert gaps([op(0, 10), op(25, 30)], 100) == [Gap(0, 10, 1), Gap(25, 30, 1)]
+    assert gaps_between_successes([op(0, 10), op(25, 30)], 100) == [Gap(0, 10, 1), Gap(25, 30, 1)]
 
 
 def test_failed_operation_does_not_end_a_gap() -> None:
-    found = gaps([op(0, 10), op(12, 15, "fail"), op(20, 22, "info"), op(25, 30)], 100)
+    found = gaps_between_successes(
+        [op(0, 10), op(12, 15, "fail"), op(20, 22, "info"), op(25, 30)], 100
+    )
     assert found[-1] == Gap(12, 30, 3)
 
 
 def test_last_gap_ends_with_the_last_operation() -> None:
-    assert gaps([op(0, 10), op(12, 15, "fail")], 100)[-1] == Gap(12, 15, 1)
-    assert gaps([op(0, 10), op(12, None, "open")], 100)[-1] == Gap(12, 100, 1)
+    assert gaps_between_successes([op(0, 10), op(12, 15, "fail")], 100)[-1] == Gap(12, 15, 1)
+    assert gaps_between_successes([op(0, 10), op(12, None, "open")], 100)[-1] == Gap(12, 100, 1)
     crashed = op(12, None, "open")._replace(crash_us=40)
-    assert gaps([op(0, 10), crashed], 100)[-1] == Gap(12, 40, 1)
+    assert gaps_between_successes([op(0, 10), crashed], 100)[-1] == Gap(12, 40, 1)
 
 
 def test_without_operations_there_are_no_gaps() -> None:
-    assert gaps([], 100) == []
-    assert unavailable([], 100).to_json() == {
+    assert gaps_between_successes([], 100) == []
+    assert find_outages([], 100).to_json() == {
         "total_us": 0,
         "share": 0.0,
         "threshold_us": 0,
@@ -136,7 +138,7 @@ def test_without_operations_there_are_no_gaps() -> None:
 
 def test_an_outage_is_longer_than_ten_usual_latencies() -> None:
     served = [*steady(0, 500), op(501, 800), *steady(810, 1000)]
-    found = unavailable(served, 1000)
+    found = find_outages(served, 1000)
     # Latencies are 5, so 50 is the most; the last ok before the outage ends at 495, and nobody
     # waits until 501.
     assert found.threshold_us == 50
@@ -148,30 +150,30 @@ def test_an_outage_is_longer_than_ten_usual_latencies() -> None:
 
 
 def test_gap_at_the_threshold_is_not_an_outage() -> None:
-    assert unavailable([*steady(0, 500), op(501, 551)], 1000).windows == ()
-    assert unavailable([*steady(0, 500), op(501, 552)], 1000).windows == (Gap(501, 552, 1),)
+    assert find_outages([*steady(0, 500), op(501, 551)], 1000).windows == ()
+    assert find_outages([*steady(0, 500), op(501, 552)], 1000).windows == (Gap(501, 552, 1),)
 
 
 def test_slowest_operation_type_sets_the_threshold() -> None:
     slow = [op(at, at + 40, name="scan") for at in range(0, 500, 50)]
     served = [*steady(0, 500), *slow, op(501, 800)]
-    assert unavailable(served, 1000).threshold_us == 400
+    assert find_outages(served, 1000).threshold_us == 400
     rare = [*steady(0, 500), *slow[:9], op(501, 800)]  # nine are too few to count
-    assert unavailable(rare, 1000).threshold_us == 50
+    assert find_outages(rare, 1000).threshold_us == 50
 
 
 def test_run_without_a_success_is_entirely_unavailable() -> None:
-    found = unavailable([op(10, 20, "fail"), op(30, 60, "info")], 100)
+    found = find_outages([op(10, 20, "fail"), op(30, 60, "info")], 100)
     assert found.windows == (Gap(10, 60, 2),)
     assert found.to_json()["share"] == 1.0
 
 
 def test_gap_after_the_last_invocation_is_not_an_outage() -> None:
     served = [*steady(0, 500), op(490, 900)]
-    assert gaps(served, 1000)[-1] == Gap(495, 900, 1)
-    assert unavailable(served, 1000).windows == ()
+    assert gaps_between_successes(served, 1000)[-1] == Gap(495, 900, 1)
+    assert find_outages(served, 1000).windows == ()
     stuck = [*served, op(496, 910)]
-    assert unavailable(stuck, 1000).windows == (Gap(495, 900, 2),)
+    assert find_outages(stuck, 1000).windows == (Gap(495, 900, 2),)
 
 
 @st.composite
@@ -184,7 +186,7 @@ def operations(draw: st.DrawFn) -> ClientOperation:
 
 @given(st.lists(operations(), max_size=12))
 def test_gaps_match_their_definition(drawn: list[ClientOperation]) -> None:
-    found = gaps(drawn, 100)
+    found = gaps_between_successes(drawn, 100)
     oks = {one.completed_us for one in drawn if one.kind == "ok"}
     last = max((one.end_us(100) for one in drawn), default=0)
     covered = {t for gap in found for t in range(gap.from_us, gap.to_us)}

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from splitbrain.protocols.broadcast.observations import Delivered, Sent
 from splitbrain.sim.check.broadcast import (
-    all_deliver,
-    causal_order,
-    extract_steps,
-    fifo_order,
-    integrity,
-    total_order,
+    check_all_correct_deliver,
+    check_causal_order,
+    check_fifo_order,
+    check_integrity,
+    check_total_order,
+    extract_sends_and_deliveries,
 )
 
 
@@ -24,7 +24,7 @@ def broadcast_steps(*lines):
             node, _, message = line.partition(":")
             seen = Delivered(message[0], int(message[1:]), message)
             emitted.append((at, node, seen, at))
-    return extract_steps(emitted)
+    return extract_sends_and_deliveries(emitted)
 
 
 def wrong(result):
@@ -33,53 +33,58 @@ def wrong(result):
 
 
 def test_integrity_rejects_creation_and_duplication() -> None:
-    assert integrity(broadcast_steps("a+1", "b:a1", "a:a1")).facts() == {"sent": 1, "delivered": 2}
+    assert check_integrity(broadcast_steps("a+1", "b:a1", "a:a1")).facts() == {
+        "sent": 1,
+        "delivered": 2,
+    }
     assert (
-        wrong(integrity(broadcast_steps("b:a1")))
+        wrong(check_integrity(broadcast_steps("b:a1")))
         == "b delivers message 1 of a, which was never sent with that content"
     )
     assert (
-        wrong(integrity(broadcast_steps("a+1", "b:a1", "b:a1")))
+        wrong(check_integrity(broadcast_steps("a+1", "b:a1", "b:a1")))
         == "b delivers message 1 of a again"
     )
-    assert integrity(broadcast_steps("a+1")).verdict == "unknown"
+    assert check_integrity(broadcast_steps("a+1")).verdict == "unknown"
 
 
 def test_fifo_order_rejects_reordering_and_gaps() -> None:
-    assert fifo_order(broadcast_steps("a+1", "a+2", "b:a1", "b:a2")).verdict == "ok"
-    late = fifo_order(broadcast_steps("a+1", "a+2", "b:a2", "b:a1"))
+    assert check_fifo_order(broadcast_steps("a+1", "a+2", "b:a1", "b:a2")).verdict == "ok"
+    late = check_fifo_order(broadcast_steps("a+1", "a+2", "b:a2", "b:a1"))
     assert wrong(late) == "b delivers message 2 of a before message 1 of a"
     assert late.counterexample.event_ids == (2,)
-    assert fifo_order(broadcast_steps("a+1", "b:a1", "b+1", "c:b1", "c:a1")).verdict == "ok"
+    assert check_fifo_order(broadcast_steps("a+1", "b:a1", "b+1", "c:b1", "c:a1")).verdict == "ok"
 
 
 def test_causal_order_is_transitive() -> None:
     chain = ("a+1", "b:a1", "b+1", "c:a1", "c:b1", "c+1")
-    assert causal_order(broadcast_steps(*chain, "d:a1", "d:b1", "d:c1")).verdict == "ok"
+    assert check_causal_order(broadcast_steps(*chain, "d:a1", "d:b1", "d:c1")).verdict == "ok"
     assert "before message 1 of a" in wrong(
-        causal_order(broadcast_steps("a+1", "b:a1", "b+1", "d:b1"))
+        check_causal_order(broadcast_steps("a+1", "b:a1", "b+1", "d:b1"))
     )
     # c delivered b1 only after sending c1, so c1 does not depend on it
     assert (
-        causal_order(broadcast_steps("a+1", "b:a1", "b+1", "c+1", "d:c1", "d:a1", "d:b1")).verdict
+        check_causal_order(
+            broadcast_steps("a+1", "b:a1", "b+1", "c+1", "d:c1", "d:a1", "d:b1")
+        ).verdict
         == "ok"
     )
 
 
 def test_total_order_rejects_different_orders() -> None:
     both = ("a+1", "b+1", "a:a1", "a:b1")
-    assert total_order(broadcast_steps(*both, "b:a1", "b:b1")).verdict == "ok"
+    assert check_total_order(broadcast_steps(*both, "b:a1", "b:b1")).verdict == "ok"
     assert "1 of a before message 1 of b, but b" in wrong(
-        total_order(broadcast_steps(*both, "b:b1", "b:a1"))
+        check_total_order(broadcast_steps(*both, "b:b1", "b:a1"))
     )
-    assert total_order(broadcast_steps(*both, "b:b1")).verdict == "unknown"
+    assert check_total_order(broadcast_steps(*both, "b:b1")).verdict == "unknown"
 
 
 def test_all_correct_nodes_must_deliver_by_the_deadline() -> None:
     def verdict(*lines, bound_us=10, end_us=100, downs=None):
         nodes = ("a", "b", "c")
         times = {"stable_us": 0, "bound_us": bound_us, "end_us": end_us}
-        return all_deliver(broadcast_steps(*lines), nodes, downs or {}, **times)
+        return check_all_correct_deliver(broadcast_steps(*lines), nodes, downs or {}, **times)
 
     gone = {"a": [(5, 101)]}
     assert verdict("a+1", "a:a1", "b:a1", "c:a1").verdict == "ok"

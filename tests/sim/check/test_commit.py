@@ -9,21 +9,26 @@ import pytest
 from splitbrain.protocols.commit.messages import Began, Counted, Decided, InDoubt, Voted
 from splitbrain.protocols.consensus.paxos import Chosen, Proposed
 from splitbrain.sim.check.agreement import agreement
-from splitbrain.sim.check.commit import MAY_BLOCK, atomic_commit, in_doubt_periods, transactions
+from splitbrain.sim.check.commit import (
+    MAY_BLOCK,
+    check_commit_properties,
+    collect_transactions,
+    in_doubt_periods,
+)
 
 TX = ("n1", 1, 1)
 
 
 def run(*events: tuple[int, str, Any]) -> Any:
     begin = (0, "n1", Began(TX, ("n2", "n3")), -1)
-    return transactions([begin, *((at, node, seen, -1) for at, node, seen in events)])
+    return collect_transactions([begin, *((at, node, seen, -1) for at, node, seen in events)])
 
 
 YES = ((1, "n2", Voted(TX, True)), (1, "n3", Voted(TX, True)))
 
 
 def verdict(found: Any, **more: Any) -> str:
-    result = atomic_commit(found, **{"end_us": 100, **more})
+    result = check_commit_properties(found, **{"end_us": 100, **more})
     return result.verdict if result.verdict != "violated" else result.why.partition(":")[0]
 
 
@@ -59,7 +64,7 @@ def test_ac5_needs_a_bound_and_repaired_failures() -> None:
 def test_ac5_is_unknown_if_no_decision_was_due() -> None:
     """One transaction's coordinator crashed before any vote; the other began too late."""
     other = ("n1", 1, 2)
-    found = transactions(
+    found = collect_transactions(
         [
             (0, "n1", Began(TX, ("n2", "n3")), -1),
             (80, "n1", Began(other, ("n2",)), -1),

@@ -39,83 +39,87 @@ def assert_violated(result, nodes, time_us, *words, events=()):
 
 
 def test_timely_permanent_suspicion_is_complete():
-    result = fd.strong_completeness(GOOD_RUN, BOUND)
+    result = fd.check_strong_completeness(GOOD_RUN, BOUND)
     assert isinstance(result, Ok)
     assert result.facts() == {"pairs": 2, "shortest_watch_us": 50}  # due at 50, run ends at 100
 
 
 def test_the_bound_is_met_to_the_microsecond():
     on_time, late = pair("n1", "n2", (50, S), crash_us=40), pair("n1", "n2", (51, S), crash_us=40)
-    assert fd.strong_completeness([on_time], BOUND).verdict == "ok"
+    assert fd.check_strong_completeness([on_time], BOUND).verdict == "ok"
     assert_violated(
-        fd.strong_completeness([late], BOUND), ("n1", "n2"), 50, "crashed at 40", "still did not"
+        fd.check_strong_completeness([late], BOUND),
+        ("n1", "n2"),
+        50,
+        "crashed at 40",
+        "still did not",
     )
 
 
 def test_a_crash_never_suspected_is_incomplete():
     silent = pair("n1", "n2", crash_us=40)
-    assert_violated(fd.strong_completeness([*GOOD_RUN, silent], BOUND), ("n1", "n2"), 50)
+    assert_violated(fd.check_strong_completeness([*GOOD_RUN, silent], BOUND), ("n1", "n2"), 50)
 
 
 def test_retracted_suspicion_is_incomplete():
     flaps = pair("n1", "n2", (45, S), (80, T), (81, S), crash_us=40, event_ids=(7, 8, 9))
-    result = fd.strong_completeness([flaps], BOUND)
+    result = fd.check_strong_completeness([flaps], BOUND)
     assert_violated(result, ("n1", "n2"), 80, "no longer did at 80", events=(8,))
 
 
 def test_even_a_change_at_the_very_end_counts():
     last = pair("n1", "n2", (45, S), (100, T), crash_us=40)
-    assert_violated(fd.strong_completeness([last], BOUND), ("n1", "n2"), 100)
+    assert_violated(fd.check_strong_completeness([last], BOUND), ("n1", "n2"), 100)
 
 
 def test_without_a_crash_completeness_was_not_exercised():
-    result = fd.strong_completeness([pair("n1", "n2")], BOUND)
+    result = fd.check_strong_completeness([pair("n1", "n2")], BOUND)
     assert result == Unknown(
         "strong completeness: no process with a correct monitor crashed permanently: "
         "completeness was not exercised"
     )
-    assert fd.strong_completeness([], BOUND).verdict == "unknown"
+    assert fd.check_strong_completeness([], BOUND).verdict == "unknown"
     recovers = pair("n1", "n2", downs=((40, 60),))
-    assert fd.strong_completeness([recovers], BOUND).verdict == "unknown"
+    assert fd.check_strong_completeness([recovers], BOUND).verdict == "unknown"
 
 
 def test_a_run_that_ends_before_crash_and_bound_is_unknown():
     early = pair("n1", "n2", (45, S), crash_us=91)
-    result = fd.strong_completeness([*GOOD_RUN, early], BOUND)
+    result = fd.check_strong_completeness([*GOOD_RUN, early], BOUND)
     assert result.verdict == "unknown"
     assert (
         "ended at 100us, before the deadline for 1 of 3 pairs (the latest deadline is 101us)"
         in result.why
     )
-    assert fd.strong_completeness([early], 9).verdict == "ok"
+    assert fd.check_strong_completeness([early], 9).verdict == "ok"
 
 
 def test_a_violation_beats_a_pair_not_yet_due():
     early, silent = pair("n1", "n2", crash_us=95), pair("n1", "n3", crash_us=40)
-    assert fd.strong_completeness([early, silent], BOUND).verdict == "violated"
+    assert fd.check_strong_completeness([early, silent], BOUND).verdict == "violated"
 
 
 def test_monitor_recovery_resets_the_deadline():
     forgot = pair("n1", "n2", (45, S), (70, T), (78, S), crash_us=40, monitor_downs=((60, 70),))
-    assert fd.strong_completeness([forgot], BOUND).verdict == "ok"
-    assert_violated(fd.strong_completeness([forgot], 7), ("n1", "n2"), 77)
+    assert fd.check_strong_completeness([forgot], BOUND).verdict == "ok"
+    assert_violated(fd.check_strong_completeness([forgot], 7), ("n1", "n2"), 77)
 
 
 def test_downtime_until_the_end_is_a_permanent_crash():
     found = pair("n1", "n2", (45, S), downs=((10, 20), (40, 100)))
-    assert fd.strong_completeness([found], BOUND).verdict == "ok"
+    assert fd.check_strong_completeness([found], BOUND).verdict == "ok"
     silent = pair("n1", "n2", downs=((10, 20), (40, 200)))
-    assert_violated(fd.strong_completeness([silent], BOUND), ("n1", "n2"), 50)
+    assert_violated(fd.check_strong_completeness([silent], BOUND), ("n1", "n2"), 50)
 
 
 def test_weak_completeness_needs_one_monitor_per_crash():
     one_sees = [pair("n1", "n3", (45, S), crash_us=40), pair("n2", "n3", crash_us=40)]
-    assert fd.strong_completeness(one_sees, BOUND).verdict == "violated"
-    assert fd.weak_completeness(one_sees, BOUND).verdict == "ok"
+    assert fd.check_strong_completeness(one_sees, BOUND).verdict == "violated"
+    assert fd.check_weak_completeness(one_sees, BOUND).verdict == "ok"
     other = pair("n1", "n4", (60, S), (90, T), crash_us=40)
-    assert_violated(fd.weak_completeness([*one_sees, other], BOUND), ("n1", "n4"), 50)
-    assert fd.weak_completeness([pair("n1", "n2")], BOUND).verdict == "unknown"
-    assert fd.weak_completeness([pair("n1", "n2", crash_us=95)], BOUND).verdict == "unknown"
+    assert_violated(fd.check_weak_completeness([*one_sees, other], BOUND), ("n1", "n4"), 50)
+    assert fd.check_weak_completeness([pair("n1", "n2")], BOUND).verdict == "unknown"
+    assert fd.check_weak_completeness([pair("n1", "n2", crash_us=95)], BOUND).verdict == "unknown"
 
 
 # --- accuracy -------------------------------------------------------------------------------------
@@ -123,118 +127,126 @@ def test_weak_completeness_needs_one_monitor_per_crash():
 
 def test_strong_accuracy_catches_a_suspicion_before_the_crash():
     wrong = pair("n1", "n2", (30, S), (33, T), (45, S), crash_us=40, event_ids=(3, 4, 5))
-    assert_violated(fd.strong_accuracy([wrong]), ("n1", "n2"), 30, "both were up", events=(3,))
+    assert_violated(
+        fd.check_strong_accuracy([wrong]), ("n1", "n2"), 30, "both were up", events=(3,)
+    )
     right = pair("n1", "n2", (40, S), crash_us=40)  # at the moment of the crash it is down
-    assert fd.strong_accuracy([right]).verdict == "ok"
-    assert_violated(fd.strong_accuracy([pair("n1", "n2", (39, S), crash_us=40)]), ("n1", "n2"), 39)
-    assert_violated(fd.strong_accuracy([pair("n1", "n2", (100, S))]), ("n1", "n2"), 100)
-    assert fd.strong_accuracy([pair("n1", "n2", (100, S), crash_us=100)]).verdict == "ok"
+    assert fd.check_strong_accuracy([right]).verdict == "ok"
+    assert_violated(
+        fd.check_strong_accuracy([pair("n1", "n2", (39, S), crash_us=40)]), ("n1", "n2"), 39
+    )
+    assert_violated(fd.check_strong_accuracy([pair("n1", "n2", (100, S))]), ("n1", "n2"), 100)
+    assert fd.check_strong_accuracy([pair("n1", "n2", (100, S), crash_us=100)]).verdict == "ok"
     suspects_at_once = pair("n1", "n2", initially_suspected=True)
-    assert_violated(fd.strong_accuracy([suspects_at_once], BOUND), ("n1", "n2"), 0)
+    assert_violated(fd.check_strong_accuracy([suspects_at_once], BOUND), ("n1", "n2"), 0)
 
 
 def test_strong_accuracy_gives_a_recovered_process_the_bound():
     back = pair("n1", "n2", (45, S), (65, T), downs=((40, 60),))
-    assert fd.strong_accuracy([back], BOUND).verdict == "ok"
-    assert_violated(fd.strong_accuracy([back], 4), ("n1", "n2"), 64)
-    assert fd.strong_accuracy([back], 5).verdict == "ok"
+    assert fd.check_strong_accuracy([back], BOUND).verdict == "ok"
+    assert_violated(fd.check_strong_accuracy([back], 4), ("n1", "n2"), 64)
+    assert fd.check_strong_accuracy([back], 5).verdict == "ok"
 
 
 def test_strong_accuracy_of_nothing_is_unknown():
-    assert fd.strong_accuracy([]).verdict == "unknown"
-    assert fd.strong_accuracy([pair("n1", "n2", crash_us=0)]).verdict == "unknown"
+    assert fd.check_strong_accuracy([]).verdict == "unknown"
+    assert fd.check_strong_accuracy([pair("n1", "n2", crash_us=0)]).verdict == "unknown"
 
 
 def test_weak_accuracy_needs_one_process_never_suspected():
-    assert fd.strong_accuracy(GOOD_RUN).verdict == "violated"
+    assert fd.check_strong_accuracy(GOOD_RUN).verdict == "violated"
     # n2 falls at 5 (by n1); n1, the last candidate, at 6 (by n2, before n3 at 20)
-    assert_violated(fd.weak_accuracy(GOOD_RUN), ("n2", "n1"), 6, "all 2 correct targets")
+    assert_violated(fd.check_weak_accuracy(GOOD_RUN), ("n2", "n1"), 6, "all 2 correct targets")
     clean = pair("n1", "n4")
-    assert fd.weak_accuracy([*GOOD_RUN, clean]).facts() == {"unsuspected": ("n4",)}
+    assert fd.check_weak_accuracy([*GOOD_RUN, clean]).facts() == {"unsuspected": ("n4",)}
     crashed = pair("n1", "n4", crash_us=50)  # never suspected, but not correct
-    assert fd.weak_accuracy([*GOOD_RUN, crashed]).verdict == "violated"
-    assert fd.weak_accuracy([crashed]).verdict == "unknown"
+    assert fd.check_weak_accuracy([*GOOD_RUN, crashed]).verdict == "violated"
+    assert fd.check_weak_accuracy([crashed]).verdict == "unknown"
 
 
 def test_one_suspicion_disqualifies_a_process_for_weak_accuracy():
     two = [pair("n1", "n3"), pair("n2", "n3", (10, S), (11, T))]
-    assert_violated(fd.weak_accuracy(two), ("n2", "n3"), 10)
+    assert_violated(fd.check_weak_accuracy(two), ("n2", "n3"), 10)
 
 
 def test_eventual_strong_accuracy_ignores_suspicions_before_the_deadline():
-    result = fd.eventual_strong_accuracy(GOOD_RUN, stable_from_us=5, bound_us=BOUND)
+    result = fd.check_eventual_strong_accuracy(GOOD_RUN, stable_from_us=5, bound_us=BOUND)
     assert isinstance(result, Ok)
     assert result.facts() == {"pairs": 2, "shortest_watch_us": 85}
     late = pair("n2", "n1", (6, S), (16, T))
-    assert_violated(fd.eventual_strong_accuracy([late], 5, BOUND), ("n2", "n1"), 15, "is up")
+    assert_violated(fd.check_eventual_strong_accuracy([late], 5, BOUND), ("n2", "n1"), 15, "is up")
     relapse = pair("n2", "n1", (6, S), (9, T), (90, S), (91, T), event_ids=(1, 2, 3, 4))
-    found = fd.eventual_strong_accuracy([relapse], 5, BOUND)
+    found = fd.check_eventual_strong_accuracy([relapse], 5, BOUND)
     assert_violated(found, ("n2", "n1"), 90, "no longer did at 90", events=(3,))
 
 
 def test_nothing_observed_after_stability_is_unknown():
     clean = pair("n1", "n2")
-    assert fd.eventual_strong_accuracy([clean], 90, BOUND).verdict == "unknown"
-    assert fd.eventual_strong_accuracy([clean], 500, BOUND).verdict == "unknown"
-    assert fd.eventual_strong_accuracy([clean], 89, BOUND).verdict == "ok"
+    assert fd.check_eventual_strong_accuracy([clean], 90, BOUND).verdict == "unknown"
+    assert fd.check_eventual_strong_accuracy([clean], 500, BOUND).verdict == "unknown"
+    assert fd.check_eventual_strong_accuracy([clean], 89, BOUND).verdict == "ok"
 
 
 def test_no_correct_pair_is_unknown():
     lonely = [pair("n1", "n2", crash_us=40), pair("n2", "n1", monitor_downs=((40, 100),))]
-    result = fd.eventual_strong_accuracy(lonely, 0, BOUND)
+    result = fd.check_eventual_strong_accuracy(lonely, 0, BOUND)
     assert "no pair of correct processes" in result.why
-    assert fd.eventual_weak_accuracy(lonely, 0, BOUND).verdict == "unknown"
+    assert fd.check_eventual_weak_accuracy(lonely, 0, BOUND).verdict == "unknown"
 
 
 def test_recoveries_restart_the_bound_of_accuracy():
     back = pair("n1", "n2", (45, S), (68, T), downs=((40, 60),))
-    assert fd.eventual_strong_accuracy([back], 0, BOUND).verdict == "ok"
-    assert_violated(fd.eventual_strong_accuracy([back], 0, 7), ("n1", "n2"), 67)
+    assert fd.check_eventual_strong_accuracy([back], 0, BOUND).verdict == "ok"
+    assert_violated(fd.check_eventual_strong_accuracy([back], 0, 7), ("n1", "n2"), 67)
 
 
 def test_eventual_weak_accuracy_needs_one_process_in_the_end():
     flaky = [pair("n2", "n1", (90, S)), pair("n1", "n2", (20, S), (22, T))]
-    assert fd.eventual_strong_accuracy(flaky, 0, BOUND).verdict == "violated"
-    assert fd.weak_accuracy(flaky).verdict == "violated"
-    assert fd.eventual_weak_accuracy(flaky, 15, BOUND).facts() == {"unsuspected": ("n2",)}
+    assert fd.check_eventual_strong_accuracy(flaky, 0, BOUND).verdict == "violated"
+    assert fd.check_weak_accuracy(flaky).verdict == "violated"
+    assert fd.check_eventual_weak_accuracy(flaky, 15, BOUND).facts() == {"unsuspected": ("n2",)}
     both = [pair("n2", "n1", (90, S)), pair("n1", "n2", (95, S))]
-    assert_violated(fd.eventual_weak_accuracy(both, 0, BOUND), ("n1", "n2"), 95)
-    assert fd.eventual_weak_accuracy(both, 95, BOUND).verdict == "unknown"
+    assert_violated(fd.check_eventual_weak_accuracy(both, 0, BOUND), ("n1", "n2"), 95)
+    assert fd.check_eventual_weak_accuracy(both, 95, BOUND).verdict == "unknown"
 
 
 # --- classes --------------------------------------------------------------------------------------
 
 
 def test_a_good_run_is_eventually_perfect_and_not_perfect():
-    assert fd.eventually_perfect(GOOD_RUN, 5, BOUND).verdict == "ok"
-    assert fd.eventually_strong(GOOD_RUN, 5, BOUND).verdict == "ok"
-    assert fd.eventually_weak(GOOD_RUN, 5, BOUND).verdict == "ok"
-    assert fd.perfect(GOOD_RUN, BOUND).verdict == "violated"
-    assert fd.strong(GOOD_RUN, BOUND).verdict == "violated"
+    assert fd.check_eventually_perfect(GOOD_RUN, 5, BOUND).verdict == "ok"
+    assert fd.check_eventually_strong(GOOD_RUN, 5, BOUND).verdict == "ok"
+    assert fd.check_eventually_weak(GOOD_RUN, 5, BOUND).verdict == "ok"
+    assert fd.check_perfect_detector(GOOD_RUN, BOUND).verdict == "violated"
+    assert fd.check_strong_detector(GOOD_RUN, BOUND).verdict == "violated"
     exact = [pair("n1", "n2", (45, S), crash_us=40), pair("n1", "n3")]
-    assert fd.perfect(exact, BOUND).verdict == "ok"
-    assert fd.strong(exact, BOUND).verdict == "ok"
+    assert fd.check_perfect_detector(exact, BOUND).verdict == "ok"
+    assert fd.check_strong_detector(exact, BOUND).verdict == "ok"
 
 
 def test_eventually_perfect_waits_for_stability_on_both_sides():
     # found late, at 70, because of a partition until 65
     late = [pair("n1", "n2", (70, S), crash_us=40), pair("n1", "n3", (42, S), (71, T))]
-    assert fd.eventually_perfect(late, 65, BOUND).verdict == "ok"
-    assert fd.eventually_perfect(late, 55, BOUND).verdict == "violated"
+    assert fd.check_eventually_perfect(late, 65, BOUND).verdict == "ok"
+    assert fd.check_eventually_perfect(late, 55, BOUND).verdict == "violated"
 
 
 def test_eventually_perfect_without_a_crash_is_unknown_but_catches_false_suspicions():
-    assert fd.eventually_perfect([pair("n1", "n2")], 0, BOUND).verdict == "unknown"
+    assert fd.check_eventually_perfect([pair("n1", "n2")], 0, BOUND).verdict == "unknown"
     wrong = pair("n1", "n2", (50, S))
-    assert_violated(fd.eventually_perfect([wrong], 0, BOUND), ("n1", "n2"), 50)
+    assert_violated(fd.check_eventually_perfect([wrong], 0, BOUND), ("n1", "n2"), 50)
 
 
 def test_a_negative_bound_is_refused():
-    for check in (fd.strong_completeness, fd.weak_completeness, fd.strong_accuracy):
+    for check in (
+        fd.check_strong_completeness,
+        fd.check_weak_completeness,
+        fd.check_strong_accuracy,
+    ):
         with pytest.raises(ValueError, match="bound_us must be at least 0 µs, got -1"):
             check(GOOD_RUN, -1)
     with pytest.raises(ValueError, match="bound_us must be at least 0 µs, got -1"):
-        fd.eventual_strong_accuracy(GOOD_RUN, 0, -1)
+        fd.check_eventual_strong_accuracy(GOOD_RUN, 0, -1)
 
 
 # --- against the definition, moment by moment -----------------------------------------------------
@@ -272,13 +284,13 @@ def test_verdicts_agree_with_the_definition(run, bound, stable):
     kept = {
         r.monitor + r.target: [says(r, t) for t in range(crash[r.target] + bound, 61)] for r in dead
     }
-    verdict = fd.strong_completeness(records, bound).verdict
+    verdict = fd.check_strong_completeness(records, bound).verdict
     if any(not all(said) for said in kept.values()):
         assert verdict == "violated"
     else:
         assert verdict == ("ok" if kept and all(kept.values()) else "unknown")
     after = range(stable + bound, 61) if stable + bound < 60 else ()
-    verdict = fd.eventual_strong_accuracy(records, stable, bound).verdict
+    verdict = fd.check_eventual_strong_accuracy(records, stable, bound).verdict
     if any(says(r, t) for r in live for t in after):
         assert verdict == "violated"
     else:
@@ -292,16 +304,19 @@ ORDER = {"violated": 0, "unknown": 1, "ok": 2}
 def test_a_stronger_class_implies_the_weaker(run, bound, stable):
     _, records = run
     implications = [
-        (fd.strong_completeness(records, bound), fd.weak_completeness(records, bound)),
+        (fd.check_strong_completeness(records, bound), fd.check_weak_completeness(records, bound)),
         (
-            fd.eventual_strong_accuracy(records, stable, bound),
-            fd.eventual_weak_accuracy(records, stable, bound),
+            fd.check_eventual_strong_accuracy(records, stable, bound),
+            fd.check_eventual_weak_accuracy(records, stable, bound),
         ),
         (
-            fd.eventually_perfect(records, stable, bound),
-            fd.eventually_strong(records, stable, bound),
+            fd.check_eventually_perfect(records, stable, bound),
+            fd.check_eventually_strong(records, stable, bound),
         ),
-        (fd.eventually_strong(records, stable, bound), fd.eventually_weak(records, stable, bound)),
+        (
+            fd.check_eventually_strong(records, stable, bound),
+            fd.check_eventually_weak(records, stable, bound),
+        ),
     ]
     for stronger, weaker in implications:
         assert stronger.verdict != "ok" or weaker.verdict == "ok"

@@ -13,9 +13,9 @@ from splitbrain.sim.check.elections import (
     Elections,
     LeaderEvent,
     Leadership,
-    elections,
     leader_events,
-    leaderships,
+    leader_tenures,
+    summarize_elections,
 )
 
 UP, DOWN = "BecameLeader", "SteppedDown"
@@ -24,13 +24,13 @@ UP, DOWN = "BecameLeader", "SteppedDown"
 def of(
     *telling: LeaderEvent, lifecycle: tuple[tuple[int, str, str], ...] = (), end: int = 100
 ) -> Any:
-    found = elections(telling, lifecycle, end)
+    found = summarize_elections(telling, lifecycle, end)
     assert found is not None
     return found
 
 
 def test_run_without_a_leader_has_no_elections() -> None:
-    assert elections([], [(5, "a", "crash")], 100) is None
+    assert summarize_elections([], [(5, "a", "crash")], 100) is None
 
 
 def test_a_leadership_lasts_until_its_leader_steps_down_or_the_run_ends() -> None:
@@ -40,7 +40,7 @@ def test_a_leadership_lasts_until_its_leader_steps_down_or_the_run_ends() -> Non
         Leadership(2, "b", 50, 100, ""),
     )
     assert found.leaderless == [(0, 10), (40, 50)]
-    assert found.several_leaders == []
+    assert found.multi_leader_intervals == []
 
 
 @pytest.mark.parametrize(("what", "ended"), [("crash", "crashed"), ("leave", "left")])
@@ -63,10 +63,10 @@ def test_a_crash_of_another_node_or_while_not_leading_changes_nothing() -> None:
 def test_deposed_leader_overlaps_its_successor_until_stepping_down() -> None:
     found = of((10, "a", UP, 1), (30, "b", UP, 2), (45, "a", DOWN, 1))
     a, b = found.leaderships
-    assert found.several_leaders == [((30, 45), (a, b))]
-    assert found.leading_at(40) == [a, b]
-    assert found.leading_at(46) == [b]
-    assert found.leading_at(0, 20) == [a]
+    assert found.multi_leader_intervals == [((30, 45), (a, b))]
+    assert found.tenures_overlapping(40) == [a, b]
+    assert found.tenures_overlapping(46) == [b]
+    assert found.tenures_overlapping(0, 20) == [a]
 
 
 def test_step_down_for_another_term_is_ignored() -> None:
@@ -82,7 +82,7 @@ def test_a_leader_that_is_elected_again_begins_a_new_leadership() -> None:
 
 
 def test_terms_without_a_leader_count_as_failed_elections() -> None:
-    assert of((10, "a", UP, 2), (20, "b", UP, 5)).leaderless_terms == 3  # 1, 3 and 4
+    assert of((10, "a", UP, 2), (20, "b", UP, 5)).leaderless_term_count == 3  # 1, 3 and 4
 
 
 def test_metrics_convert_to_json() -> None:
@@ -143,10 +143,10 @@ events = st.lists(
 
 @given(events)
 def test_every_moment_has_no_leader_one_or_several(telling: list[LeaderEvent]) -> None:
-    led = leaderships(telling, [], 100)
+    led = leader_tenures(telling, [], 100)
     found = Elections(tuple(led), 100)
-    none = {t for start, end in found.leaderless for t in range(start, end)}
-    many = {t for (start, end), _ in found.several_leaders for t in range(start, end)}
+    none = {t for start, end in found.leaderless_intervals for t in range(start, end)}
+    many = {t for (start, end), _ in found.multi_leader_intervals for t in range(start, end)}
     for t in range(100):
         count = sum(one.from_us <= t < one.to_us for one in led)
         assert (t in none, t in many) == (count == 0, count > 1)

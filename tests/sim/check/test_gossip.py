@@ -9,7 +9,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.gossip import Spread, agreement, eventual_delivery, spread
+from splitbrain.sim.check.gossip import (
+    Spread,
+    check_agreement,
+    check_eventual_delivery,
+    measure_spread,
+)
 from splitbrain.sim.check.result import Ok, Unknown, Violated
 
 INFORMED = [(0, "n1"), (2, "n3"), (1, "n2"), (5, "n2"), (2, "n4")]  # n2 twice: the first counts
@@ -18,60 +23,65 @@ NODES = ["n1", "n2", "n3", "n4", "n5"]
 
 def test_metrics_match_a_worked_example():
     # 5 nodes, informed at 0 1 2 2, n5 never: s = 1/5, t_ave = 5/4, t_last = 2; m = 12/5
-    found = spread(INFORMED, 5, messages=12)
+    found = measure_spread(INFORMED, 5, messages=12)
     assert found == Spread(5, 0, (0, 1, 2, 2), 12)
-    assert (found.residue, found.traffic, found.t_ave, found.t_last) == (0.2, 2.4, 1.25, 2)
-    assert found.curve() == ((0, 0.2), (1, 0.4), (2, 0.8))
-    assert [found.fraction_at(t) for t in (-1, 0, 1, 9)] == [0, 0.2, 0.4, 0.8]
+    assert (found.residue, found.messages_per_node, found.t_ave, found.t_last) == (
+        0.2,
+        2.4,
+        1.25,
+        2,
+    )
+    assert found.coverage_curve() == ((0, 0.2), (1, 0.4), (2, 0.8))
+    assert [found.informed_fraction_at(t) for t in (-1, 0, 1, 9)] == [0, 0.2, 0.4, 0.8]
 
 
 def test_coverage_is_a_delay_or_none():
-    found = spread([(10 + t, n) for t, n in INFORMED], 5)
+    found = measure_spread([(10 + t, n) for t, n in INFORMED], 5)
     assert [found.coverage_delay(f) for f in (0.2, 0.4, 0.5, 0.8)] == [0, 1, 2, 2]
     assert found.coverage_delay(0.9) is None
-    assert found.traffic is None
-    late = spread([(10 + t, n) for t, n in INFORMED], 5, start=7)
+    assert found.messages_per_node is None
+    late = measure_spread([(10 + t, n) for t, n in INFORMED], 5, start=7)
     assert (late.coverage_delay(0.4), late.t_last, late.t_ave) == (4, 5, 4.25)
 
 
 def test_a_fraction_means_its_decimal_digits():
     # binary 0.07 · 100 = 7.000000000000001, and 0.9999 · 10,000 must be 9,999
     assert math.ceil(0.07 * 100) == 8
-    hundred = spread([(i, f"n{i}") for i in range(100)], 100)
+    hundred = measure_spread([(i, f"n{i}") for i in range(100)], 100)
     assert hundred.coverage_delay(0.07) == 6
-    many = spread([(i, f"n{i}") for i in range(10_000)], 10_000)
+    many = measure_spread([(i, f"n{i}") for i in range(10_000)], 10_000)
     assert many.coverage_delay(0.9999) == 9_998
 
 
 def test_metrics_are_json_serializable():
-    shown = json.loads(json.dumps(spread(INFORMED, 5).to_json()))
+    shown = json.loads(json.dumps(measure_spread(INFORMED, 5).to_json()))
     assert shown["coverage"] == {"0.5": 2, "0.9": None, "0.99": None, "0.9999": None}
     assert shown["residue"] == 0.2
 
 
 def test_bad_input_is_refused():
     with pytest.raises(ValueError, match="4 nodes were informed; expected 1 to n=3"):
-        spread(INFORMED, 3)
+        measure_spread(INFORMED, 3)
     with pytest.raises(ValueError, match="0 nodes were informed"):
-        spread([], 3)
+        measure_spread([], 3)
     with pytest.raises(ValueError, match="at 0, before the start 1"):
-        spread(INFORMED, 5, start=1)
+        measure_spread(INFORMED, 5, start=1)
     with pytest.raises(ValueError, match="messages must be 0 or more, got -1"):
-        spread(INFORMED, 5, messages=-1)
+        measure_spread(INFORMED, 5, messages=-1)
     with pytest.raises(ValueError, match="above 0 and at most 1"):
-        spread(INFORMED, 5).coverage_delay(50)
+        measure_spread(INFORMED, 5).coverage_delay(50)
 
 
 @given(
     st.dictionaries(st.sampled_from([f"n{i}" for i in range(30)]), st.integers(0, 99), min_size=1)
 )
 def test_the_curve_grows_to_one_minus_the_residue(times):
-    found = spread([(t, n) for n, t in times.items()], 30)
-    shares = [share for _, share in found.curve()]
+    found = measure_spread([(t, n) for n, t in times.items()], 30)
+    shares = [share for _, share in found.coverage_curve()]
     assert shares == sorted(set(shares))
     assert shares[-1] == pytest.approx(1 - found.residue)
-    for time, share in found.curve():
-        assert found.fraction_at(time) == share
+    for time, share in found.coverage_curve():
+        assert found.informed_fraction_at(time) == share
         count = sum(t <= time for t in times.values())
         assert found.coverage_delay(Fraction(count, 30)) == time - found.start
 
@@ -86,7 +96,7 @@ def push_epidemic(rng, n):
             other += other >= node
             informed.setdefault(other, cycle)
             messages += 1
-    return spread(((t, f"n{i}") for i, t in informed.items()), n, messages=messages)
+    return measure_spread(((t, f"n{i}") for i, t in informed.items()), n, messages=messages)
 
 
 def test_push_takes_as_many_cycles_as_published():
@@ -103,7 +113,7 @@ def test_push_takes_as_many_cycles_as_published():
 
 
 def deliver(informed, *, bound_us=10, end_us=50, downs=None):
-    return eventual_delivery(
+    return check_eventual_delivery(
         informed, NODES, start_us=0, bound_us=bound_us, end_us=end_us, downs=downs
     )
 
@@ -157,31 +167,33 @@ def test_delivery_without_a_recipient_is_unknown():
 
 
 def test_an_update_that_all_had_before_the_last_fault_ended_was_delivered():
-    assert eventual_delivery(ALL, NODES, start_us=9, bound_us=10, end_us=50).verdict == "ok"
+    assert check_eventual_delivery(ALL, NODES, start_us=9, bound_us=10, end_us=50).verdict == "ok"
 
 
 def test_agreement_lets_an_update_die_with_its_source():
     gone = {"n1": [(1, 50)]}
-    assert agreement([(0, "n1")], NODES, bound_us=10, end_us=50, downs=gone).verdict == "unknown"
+    assert (
+        check_agreement([(0, "n1")], NODES, bound_us=10, end_us=50, downs=gone).verdict == "unknown"
+    )
     assert deliver([(0, "n1")], downs=gone).verdict == "violated"
 
 
 def test_agreement_applies_once_a_correct_node_has_the_update():
     gone = {"n1": [(1, 50)]}
     some = [(0, "n1"), (4, "n2"), (7, "n3"), (14, "n4")]
-    result = agreement(some, NODES, bound_us=10, end_us=50, downs=gone)
+    result = check_agreement(some, NODES, bound_us=10, end_us=50, downs=gone)
     assert isinstance(result, Violated)
     assert (result.counterexample.nodes, result.counterexample.time_us) == (("n5",), 14)
-    every = agreement([*some, (14, "n5")], NODES, bound_us=10, end_us=50, downs=gone)
+    every = check_agreement([*some, (14, "n5")], NODES, bound_us=10, end_us=50, downs=gone)
     assert every == Ok(
         "agreement: all 4 correct nodes received the update (1 had it from the start)",
         {"nodes": 4, "waited": 3, "last_us": 14},
     )
-    assert agreement(some, NODES, bound_us=10, end_us=13, downs=gone).verdict == "unknown"
+    assert check_agreement(some, NODES, bound_us=10, end_us=13, downs=gone).verdict == "unknown"
 
 
 def test_delivery_after_the_run_is_ignored():
-    assert agreement([(60, "n2")], NODES, bound_us=10, end_us=50).verdict == "unknown"
+    assert check_agreement([(60, "n2")], NODES, bound_us=10, end_us=50).verdict == "unknown"
     assert "never got it" in deliver([*INFORMED, (60, "n5")]).why
 
 

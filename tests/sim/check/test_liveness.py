@@ -10,9 +10,9 @@ import pytest
 
 from splitbrain.protocols.client import Outcome, fail, info, ok
 from splitbrain.protocols.values import SECOND
-from splitbrain.sim.check.liveness import progress
+from splitbrain.sim.check.liveness import check_bounded_progress
 from splitbrain.sim.check.result import Result, Violated
-from splitbrain.sim.check.step_watchers import watch
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 END = 20 * SECOND
 
@@ -38,7 +38,9 @@ class Record:
 
 def check_progress(*records: Record, stable: int = 10, bound: int = 3) -> Result:
     given = cast(Any, records)
-    return progress(given, stable_us=stable * SECOND, bound_us=bound * SECOND, end_us=END)
+    return check_bounded_progress(
+        given, stable_us=stable * SECOND, bound_us=bound * SECOND, end_us=END
+    )
 
 
 def test_timely_operations_pass() -> None:
@@ -85,6 +87,6 @@ def test_empty_history_is_unknown() -> None:
 def test_several_watchers_can_share_a_node() -> None:
     node, reported = SimpleNamespace(watch=None), []
     for name in ("a", "b", "c"):
-        watch(cast(Any, node), lambda _, name=name: reported.append(name))  # type: ignore[misc]
+        add_after_step_callback(cast(Any, node), lambda _, name=name: reported.append(name))  # type: ignore[misc]
     node.watch(node)
     assert reported == ["a", "b", "c"]

@@ -13,17 +13,17 @@ from splitbrain.protocols.ordering.hybrid_clock import HybridClock
 from splitbrain.protocols.ordering.ricart_agrawala import Entered, Left
 from splitbrain.protocols.ordering.vector_clock import VectorClock
 from splitbrain.protocols.values import Map
-from splitbrain.sim.check.clocks import clock_condition, clock_metrics
-from splitbrain.sim.check.mutual_exclusion import mutual_exclusion
+from splitbrain.sim.check.clocks import check_clock_condition, clock_metrics
+from splitbrain.sim.check.mutual_exclusion import check_mutual_exclusion
 from splitbrain.sim.check.result import Ok, Unknown, Violated
-from splitbrain.sim.check.snapshots import snapshots
+from splitbrain.sim.check.snapshots import check_snapshot_totals
 
 # -- mutual exclusion -----------------------------------------------------------------------------
 
 
 def test_overlapping_critical_sections_are_a_violation() -> None:
     reported: list[Any] = [(1, "n1", Entered(), 5), (2, "n2", Entered(), 7), (3, "n1", Left(), 9)]
-    found = mutual_exclusion(reported, [])
+    found = check_mutual_exclusion(reported, [])
     assert isinstance(found, Violated)
     assert found.why == "n2 entered the critical section while n1 was inside"
     assert found.counterexample.event_ids == (5, 7)
@@ -31,12 +31,12 @@ def test_overlapping_critical_sections_are_a_violation() -> None:
 
 def test_crash_exits_the_critical_section() -> None:
     reported: list[Any] = [(1, "n1", Entered(), 5), (4, "n2", Entered(), 7), (5, "n2", Left(), 9)]
-    assert mutual_exclusion(reported, [(3, "n1", "crash")]).verdict == "ok"
-    assert mutual_exclusion(reported, [(3, "n1", "pause")]).verdict == "violated"
+    assert check_mutual_exclusion(reported, [(3, "n1", "crash")]).verdict == "ok"
+    assert check_mutual_exclusion(reported, [(3, "n1", "pause")]).verdict == "violated"
 
 
 def test_mutual_exclusion_without_entries_is_unknown() -> None:
-    assert isinstance(mutual_exclusion([], []), Unknown)
+    assert isinstance(check_mutual_exclusion([], []), Unknown)
 
 
 # -- snapshots ------------------------------------------------------------------------------------
@@ -52,12 +52,12 @@ def test_mutual_exclusion_without_entries_is_unknown() -> None:
 )
 def test_snapshot_includes_money_in_flight(arrived: int, why: str) -> None:
     first, second = Recorded(("n1", 1), 95, 0), Recorded(("n1", 1), 100, arrived)
-    found = snapshots([(1, "n1", first, 3), (2, "n2", second, 4)], ("n1", "n2"), 200)
+    found = check_snapshot_totals([(1, "n1", first, 3), (2, "n2", second, 4)], ("n1", "n2"), 200)
     assert found.why == why
 
 
 def test_only_complete_snapshots_count() -> None:
-    found = snapshots([(1, "n1", Recorded(("n1", 1), 95, 0), 3)], ("n1", "n2"), 200)
+    found = check_snapshot_totals([(1, "n1", Recorded(("n1", 1), 95, 0), 3)], ("n1", "n2"), 200)
     assert found == Unknown("nothing to check: no snapshot was completed (1 started)")
 
 
@@ -73,11 +73,11 @@ def stamped(lamport: int, vector: dict[str, int], hybrid: tuple[int, int]) -> li
 
 def test_correct_clocks_pass() -> None:
     reported = stamped(2, {"n1": 1, "n2": 1}, (5, 1))
-    found = clock_condition(reported)
+    found = check_clock_condition(reported)
     assert isinstance(found, Ok)
     assert found.facts() == {"events": 2, "messages": 1}
     assert clock_metrics(reported) == {"events": 2, "concurrent": 0.0, "ahead_us": 2}
-    assert isinstance(clock_condition(reported[:1]), Unknown)
+    assert isinstance(check_clock_condition(reported[:1]), Unknown)
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_correct_clocks_pass() -> None:
 def test_each_incorrect_clock_is_a_violation(
     lamport: int, vector: dict[str, int], hybrid: tuple[int, int], why: str
 ) -> None:
-    found = clock_condition(stamped(lamport, vector, hybrid))
+    found = check_clock_condition(stamped(lamport, vector, hybrid))
     assert isinstance(found, Violated)
     assert re.search(why, found.why)
     assert found.counterexample.event_ids == (1, 2)

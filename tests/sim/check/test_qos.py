@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.detector_episodes import measure
-from splitbrain.sim.check.qos import pool, summarise
+from splitbrain.sim.check.detector_episodes import extract_qos_samples
+from splitbrain.sim.check.qos import summarise_pair_qos, summarise_pooled_qos
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
 S, T = True, False  # an S-transition turns to suspected, a T-transition to trusted
@@ -29,7 +29,7 @@ def test_mistakes_of_a_target_that_stays_up():
     # T_M 5 10 2; T_MR 20 30; T_G 15 20; suspected 17 of 100; 3 mistakes in 100 µs
     # E(T_FG) = (15² + 20²) / (2 (15 + 20)) = 625 / 70
     record = pair((10, S), (15, T), (30, S), (40, T), (60, S), (62, T))
-    found = summarise(record)
+    found = summarise_pair_qos(record)
     assert (found.t_m.n, found.t_m.value) == (3, pytest.approx(17 / 3))
     assert (found.t_m.smallest, found.t_m.largest) == (2, 10)
     assert (found.t_mr.n, found.t_mr.value) == (2, 25)
@@ -45,13 +45,13 @@ def test_mistakes_of_a_target_that_stays_up():
 def test_forward_good_time_matches_chens_formula():
     # E(T_G)/2 · (1 + V(T_G)/E(T_G)²) with E = 17.5, V = 6.25 (population)
     record = pair((10, S), (15, T), (30, S), (40, T), (60, S), (62, T))
-    assert summarise(record).t_fg.value == pytest.approx(17.5 / 2 * (1 + 6.25 / 17.5**2))
+    assert summarise_pair_qos(record).t_fg.value == pytest.approx(17.5 / 2 * (1 + 6.25 / 17.5**2))
 
 
 def test_detection_is_the_last_suspicion_not_the_first():
     # crash 50; suspected 55, taken back 58 (a late heartbeat), for good 63: T_D = 13.
     # Up time 0..50 was clean, and the suspicions after the crash are no mistakes.
-    found = summarise(pair((55, S), (58, T), (63, S), crash_us=50))
+    found = summarise_pair_qos(pair((55, S), (58, T), (63, S), crash_us=50))
     assert (found.t_d.n, found.t_d.value, found.t_d.censored) == (1, 13, 0)
     assert (found.mistakes, found.observed_us, found.p_a.value) == (0, 50, 1)
     assert found.t_d.interval is None
@@ -59,25 +59,27 @@ def test_detection_is_the_last_suspicion_not_the_first():
 
 def test_mistake_open_at_the_crash_is_censored():
     # suspected from 40, crash 50: T_D = 0; 10 of 50 µs count against P_A; no T_M sample
-    found = summarise(pair((40, S), crash_us=50))
+    found = summarise_pair_qos(pair((40, S), crash_us=50))
     assert (found.t_d.value, found.t_m) == (0, None)
     assert (found.mistakes, found.p_a.value) == (1, pytest.approx(0.8))
     record = pair((10, S), (12, T), (40, S), crash_us=50)
-    assert (summarise(record).t_m.n, summarise(record).t_m.censored) == (1, 1)
+    assert (summarise_pair_qos(record).t_m.n, summarise_pair_qos(record).t_m.censored) == (1, 1)
 
 
 def test_a_detection_that_the_run_did_not_see_is_censored():
-    found = summarise(pair((60, S), (70, T), crash_us=50))
+    found = summarise_pair_qos(pair((60, S), (70, T), crash_us=50))
     assert (found.t_d, found.undetected, found.missed_downs) == (None, 1, 0)
-    assert measure(pair((60, S), (70, T), crash_us=50)).undetected_us == (50,)
-    assert summarise(pair((100, S), crash_us=50)).undetected == 1  # at the very end: not seen
+    assert extract_qos_samples(pair((60, S), (70, T), crash_us=50)).undetected_us == (50,)
+    assert (
+        summarise_pair_qos(pair((100, S), crash_us=50)).undetected == 1
+    )  # at the very end: not seen
 
 
 def test_every_crash_of_a_recovering_target_is_measured():
     # downs 20-40 (suspected 26, trusted again 43: T_D 6, T_R 3) and 60-65 (never suspected:
     # missed, at least 5). Up: 20 + 20 + 35 = 75 µs, of which 40-43 suspected, by no mistake.
     record = pair((26, S), (43, T), downs=((20, 40), (60, 65)))
-    found = summarise(record)
+    found = summarise_pair_qos(record)
     assert (found.t_d.n, found.t_d.value, found.t_d.censored) == (1, 6, 1)
     assert (found.undetected, found.missed_downs) == (1, 1)
     assert (found.t_r.n, found.t_r.value) == (1, 3)
@@ -87,51 +89,57 @@ def test_every_crash_of_a_recovering_target_is_measured():
 
 def test_mistake_recurrence_does_not_span_a_downtime():
     # S at 10 and S at 60, a down 30-40 between: no T_MR, no T_G; both T_M
-    found = summarise(pair((10, S), (20, T), (60, S), (70, T), downs=((30, 40),)))
+    found = summarise_pair_qos(pair((10, S), (20, T), (60, S), (70, T), downs=((30, 40),)))
     assert (found.t_mr, found.t_g, found.t_m.n) == (None, None, 2)
 
 
 def test_output_of_a_crashed_monitor_is_ignored():
     # monitor down 20-50; the mistake 10.. is censored at 20, what follows at 50 is inherited
     record = pair((10, S), (30, T), (40, S), (55, T), monitor_downs=((20, 50),))
-    found = measure(record)
+    found = extract_qos_samples(record)
     assert (found.observed_us, found.suspected_us) == (70, 15)
     assert (found.mistakes, found.open_mistakes, found.t_m_us, found.t_r_us) == (1, 1, (), ())
 
 
 def test_monitor_crash_censors_the_detection_time():
     # crash 40; monitor down 50-60: lower bound 10. Suspected 45 instead: detected after 5.
-    assert measure(pair((55, S), crash_us=40, monitor_downs=((50, 60),))).undetected_us == (10,)
-    assert measure(pair((45, S), crash_us=40, monitor_downs=((50, 60),))).t_d_us == (5,)
+    assert extract_qos_samples(
+        pair((55, S), crash_us=40, monitor_downs=((50, 60),))
+    ).undetected_us == (10,)
+    assert extract_qos_samples(pair((45, S), crash_us=40, monitor_downs=((50, 60),))).t_d_us == (5,)
     # a crash while the monitor is down is nobody's to detect
-    during = measure(pair((70, S), crash_us=55, monitor_downs=((10, 20), (50, 60))))
+    during = extract_qos_samples(pair((70, S), crash_us=55, monitor_downs=((10, 20), (50, 60))))
     assert (during.t_d_us, during.undetected_us) == ((), ())
 
 
 def test_events_before_the_window_are_excluded():
     # window 20..100: the mistake 10..30 is inherited: 10 µs against P_A, no T_M, no S-transition
     record = pair((10, S), (30, T), (50, S), (54, T), (200, S), start=20)
-    found = measure(record)
+    found = extract_qos_samples(record)
     assert (found.observed_us, found.suspected_us, found.mistakes) == (80, 14, 1)
     assert (found.t_m_us, found.t_g_us, found.t_mr_us) == ((4,), (20,), ())
-    assert measure(pair((15, S), crash_us=10, start=20)).t_d_us == ()  # crashed before the window
+    assert (
+        extract_qos_samples(pair((15, S), crash_us=10, start=20)).t_d_us == ()
+    )  # crashed before the window
 
 
 def test_repeats_of_a_state_are_no_transitions():
     noisy = pair((10, S), (12, S), (15, T), (18, T), (30, S), (40, T))
-    assert measure(noisy) == measure(pair((10, S), (15, T), (30, S), (40, T)))
-    assert measure(pair((10, S), (20, T), initially_suspected=True)).suspected_us == 20
+    assert extract_qos_samples(noisy) == extract_qos_samples(
+        pair((10, S), (15, T), (30, S), (40, T))
+    )
+    assert extract_qos_samples(pair((10, S), (20, T), initially_suspected=True)).suspected_us == 20
 
 
 def test_nothing_observed_gives_none_not_zero():
-    found = summarise(pair(crash_us=0))
+    found = summarise_pair_qos(pair(crash_us=0))
     assert (found.p_a, found.mistake_rate_per_s, found.t_m) == (None, None, None)
-    assert pool([]).p_a is None
+    assert summarise_pooled_qos([]).p_a is None
 
 
 def test_no_mistake_still_bounds_the_rate():
     # 0 events in 1000 s: at most 3.689/1000 per second at 95 % (Garwood); P_A has no interval
-    found = summarise(pair(end=1_000_000_000))
+    found = summarise_pair_qos(pair(end=1_000_000_000))
     rate = found.mistake_rate_per_s
     assert (rate.value, rate.interval.low) == (0, 0)
     assert rate.interval.high == pytest.approx(3.6889e-3, rel=1e-4)
@@ -139,7 +147,9 @@ def test_no_mistake_still_bounds_the_rate():
 
 
 def test_a_summary_is_ready_for_json():
-    shown = json.loads(json.dumps(summarise(pair((10, S), (15, T), crash_us=50)).to_json()))
+    shown = json.loads(
+        json.dumps(summarise_pair_qos(pair((10, S), (15, T), crash_us=50)).to_json())
+    )
     assert shown["t_m"]["value"] == 5
     assert shown["mistake_rate_per_s"]["interval"]["method"] == "exact Poisson, 1 events"
     assert shown["t_d"] is None
@@ -192,7 +202,7 @@ def test_times_agree_with_a_walk_over_every_microsecond(record):
         for t in range(record.start_us, record.end_us)
         if up(down, t) and up(record.monitor_downs, t)
     ]
-    found = measure(record)
+    found = extract_qos_samples(record)
     assert found.observed_us == len(both)
     assert found.suspected_us == sum(output_by_hand(record, t) for t in both)
     begun = [t for t in both if output_by_hand(record, t) and not output_by_hand(record, t - 1)]
@@ -202,9 +212,9 @@ def test_times_agree_with_a_walk_over_every_microsecond(record):
 
 @given(records())
 def test_an_accuracy_is_a_probability(record):
-    found = summarise(record)
+    found = summarise_pair_qos(record)
     assert found.p_a is None or 0 <= found.p_a.value <= 1
-    assert all(t >= 0 for t in measure(record).t_d_us)
+    assert all(t >= 0 for t in extract_qos_samples(record).t_d_us)
 
 
 @given(st.lists(st.integers(1, 50), min_size=2, max_size=60))
@@ -214,7 +224,7 @@ def test_a_renewal_cycle_is_a_mistake_and_a_good_period(lengths):
     for index, length in enumerate(lengths):
         now += length
         transitions.append((now, index % 2 == 0))
-    found = measure(pair(*transitions, end=now + 1))
+    found = extract_qos_samples(pair(*transitions, end=now + 1))
     cycles = zip(found.t_m_us, found.t_g_us, strict=False)
     assert [m + g for m, g in cycles] == list(found.t_mr_us)
     starts = [t for t, suspected in transitions if suspected]
@@ -223,7 +233,7 @@ def test_a_renewal_cycle_is_a_mistake_and_a_good_period(lengths):
 
 @given(st.lists(records(), min_size=1, max_size=6))
 def test_pooled_metrics_are_weighted_means(many):
-    pooled, single = pool(many), [summarise(record) for record in many]
+    pooled, single = summarise_pooled_qos(many), [summarise_pair_qos(record) for record in many]
     for name in ("t_d", "t_mr", "t_m", "t_g", "t_r"):
         metrics = [m for one in single if (m := getattr(one, name)) is not None]
         if not metrics:
@@ -270,7 +280,7 @@ def test_one_long_run_covers_the_closed_form_at_its_level():
     rng, trials = random.Random(21), 300
     hits = dict.fromkeys(TRUTH, 0)
     for _ in range(trials):
-        found = summarise(renewal(rng, GOOD, BAD, 800 * (GOOD + BAD)))
+        found = summarise_pair_qos(renewal(rng, GOOD, BAD, 800 * (GOOD + BAD)))
         for name, truth in TRUTH.items():
             hits[name] += truth in getattr(found, name).interval
     for name in ("p_a", "mistake_rate_per_s", "t_m", "t_g"):
@@ -285,7 +295,7 @@ def test_many_pairs_cover_the_closed_form_at_its_level():
     rng, trials, hits = random.Random(22), 300, 0
     for _ in range(trials):
         many = [renewal(rng, GOOD, BAD, 4_000_000) for _ in range(40)]
-        hits += 8.0 in pool(many).mistake_rate_per_s.interval
+        hits += 8.0 in summarise_pooled_qos(many).mistake_rate_per_s.interval
     # With a = 10/s, b = 40/s and a trusted start, E(N(t)) = 8 t + a²/(a+b)² = 8 t + 0.04: over all
     # pairs 1.6 mistakes too many, against a standard deviation of 29.
     assert_nominal(hits, trials)
@@ -332,7 +342,7 @@ NFD_S = [
 
 @pytest.mark.parametrize(("delta_us", "t_mr_s", "t_m_s", "p_a"), NFD_S)
 def test_the_detector_of_chen_has_the_qos_of_its_theorem(delta_us, t_mr_s, t_m_s, p_a):
-    found = summarise(chen_nfd_s(random.Random(31), 150_000, delta_us), level=0.99)
+    found = summarise_pair_qos(chen_nfd_s(random.Random(31), 150_000, delta_us), level=0.99)
     assert t_mr_s * 1e6 in found.t_mr.interval
     assert t_m_s * 1e6 in found.t_m.interval
     assert p_a in found.p_a.interval
@@ -342,20 +352,20 @@ def test_the_detector_of_chen_has_the_qos_of_its_theorem(delta_us, t_mr_s, t_m_s
 
 def test_units_are_pairs_or_batches_and_the_method_says_which():
     many = [regular(80, shift) for shift in range(12)]
-    assert pool(many).t_m.interval.method == "ratio, delta method, n=12"
+    assert summarise_pooled_qos(many).t_m.interval.method == "ratio, delta method, n=12"
     # nine pairs of 80 mistakes: 720/30 = 24 in a batch, three batches in a pair
-    assert pool(many[:9]).t_m.interval.method == "ratio, delta method, n=27"
+    assert summarise_pooled_qos(many[:9]).t_m.interval.method == "ratio, delta method, n=27"
     # 49 mistakes in batches of five are nine batches, one too few; 50 are ten
-    assert summarise(regular(49)).t_m.interval is None
-    assert summarise(regular(50)).t_m.interval.method == "ratio, delta method, n=10"
+    assert summarise_pair_qos(regular(49)).t_m.interval is None
+    assert summarise_pair_qos(regular(50)).t_m.interval.method == "ratio, delta method, n=10"
 
 
 def test_passing_an_rng_selects_the_bootstrap():
     many = [regular(80 + 5 * shift, shift) for shift in range(12)]
-    found = pool(many, rng=random.Random(1)).t_m.interval
+    found = summarise_pooled_qos(many, rng=random.Random(1)).t_m.interval
     assert found.method == "bootstrap bca, n=12, 2000 draws"
-    assert found == pool(many, rng=random.Random(1)).t_m.interval
-    plain = pool(many).t_m.interval
+    assert found == summarise_pooled_qos(many, rng=random.Random(1)).t_m.interval
+    plain = summarise_pooled_qos(many).t_m.interval
     assert found.high - found.low == pytest.approx(plain.high - plain.low, rel=0.35)
 
 
@@ -366,18 +376,21 @@ def test_monitors_of_one_crash_are_one_unit():
         for t in range(8)
         for m in range(10)
     ]
-    assert pool(many).t_d.interval is not None
-    assert pool(many, by="target").t_d.value == pool(many).t_d.value
-    assert pool(many, by="target").t_d.interval is None
-    assert pool(many, by="run").t_d.interval is None
+    assert summarise_pooled_qos(many).t_d.interval is not None
+    assert summarise_pooled_qos(many, by="target").t_d.value == summarise_pooled_qos(many).t_d.value
+    assert summarise_pooled_qos(many, by="target").t_d.interval is None
+    assert summarise_pooled_qos(many, by="run").t_d.interval is None
     again = [replace(record, run="second") for record in many]  # the same, in another run
-    assert pool(many + again, by="target").t_d.interval.method == "ratio, delta method, n=16"
+    assert (
+        summarise_pooled_qos(many + again, by="target").t_d.interval.method
+        == "ratio, delta method, n=16"
+    )
 
 
 def test_mistakes_of_few_pairs_carry_no_interval():
     # 20 pairs, all mistakes by one of them: ten mistakes, but one unit only saw any
     busy = pair(*((5 * i, i % 2 == 0) for i in range(1, 41)), end=1000)
-    found = pool([busy, *(pair(end=1000) for _ in range(19))])
+    found = summarise_pooled_qos([busy, *(pair(end=1000) for _ in range(19))])
     assert found.mistakes == 20
     assert found.p_a.interval is None
     assert found.mistake_rate_per_s.interval is None
@@ -387,9 +400,9 @@ def test_mistakes_of_few_pairs_carry_no_interval():
 def test_ten_thousand_pairs_are_pooled():
     rng = random.Random(4)
     many = [renewal(rng, GOOD, BAD, 1_000_000, crash_us=900_000) for _ in range(10_000)]
-    found = pool(many, rng=random.Random(1))
+    found = summarise_pooled_qos(many, rng=random.Random(1))
     assert found.pairs == 10_000
     assert found.t_d.n + found.undetected == 10_000
     assert found.t_m.interval.method == "ratio, delta method, n=" + str(
-        sum(bool(measure(one).t_m_us) for one in many)
+        sum(bool(extract_qos_samples(one).t_m_us) for one in many)
     )

@@ -456,7 +456,7 @@ def test_checker_memory_is_bounded_by_log_compaction() -> None:
     cluster, invariants = build(RaftServer)
     cluster.run_until(4 * SECOND)
     known = invariants.known
-    known.forget_compacted()
+    known.drop_compacted_entries()
     assert known.highest > 150
     assert len(known.committed) <= 30
     assert len(known.places) <= 30

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.result import Counterexample, Ok, Unknown, Violated, combine
+from splitbrain.sim.check.result import Counterexample, Ok, Unknown, Violated, combine_results
 
 
 def violated(time_us, name="n1"):
@@ -73,43 +73,47 @@ def test_evidence_of_another_type_is_refused():
 
 
 def test_combining_nothing_is_unknown():
-    assert combine([]) == Unknown("nothing was checked")
-    assert combine(iter(())).verdict == "unknown"
+    assert combine_results([]) == Unknown("nothing was checked")
+    assert combine_results(iter(())).verdict == "unknown"
 
 
 def test_one_result_comes_back_unchanged():
-    assert [combine([r]) for r in RESULTS] == RESULTS
+    assert [combine_results([r]) for r in RESULTS] == RESULTS
 
 
 def test_the_earliest_violation_is_kept():
-    both = combine([Ok("fine"), violated(9), Unknown("?"), violated(4, "n2"), violated(4, "n3")])
+    both = combine_results(
+        [Ok("fine"), violated(9), Unknown("?"), violated(4, "n2"), violated(4, "n3")]
+    )
     assert isinstance(both, Violated)
     assert both.counterexample == violated(4, "n2").counterexample
     assert both.why == "3 of 5 checks violated; earliest: broken at 4"
 
 
 def test_nested_combination_counts_only_the_outer_checks():
-    inner = combine([Ok("fine"), violated(4)])
-    assert combine([inner, violated(9)]).why == "2 of 2 checks violated; earliest: broken at 4"
+    inner = combine_results([Ok("fine"), violated(4)])
+    assert (
+        combine_results([inner, violated(9)]).why == "2 of 2 checks violated; earliest: broken at 4"
+    )
 
 
 def test_unknown_names_the_first_reasons_and_counts_the_rest():
-    many = combine([Ok("fine"), *(Unknown(f"reason {i}") for i in range(5))])
+    many = combine_results([Ok("fine"), *(Unknown(f"reason {i}") for i in range(5))])
     assert many == Unknown(
         "5 of 6 checks unknown: reason 0; reason 1; reason 2; and 2 more",
     )
 
 
 def test_all_ok_lists_what_was_checked():
-    both = combine([Ok("first"), Ok("second"), Ok("first")])
+    both = combine_results([Ok("first"), Ok("second"), Ok("first")])
     assert both == Ok("all 3 checks hold", {"checks": 3, "whys": ("first", "second")})
 
 
 @given(st.lists(st.lists(st.sampled_from(RESULTS), min_size=1), min_size=1))
 def test_the_verdict_does_not_depend_on_grouping_or_order(groups):
     flat = [result for group in groups for result in group]
-    verdict = combine(flat).verdict
-    assert combine([combine(group) for group in groups]).verdict == verdict
-    assert combine(flat[::-1]).verdict == verdict
+    verdict = combine_results(flat).verdict
+    assert combine_results([combine_results(group) for group in groups]).verdict == verdict
+    assert combine_results(flat[::-1]).verdict == verdict
     found = {r.verdict for r in flat}
     assert verdict == next(v for v in ("violated", "unknown", "ok") if v in found)

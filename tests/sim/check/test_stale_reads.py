@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.machines.kv import Delete, Get, Put
-from splitbrain.sim.check.stale_reads import freshness
+from splitbrain.sim.check.stale_reads import failed_and_stale_fractions
 from splitbrain.sim.cluster import OperationRecord
 
 
@@ -34,14 +34,14 @@ OLD, NEW = (0, 1, Put("x", "old"), ok()), (2, 3, Put("x", "new"), ok())
     ],
 )
 def test_a_read_is_stale_if_its_value_had_surely_been_replaced(calls, stale) -> None:
-    assert freshness(history(*calls))["stale"] == stale
+    assert failed_and_stale_fractions(history(*calls))["stale"] == stale
 
 
 def test_rates_are_fractions_of_operations_and_reads() -> None:
     calls = (OLD, NEW, (4, 5, Get("x"), ok("new")), (4, 5, Get("x"), fail("no-quorum")))
-    found = freshness(history(*calls), siblings=1)
+    found = failed_and_stale_fractions(history(*calls), siblings=1)
     assert found == {"operations": 4, "refused": 0.25, "reads": 1, "stale": 0.0, "siblings": 1.0}
-    assert freshness([]) == {
+    assert failed_and_stale_fractions([]) == {
         **{"operations": 0, "refused": None, "reads": 0},
         **{"stale": None, "siblings": None},
     }

@@ -2,8 +2,8 @@
 
 import pytest
 
-from splitbrain.sim.check.detector_episodes import measure
-from splitbrain.sim.check.qos import pool
+from splitbrain.sim.check.detector_episodes import extract_qos_samples
+from splitbrain.sim.check.qos import summarise_pooled_qos
 from tests.sim.check.test_qos import S, T, pair
 
 
@@ -31,6 +31,8 @@ def test_transitions_must_be_in_time_order():
 def test_permanent_crash_may_coincide_with_the_last_downtime():
     both = pair((60, S), downs=((10, 20), (50, 100)), crash_us=50)
     assert both.target_downtimes()[:1] == [(10, 20)]
-    assert measure(both) == measure(pair((60, S), downs=((10, 20),), crash_us=50))
+    assert extract_qos_samples(both) == extract_qos_samples(
+        pair((60, S), downs=((10, 20),), crash_us=50)
+    )
     with pytest.raises(ValueError, match="'pair', 'target' or 'run'"):
-        pool([both], by="node")
+        summarise_pooled_qos([both], by="node")

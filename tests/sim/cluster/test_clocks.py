@@ -21,8 +21,8 @@ def test_a_clock_offset_shows_in_now_and_drift_also_in_timers() -> None:
 
     cluster.observers.append(note)
     clock = cluster.nodes["n2"].ensure_clock()
-    clock.step(0, 7 * SECOND)
-    clock.drift(0, 100_000)  # gains 10 %
+    clock.jump_by(0, 7 * SECOND)
+    clock.add_drift(0, 100_000)  # gains 10 %
     cluster.start()
     cluster.run_until(20 * SECOND)
     for t, shown in local:

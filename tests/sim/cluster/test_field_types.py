@@ -10,7 +10,7 @@ import splitbrain as sb
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain.protocols.api import Map, ProtocolError, process, volatile
 from splitbrain.protocols.spec import spec_of
-from splitbrain.sim.cluster.field_types import field_type_checker
+from splitbrain.sim.cluster.field_types import compile_immutability_check
 
 
 @process
@@ -23,7 +23,7 @@ class Fields:
 
 @pytest.mark.parametrize("name", spec_of(Fields).fields)
 def test_field_may_take_any_immutable_type_but_no_mutable_one(name: str) -> None:
-    check, fields = field_type_checker(spec_of(Fields)), Fields()
+    check, fields = compile_immutability_check(spec_of(Fields)), Fields()
     for value in (None, "text", range(3), ()):
         setattr(fields, name, value)
         check(fields)
@@ -41,7 +41,7 @@ def test_mutable_default_is_rejected() -> None:
         box: Any = volatile(Box())
 
     with pytest.raises(ProtocolError, match="a Box is mutable"):
-        field_type_checker(spec_of(Boxed))(Boxed())
+        compile_immutability_check(spec_of(Boxed))(Boxed())
 
 
 def test_only_a_class_that_assigns_undeclared_attributes_is_validated_at_every_step() -> None:

@@ -125,9 +125,9 @@ def begun(plan: tuple[f.Fault, ...], seed: int, way: str, recorder: Recorder) ->
     """Run in one mode: direct, instrumented but unrecorded, recorded, or with a perfect disk."""
     cluster = talkers(TOPOLOGY, seed)
     if way in ("recorded", "held"):
-        cluster.record(recorder)
+        cluster.attach_recorder(recorder)
     for node in cluster.nodes.values() if way != "direct" else ():
-        cluster.instrument(node.id)
+        cluster.instrument_node(node.id)
         if way == "held":
             node.ensure_disk()
     Injector(cluster, plan)
@@ -145,7 +145,7 @@ def outcome(cluster: Cluster) -> Any:
         [snapshot(node.process) for node in cluster.nodes.values()],
         [node.up for node in cluster.nodes.values()],
         cluster.network.sent,
-        cluster.network.drops(),
+        cluster.network.drop_counts_by_reason(),
         cluster.lifecycle,
         [(r.invoked_us, r.completed_us, r.outcome) for r in cluster.history],
     )

@@ -9,7 +9,10 @@ import pytest
 
 from splitbrain.protocols.api import MS, Context, on_timer, process, timer
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.cluster.interrupt_location import position_of_error, position_of_frame
+from splitbrain.sim.cluster.interrupt_location import (
+    describe_error_location,
+    describe_frame_location,
+)
 from tests.sim.talkers import mesh
 
 
@@ -27,7 +30,7 @@ class Interrupted:
 
     @on_timer(Stop)
     def stop(self, ctx: Context, t: Stop) -> None:
-        told.append(position_of_frame(sys._getframe()))
+        told.append(describe_frame_location(sys._getframe()))
         raise KeyboardInterrupt
 
 
@@ -47,7 +50,7 @@ def test_position_includes_time_node_and_line() -> None:
     told.clear()
     line = Interrupted.stop.__code__.co_firstlineno + 3
     where = f"t = 7ms, node n1, at {__file__}:{{}}, in stop"
-    assert position_of_error(interrupted()) == where.format(line)
+    assert describe_error_location(interrupted()) == where.format(line)
     assert told == [where.format(line - 1)]
 
 
@@ -56,8 +59,8 @@ def test_position_between_steps_is_only_a_time() -> None:
     cluster.engine.call_later(5 * MS, lambda _: signal.raise_signal(signal.SIGINT), None)
     with pytest.raises(KeyboardInterrupt) as caught:
         cluster.run_until(10 * MS)
-    assert position_of_error(caught.value) == "t = 5ms"
+    assert describe_error_location(caught.value) == "t = 5ms"
 
 
 def test_position_is_empty_outside_a_run() -> None:
-    assert position_of_error(KeyboardInterrupt()) == ""
+    assert describe_error_location(KeyboardInterrupt()) == ""

@@ -86,7 +86,7 @@ def test_finite_burst_below_the_limit_is_allowed(
     cluster = ring(1, rounds=5000)
     for piece in range(1, pieces + 1):
         cluster.run_until(7 * MS * piece // pieces)
-    assert (cluster.now, cluster.delivered) == (7 * MS, 5001)
+    assert (cluster.now, cluster.delivered_count) == (7 * MS, 5001)
     with pytest.raises(RunHung):
         ring(1, rounds=5000 + 2 * 4096 + 1).run_until(7 * MS)
 
@@ -95,4 +95,4 @@ def test_zero_limit_disables_livelock_detection(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setenv(EVENTS_AT_ONCE, "0")
     cluster = ring(1, rounds=20_000)
     cluster.run_until(7 * MS)
-    assert cluster.delivered == 20_001
+    assert cluster.delivered_count == 20_001

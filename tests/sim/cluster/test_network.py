@@ -77,7 +77,10 @@ def test_duplicating_link_behaves_the_same_on_the_fast_and_general_paths(loss: f
         send(cluster, 200, MS)
     assert got(fast) == got(general)
     assert fast.network.duplicated == general.network.duplicated > 0
-    assert (fast.network.sent, fast.network.drops()) == (200, general.network.drops())
+    assert (fast.network.sent, fast.network.drop_counts_by_reason()) == (
+        200,
+        general.network.drop_counts_by_reason(),
+    )
 
 
 def test_latency_and_loss() -> None:
@@ -85,7 +88,7 @@ def test_latency_and_loss() -> None:
     send(cluster, 4000, MS)
     # Binomial(4000, 0.75): sd 27.4, five of them are 137.
     assert abs(len(got(cluster)) - 3000) < 137
-    assert cluster.network.drops() == {"loss": 4000 - len(got(cluster))}
+    assert cluster.network.drop_counts_by_reason() == {"loss": 4000 - len(got(cluster))}
     assert all(at - number * MS == 10 * MS for at, number in got(cluster))
 
 
@@ -108,7 +111,7 @@ def test_bandwidth_makes_messages_queue_and_a_full_queue_drops() -> None:
     short = pair(bandwidth_bps=1_000_000, queue_bytes=2500)
     send(short, 5, cls=Big)
     assert [n for _, n in got(short)] == [0, 1, 2]
-    assert short.network.drops() == {"queue full": 2}
+    assert short.network.drop_counts_by_reason() == {"queue full": 2}
 
 
 @pytest.mark.parametrize("fifo", [False, True])
@@ -136,7 +139,7 @@ def test_duplicates_and_reordering_of_the_link() -> None:
 def test_corruption_is_detected_or_delivered() -> None:
     cluster = pair(corrupt=1.0)
     send(cluster, 100, MS)
-    assert cluster.network.drops() == {"corrupt": 100}
+    assert cluster.network.drop_counts_by_reason() == {"corrupt": 100}
     cluster = pair(corrupt=1.0, corrupt_mode="deliver")
     send(cluster, 100, MS)
     assert len(got(cluster)) == 100
@@ -155,7 +158,7 @@ def line(mode: str, **link: object) -> Cluster:
 def test_without_a_link_nothing_arrives() -> None:
     cluster = line("links")
     send(cluster, 3, MS, dst="n4")
-    assert cluster.network.drops() == {"no link": 3}
+    assert cluster.network.drop_counts_by_reason() == {"no link": 3}
     send(cluster, 3, MS, dst="n2")
     assert len(got(cluster, "n2")) == 3
 
@@ -174,7 +177,7 @@ def test_hops_pass_through_nodes_that_are_up_and_share_their_links() -> None:
     cluster = line("hops")
     cluster.crash("n3")
     send(cluster, 2, MS, dst="n4")
-    assert cluster.network.drops() == {"relay n3 down": 2}
+    assert cluster.network.drop_counts_by_reason() == {"relay n3 down": 2}
     shared = line("hops", bandwidth_bps=1_000_000)
     for node in ("n1", "n2"):
         shared.nodes[node].ctx.send("n4", Big(1))
@@ -190,7 +193,7 @@ def test_partitioned_link_drops_routed_messages() -> None:
         CallableRule(lambda e, stage: Drop("cut") if (e.src, e.dst) == ("n2", "n3") else PASS)
     )
     send(cluster, 2, MS, dst="n4")
-    assert cluster.network.drops() == {"cut": 2}
+    assert cluster.network.drop_counts_by_reason() == {"cut": 2}
     send(cluster, 2, MS, dst="n2")
     assert len(got(cluster, "n2")) == 2
 

@@ -119,7 +119,7 @@ def test_a_crash_loses_memory_timers_and_inbox_but_not_the_disk() -> None:
     assert (node.process.pongs, len(node.timers), list(node.process.seen)) == (0, 0, seen)
     cluster.run_until(700 * MS)
     assert list(node.process.seen) == seen
-    assert cluster.network.drops()["destination down"] > 0
+    assert cluster.network.drop_counts_by_reason()["destination down"] > 0
     assert cluster.recover("n1")
     assert node.process.boots == 2
     cluster.run_until(SECOND)
@@ -185,7 +185,7 @@ def test_a_message_without_handler_or_to_nowhere_is_an_error(recorded: bool) -> 
     for to, says in (("n1", "no handler for the message Ping"), ("n7", "unknown node 'n7'")):
         cluster = Cluster(seed=1, topology=mesh(1))
         if recorded:
-            cluster.record(Recorder())
+            cluster.attach_recorder(Recorder())
         cluster.add("n1", Lost(me="n1", to=to))
         with pytest.raises(RunError, match=says):
             cluster.start()

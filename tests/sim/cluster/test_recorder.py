@@ -17,7 +17,7 @@ from tests.sim.talkers import talkers
 def record(keep: bool) -> Recorder:
     recorder = Recorder({"seed": 1}, keep=keep)
     cluster = talkers()
-    cluster.record(recorder)
+    cluster.attach_recorder(recorder)
     cluster.start()
     cluster.run_until(SECOND)
     return recorder
@@ -40,7 +40,7 @@ def test_half_of_a_surrogate_pair_reads_back_as_its_escape() -> None:
 
     def lines(text: str) -> list[bytes]:
         recorder = Recorder()
-        recorder.event(0, "n1", "fault", -1, text=text)
+        recorder.record_event(0, "n1", "fault", -1, text=text)
         for number in (1, 2):
             step = Step(number, 5, "n1", "timer", None, value=VALUE_CONVERTERS[Point](Point(0.1)))
             recorder.pending.append(step)

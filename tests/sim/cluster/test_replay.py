@@ -42,7 +42,7 @@ def told() -> tuple[Cluster, Replayer]:
     cluster = Cluster(seed=1, topology=Topology.full_mesh(("n1", "n2")))
     for node in ("n1", "n2"):
         cluster.add(node, Subject(me=node))
-    cluster.record(Recorder(HEADER))
+    cluster.attach_recorder(Recorder(HEADER))
     return cluster, Replayer(cluster)
 
 
@@ -87,11 +87,11 @@ def test_trace_records_causes_drops_and_incarnations() -> None:
     process = cluster.nodes["n1"].process
     retold.boot("n1", recover_process(process, durable_state(process)), 30)
     retold.step("n1", RecordedStep(31, Start(), drawn=(20 * MS,)))
-    assert cluster.network.drops() == {"loss": 1}
+    assert cluster.network.drop_counts_by_reason() == {"loss": 1}
     assert [what for _, _, what in cluster.lifecycle] == ["crash", "recover"]
     recorder = cluster.recorder
     assert recorder is not None
-    events = parse_trace([*recorder.lines(), recorder.end_line(40)], "told").events
+    events = parse_trace([*recorder.lines(), recorder.footer_line(40)], "told").events
     kinds = [(event["kind"], event["cause"]) for event in events]
     assert kinds == [
         ("start", None),

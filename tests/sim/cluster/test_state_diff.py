@@ -11,9 +11,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.protocols.api import message
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.values import Log, Map
-from splitbrain.sim.cluster.state_diff import apply_delta, changed, delta
+from splitbrain.sim.cluster.state_diff import apply_delta, compute_delta, has_changed
 
 
 @message
@@ -38,12 +38,12 @@ VALUES = st.recursive(
 
 
 def as_json(value: object) -> Any:
-    return json.loads(msgspec.json.encode(plain(value)))
+    return json.loads(msgspec.json.encode(to_json_data(value)))
 
 
 @given(VALUES, VALUES)
 def test_a_delta_leads_from_old_to_new(old: object, new: object) -> None:
-    change = json.loads(msgspec.json.encode(delta(old, new)))
+    change = json.loads(msgspec.json.encode(compute_delta(old, new)))
     assert apply_delta(as_json(old), change) == as_json(new)
 
 
@@ -56,26 +56,26 @@ def test_log_deltas_after_truncation_compaction_and_appends(
     old: Log[int] = Log(entries)
     new = old.truncate(min(cut, len(entries)) + 1)
     new = new.discard(min(drop, new.last_index)).extend(range(more))
-    assert apply_delta(as_json(old), json.loads(msgspec.json.encode(delta(old, new)))) == as_json(
-        new
-    )
+    assert apply_delta(
+        as_json(old), json.loads(msgspec.json.encode(compute_delta(old, new)))
+    ) == as_json(new)
 
 
 def test_a_log_delta_holds_the_new_entries_only() -> None:
     old: Log[int] = Log(range(10_000))
-    assert delta(old, old.append(7)) == {"~first": 1, "~from": 10_001, "~entries": [7]}
+    assert compute_delta(old, old.append(7)) == {"~first": 1, "~from": 10_001, "~entries": [7]}
 
 
 def test_a_map_delta_holds_the_changed_keys_only() -> None:
     old = Map({f"k{i}": i for i in range(1000)})
-    change = delta(old, old.set("k5", -1).delete("k7"))
+    change = compute_delta(old, old.set("k5", -1).delete("k7"))
     assert change == {"~set": {"k5": {"~": -1}}, "~del": ["k7"]}
 
 
 def test_changed_compares_type_and_ignores_identity() -> None:
-    assert changed(1, True)
-    assert changed(1, 1.0)
-    assert not changed(10**9 + 1, int("1000000001"))
+    assert has_changed(1, True)
+    assert has_changed(1, 1.0)
+    assert not has_changed(10**9 + 1, int("1000000001"))
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -99,16 +99,16 @@ def test_delta_cost_is_proportional_to_the_change() -> None:
     new = old.set(5, Counted(6)).delete(7).set(30_000, Counted(1))
     log = Log(Counted(number) for number in range(20_000))
     Counted.compared[0] = 0
-    assert delta(old, new) == {
+    assert compute_delta(old, new) == {
         "~set": {
             "5": {"~": {"~fields": {"number": 6}}},
             "30000": {"=": {"$": "Counted", "number": 1}},
         },
         "~del": ["7"],
     }
-    assert changed(old, new)
-    assert changed(log, log.append(Counted(1)))
-    assert delta(log, log.append(Counted(1)))["~from"] == 20_001
+    assert has_changed(old, new)
+    assert has_changed(log, log.append(Counted(1)))
+    assert compute_delta(log, log.append(Counted(1)))["~from"] == 20_001
     assert log.append(Counted(1)) == log.append(Counted(1))
     assert 0 < Counted.compared[0] <= 20
 
@@ -117,4 +117,4 @@ def test_delta_is_the_same_for_related_and_unrelated_maps() -> None:
     """A Map's internal change tracking must not affect the trace."""
     old = Map({"a": 1, "b": 2, "c": 3})
     for new in (old.set("a", 1), old.set("a", 9).set("a", 1), old.delete("b").set("d", 4)):
-        assert delta(old, new) == delta(Map(dict(old)), Map(dict(new)))
+        assert compute_delta(old, new) == compute_delta(Map(dict(old)), Map(dict(new)))

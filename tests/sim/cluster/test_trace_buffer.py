@@ -15,11 +15,11 @@ from splitbrain.sim.cluster.recorder import Recorder
 def recorded(path: Path) -> tuple[list[bytes], str, bytes]:
     recorder = Recorder({"name": "long"})
     for t in range(20_000):
-        recorder.event(t, f"n{t % 7}", "crash", -1, why=t * t)
+        recorder.record_event(t, f"n{t % 7}", "crash", -1, why=t * t)
         if t % 500 == 0:
             recorder.flush()
     recorder.write(path, 20_000)
-    recorder.event(20_001, "n1", "recover", -1)  # writing ends nothing
+    recorder.record_event(20_001, "n1", "recover", -1)  # writing ends nothing
     return list(recorder.lines()), recorder.digest, path.read_bytes()
 
 

@@ -12,8 +12,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.protocols.canonical import plain
-from splitbrain.sim.cluster.state_diff import delta
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.sim.cluster.state_diff import compute_delta
 from splitbrain.sim.cluster.trace_encoding import MESSAGE_CONVERTERS, VALUE_CONVERTERS
 from tests.sim.cluster.test_state_diff import VALUES, Point
 
@@ -29,22 +29,22 @@ def written(data: Any) -> str:
 def test_converted_value_encodes_like_the_plain_value(value: object, other: object) -> None:
     deep = Point(Point(value, 'ü\u0000"\\\n\x7f'), other)
     for shown in (value, Point(value, other), deep):
-        text = json.dumps(plain(shown), ensure_ascii=False, separators=(",", ":"))
+        text = json.dumps(to_json_data(shown), ensure_ascii=False, separators=(",", ":"))
         assert written(VALUE_CONVERTERS[type(shown)](shown)) == text
     assert written(MESSAGE_CONVERTERS[Point](deep)) == text
 
 
 @given(st.floats())
 def test_a_number_looks_the_same_everywhere(value: float) -> None:
-    assert written(VALUE_CONVERTERS[Point](Point(value))) == written(plain(Point(value)))
+    assert written(VALUE_CONVERTERS[Point](Point(value))) == written(to_json_data(Point(value)))
 
 
 def test_non_finite_floats_are_distinguishable() -> None:
     for value, text in ((inf, "inf"), (-inf, "-inf"), (nan, "nan")):
         for shown in (value, Point(value), Point((value,))):
             assert f'"{text}"' in written(VALUE_CONVERTERS[type(shown)](shown))
-            assert f'"{text}"' in written(plain(shown))
-        assert written(delta(Point(0.5), Point(value))) == f'{{"~fields":{{"x":"{text}"}}}}'
+            assert f'"{text}"' in written(to_json_data(shown))
+        assert written(compute_delta(Point(0.5), Point(value))) == f'{{"~fields":{{"x":"{text}"}}}}'
 
 
 def test_sent_messages_are_validated() -> None:

@@ -54,7 +54,7 @@ def voters(*plan: f.Fault, asks: tuple[tuple[int, str, str], ...], n: int = 4) -
     cluster = Cluster(topology=mesh(n))
     for node in cluster.topology.nodes:
         cluster.add(node, Voter(me=node))
-    cluster.record(Recorder())
+    cluster.attach_recorder(Recorder())
     Injector(cluster, plan)
     cluster.start()
     for at, src, dst in asks:
@@ -89,7 +89,7 @@ def test_peer_of_both_copies_receives_from_both_and_the_trace_names_the_copy() -
     assert [events[event["cause"]]["node"] for event in heard] == ["n1", "n1.twin"]
     (joined,) = [event for event in events if event["kind"] == "join"]
     assert (joined["node"], joined["twin_of"]) == ("n1.twin", "n1")
-    assert run.network.sent + run.network.duplicated == run.delivered
+    assert run.network.sent + run.network.duplicated == run.delivered_count
 
 
 def test_twin_starts_from_durable_state_and_leaves_when_the_fault_ends() -> None:
@@ -124,7 +124,7 @@ def test_two_twinned_nodes_connect_corresponding_copies() -> None:
 
 def test_message_to_a_peer_of_the_other_copy_is_dropped_and_counted() -> None:
     run = voters(twin("n1", talks_to="n3"), asks=((10, "n1", "n3"), (20, "n1", "n2")))
-    assert run.network.drops() == {"twin": 1}
+    assert run.network.drop_counts_by_reason() == {"twin": 1}
     assert votes(run, "n1") == (("n2", "n1"),)
 
 

@@ -27,7 +27,7 @@ Combined = tuple[object, ...]
 def explored(model: Model) -> set[Combined]:
     """Return the combined node states of every state that the model checker reaches."""
     space = StateSpace(model)
-    seen, todo, found = set(), list(space.initial()), set()
+    seen, todo, found = set(), list(space.initial_states()), set()
     while todo:
         code = todo.pop()
         if code[0] not in seen:

@@ -34,7 +34,7 @@ def number(memory: HistoryTable, *entries: Entry) -> int:
     """Return the id of the history formed by appending these entries."""
     now = 0
     for entry in entries:
-        now = memory.after(now, (memory._intern_entry(entry),))
+        now = memory.id_after_append(now, (memory._intern_entry(entry),))
     return now
 
 

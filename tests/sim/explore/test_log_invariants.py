@@ -11,10 +11,10 @@ from splitbrain.protocols.values import Log
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.log_invariants import (
     LogHistory,
-    _first_difference,
-    _record_step,
-    has_log,
-    with_replicated_log,
+    _find_log_matching_conflict,
+    _update_log_history,
+    has_replicated_log,
+    with_log_invariants,
 )
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.steps import Step
@@ -24,16 +24,16 @@ from tests.sim.explore.test_raft import SMALL
 
 def test_correct_server_satisfies_the_log_invariants() -> None:
     options = dict(crashes=1, crashable=("n2",), timeouts=2, record=None, properties=())
-    model = with_replicated_log(election(2, **options))
+    model = with_log_invariants(election(2, **options))
     found = explore(model)
     assert found.exhausted
     assert found.verdict.verdict == "ok"
-    assert has_log(model.nodes["n1"])
+    assert has_replicated_log(model.nodes["n1"])
 
 
 def test_two_leaders_in_a_term_are_reported() -> None:
     options = dict(crashes=0, record=None, properties=(), **SMALL)
-    found = explore(with_replicated_log(election(3, wrong.VotesTwice, **options)))
+    found = explore(with_log_invariants(election(3, wrong.VotesTwice, **options)))
     why = found.results["one leader a term, one entry an index"].why
     assert "election safety (§5.2): n1 and n2 led term 1" in why
 
@@ -48,10 +48,12 @@ def test_conflicting_commits_are_reported() -> None:
         assert server.role is Role.FOLLOWER
         return server
 
-    history = _record_step(LogHistory(), Step("deliver", "n1", None, after=committed("n1", "a")))
+    history = _update_log_history(
+        LogHistory(), Step("deliver", "n1", None, after=committed("n1", "a"))
+    )
     assert dict(history.committed.items()) == {1: (1, "a", 1)}
     assert not history.problem
-    history = _record_step(history, Step("deliver", "n2", None, after=committed("n2", "b")))
+    history = _update_log_history(history, Step("deliver", "n2", None, after=committed("n2", "b")))
     assert "state machine safety" in history.problem
 
 
@@ -59,9 +61,9 @@ def test_logs_that_match_at_an_index_match_before() -> None:
     def log(*terms: int) -> Log:
         return Log(Entry(term, NOOP) for term in terms)
 
-    assert _first_difference(log(1, 1, 2), log(1, 1, 3)) is None
-    assert _first_difference(log(1, 1, 3), log(1, 2, 3)) == 2
-    assert _first_difference(log(), log(1)) is None
+    assert _find_log_matching_conflict(log(1, 1, 2), log(1, 1, 3)) is None
+    assert _find_log_matching_conflict(log(1, 1, 3), log(1, 2, 3)) == 2
+    assert _find_log_matching_conflict(log(), log(1)) is None
 
 
 @process
@@ -90,6 +92,6 @@ def test_two_values_in_one_slot_are_reported() -> None:
         pair = (Chooses(me=a, peer=b, listens=listens) for a, b in (("n1", "n2"), ("n2", "n1")))
         nodes = {one.me: one for one in pair}
         model = Model(nodes=nodes, operations={"n1": (Add(1),), "n2": (Add(2),)})
-        found = explore(with_replicated_log(model))
+        found = explore(with_log_invariants(model))
         assert found.verdict.verdict == verdict
     assert "were chosen for slot 1" in found.results["one value a place"].why

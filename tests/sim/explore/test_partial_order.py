@@ -46,13 +46,13 @@ def seen(model: Model, *, reduction: bool) -> Seen:
 
 def _ends(space: StateSpace, model: Model, run: _Run) -> set[int]:
     """Return the terminal states that the search visited."""
-    found, todo, met = set(), list(space.initial()), set()
+    found, todo, met = set(), list(space.initial_states()), set()
     while todo:
         code = todo.pop()
         if code[0] in met:
             continue
         met.add(code[0])
-        after = [s for _, s in space.moves(code)]
+        after = [s for _, s in space.steps_and_successors(code)]
         if not after and code[0] in run.search.parents:
             found.add(code[0])
         todo += after
@@ -194,13 +194,15 @@ def test_unstable_global_invariant_is_unknown() -> None:
 def test_persistent_set_includes_potential_senders() -> None:
     """Initially the transaction manager may send an abort to any node, so all are dependent."""
     space = StateSpace(two_phase(2))
-    code = space.initial()[0]
+    code = space.initial_states()[0]
     moves = [(s, p, o) for s, p, outcomes in space.enabled_transitions(code) for o in outcomes]
-    assert _PersistentSets(space).smallest(code, moves) == {0, 1, 2}
+    assert _PersistentSets(space).find_smallest(code, moves) == {0, 1, 2}
     # Once it has aborted, nobody sends anything that matters any more: one RM is enough.
-    aborted = next(after for step, after in space.moves(code) if space.steps[step].node == "tm")
+    aborted = next(
+        after for step, after in space.steps_and_successors(code) if space.steps[step].node == "tm"
+    )
     moves = [(s, p, o) for s, p, outcomes in space.enabled_transitions(aborted) for o in outcomes]
-    assert _PersistentSets(space).smallest(aborted, moves) in ({1}, {2})
+    assert _PersistentSets(space).find_smallest(aborted, moves) in ({1}, {2})
 
 
 @pytest.mark.parametrize(

@@ -32,15 +32,15 @@ ROOT = Path(__file__).resolve().parents[3]
 
 
 def states(model: Model) -> list[State]:
-    """Enumerate all reachable states using only `StateSpace.moves`."""
+    """Enumerate all reachable states using only `StateSpace.steps_and_successors`."""
     space = StateSpace(model)
-    found, todo, order = {}, list(space.initial()), []
+    found, todo, order = {}, list(space.initial_states()), []
     while todo:
         code = todo.pop(0)
         if code[0] not in found:
             found[code[0]] = code
             order.append(State(space, code))
-            todo += [after for _, after in space.moves(code)]
+            todo += [after for _, after in space.steps_and_successors(code)]
     return order
 
 
@@ -66,7 +66,7 @@ MODELS = {
 def test_successors_agree_with_moves(name: str) -> None:
     """They agree in order too, and each fingerprint is the sum of its parts' hashes."""
     space = StateSpace(MODELS[name])
-    seen, todo = set(), list(space.initial())
+    seen, todo = set(), list(space.initial_states())
     while todo and len(seen) < 600:
         code = todo.pop(0)
         if code[0] in seen:
@@ -74,7 +74,7 @@ def test_successors_agree_with_moves(name: str) -> None:
         seen.add(code[0])
         assert code == space.encode_state(*code[1:])
         quick = space.successors(code, ())
-        plain = [after for _, after in space.moves(code)]
+        plain = [after for _, after in space.steps_and_successors(code)]
         assert quick == plain
         todo += quick
     assert len(seen) > 10

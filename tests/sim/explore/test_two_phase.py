@@ -85,7 +85,7 @@ def test_counting_as_stateright_does() -> None:
     """
     from splitbrain.sim.explore.limits import Budget
     from splitbrain.sim.explore.property_checker import PropertyChecker
-    from splitbrain.sim.explore.search import SearchState, depth_first
+    from splitbrain.sim.explore.search import SearchState, depth_first_search
 
     space = StateSpace(two_phase(5, symmetric=names(5)))
     symmetry = Symmetry(space)
@@ -96,11 +96,11 @@ def test_counting_as_stateright_does() -> None:
             for name, n in zip(names(5), code[1][1:], strict=True)
         }
         order = tuple(sorted(names(5), key=state.__getitem__))
-        return symmetry._fingerprint(code, order)
+        return symmetry._permuted_fingerprint(code, order)
 
     search = SearchState(space, PropertyChecker(space), Budget(), representative)
     search.budget.start_timer()
-    depth_first(search)
+    depth_first_search(search)
     assert len(search.parents) == 665
 
 

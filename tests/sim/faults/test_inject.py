@@ -33,7 +33,7 @@ def run(
     injector = Injector(cluster, plan)
     cluster.start()
     cluster.run_until(until)
-    return cluster, [usage.touched for usage in injector.collect_usage()]
+    return cluster, [usage.touched for usage in injector.collect_fault_hit_counts()]
 
 
 def process(cluster: Cluster, node: str) -> Any:
@@ -171,13 +171,13 @@ def test_partition_drops_in_flight_messages_by_default(keep: bool) -> None:
     groups = (at("n1"), at("n2"))
     cut = f.Partition(at_us=SECOND, until_us=2 * SECOND, groups=groups, keep_in_flight=keep)
     cluster, _ = run(cut, topology=mesh(2, Constant(400 * MS)), until=SECOND)
-    before = cluster.network.drops().get("partition", 0)
+    before = cluster.network.drop_counts_by_reason().get("partition", 0)
     seen = len(process(cluster, "n2").seen)
     cluster.run_until(1399 * MS)
     arrived = len(process(cluster, "n2").seen) - seen
     assert before == 0
     assert (arrived > 0) == keep
-    assert cluster.network.drops()["partition"] > 0
+    assert cluster.network.drop_counts_by_reason()["partition"] > 0
 
 
 def test_link_loss_delay_duplicate_reorder_corrupt() -> None:
@@ -197,14 +197,14 @@ def test_link_loss_delay_duplicate_reorder_corrupt() -> None:
     _, _, seen = sent_and_seen(delay_us=200 * MS)
     assert plain - 3 <= seen < plain
     cluster, touched, seen = sent_and_seen(corrupt=1.0)
-    assert (seen, cluster.network.drops()["corrupt"]) == (0, touched)
+    assert (seen, cluster.network.drop_counts_by_reason()["corrupt"]) == (0, touched)
     cluster, _, seen = sent_and_seen(corrupt=1.0, corrupt_mode="deliver")
     assert seen == plain
     assert any(n != 1 for n in process(cluster, "n2").seen)  # a flipped number got through
     _, touched, seen = sent_and_seen(reorder=0.5, reorder_us=150 * MS)
     assert plain - 2 <= seen <= plain
     assert 0 < touched < 2 * plain
-    assert lossy.network.drops()["loss"] >= plain
+    assert lossy.network.drop_counts_by_reason()["loss"] >= plain
 
 
 def test_hold_keeps_messages_and_delivers_them_in_order() -> None:
@@ -250,7 +250,7 @@ def test_a_message_fault_counts_from_its_beginning_to_its_end() -> None:
     plain, _ = run(topology=mesh(2))
     lost = len(process(plain, "n2").seen) - len(process(cluster, "n2").seen)
     assert lost == touched[0] == 10  # one ping each 100 ms
-    assert cluster.network.drops() == {"message": lost}
+    assert cluster.network.drop_counts_by_reason() == {"message": lost}
 
 
 @pytest.mark.parametrize(("does", "seen_by_n2"), [("drop", 9), ("delay", 10), ("duplicate", 11)])
@@ -266,7 +266,7 @@ def test_in_flight_message_is_dropped_delayed_or_duplicated(does: Any, seen_by_n
     missing = len(process(plain, "n2").seen) - len(process(cluster, "n2").seen)
     assert 10 - missing == seen_by_n2
     assert process(cluster, "n1").pongs == process(plain, "n1").pongs - missing
-    assert cluster.network.drops() == ({"message": 1} if does == "drop" else {})
+    assert cluster.network.drop_counts_by_reason() == ({"message": 1} if does == "drop" else {})
 
 
 @pytest.mark.parametrize("cuts", [False, True])
@@ -330,7 +330,7 @@ def test_fire_fault_triggers_a_timer_early() -> None:
     assert touched == [0, 0]
     cluster, touched = run(fault, topology=mesh(2), until=SECOND)
     assert touched == [1]
-    assert [timer.due for timer in cluster.nodes["n1"].next_timers()] == [1100 * MS]
+    assert [timer.due for timer in cluster.nodes["n1"].timers_by_deadline()] == [1100 * MS]
     cluster.run_until(1100 * MS)
     assert len(process(cluster, "n2").seen) == len(process(plain, "n2").seen) + 1
 
@@ -340,7 +340,7 @@ def test_a_forced_timer_of_a_paused_node_waits_like_any_other() -> None:
     fault = f.Fire(at_us=1500 * MS, targets=at("n1"))
     cluster, touched = run(pause, fault, topology=mesh(2), until=2 * SECOND)
     assert touched == [1, 0]  # the one timer came due in the pause: it waits already
-    assert [timer.due for timer in cluster.nodes["n1"].next_timers()] == [2100 * MS]
+    assert [timer.due for timer in cluster.nodes["n1"].timers_by_deadline()] == [2100 * MS]
 
 
 def test_role_rack_zone_region_and_random_targets() -> None:
@@ -372,7 +372,11 @@ def test_disk_lose_unsynced_torn_full_wipe_corrupt_slow() -> None:
         injector = Injector(cluster, plan)
         cluster.start()
         cluster.run_until(10 * SECOND)
-        return cluster, [u.touched for u in injector.collect_usage()], process(cluster, "n1").boots
+        return (
+            cluster,
+            [u.touched for u in injector.collect_fault_hit_counts()],
+            process(cluster, "n1").boots,
+        )
 
     crash = f.Crash(at_us=3 * SECOND, until_us=4 * SECOND, targets=at("n1"))
     _, _, honest = boots(crash)
@@ -411,14 +415,14 @@ def test_a_disk_is_wiped_while_its_node_is_down() -> None:
     cluster.run_until(4 * SECOND - 1)
     assert cluster.nodes["n1"].ensure_disk().stored["boots"] == 1
     cluster.run_until(10 * SECOND)
-    assert all(usage.touched for usage in injector.collect_usage())
+    assert all(usage.touched for usage in injector.collect_fault_hit_counts())
     assert process(cluster, "n1").boots == 1  # counted from 0 again
 
 
 def recorded(*plan: f.Fault) -> list[dict[str, Any]]:
     """The events of talkers under ``plan``, for three seconds."""
     cluster = talkers(mesh(5), 1)
-    cluster.record(Recorder())
+    cluster.attach_recorder(Recorder())
     Injector(cluster, plan)
     cluster.start()
     cluster.run_until(3 * SECOND)
@@ -469,7 +473,7 @@ def test_an_unused_fault_is_reported() -> None:
     injector = Injector(cluster, (silent, f.Recover(at_us=SECOND, targets=at("n1"))))
     cluster.start()
     cluster.run_until(10 * SECOND)
-    assert [usage.index for usage in injector.unused_faults()] == [0, 1]
+    assert [usage.index for usage in injector.faults_without_effect()] == [0, 1]
 
 
 def test_a_client_operation_at_a_paused_node_waits() -> None:

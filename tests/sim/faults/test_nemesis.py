@@ -37,7 +37,7 @@ from splitbrain.sim.faults.faults import (
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_kinds import KINDS
 from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS, NemesisSpec
-from splitbrain.sim.faults.plan import Plan, parse_plan, to_values
+from splitbrain.sim.faults.plan import Plan, parse_plan, serialize_plan
 
 S = 1_000_000
 NODES = ("n1", "n2", "n3", "n4", "n5")
@@ -175,7 +175,7 @@ def test_a_drawn_plan_is_valid_sorted_and_within_its_budget(
     assert all(spec.start_us <= fault.at_us for fault in plan)
     begins = (fault for fault in plan if not isinstance(fault, Recover | Resume | Release))
     assert all(fault.at_us < spec.stop_us for fault in begins)
-    assert plan.last_end_us() <= spec.end_us
+    assert plan.last_end_us() <= spec.latest_fault_end_us
 
 
 @given(both_modes, counts, seeds)
@@ -240,7 +240,7 @@ def test_liveness_mode_heals_all_faults_on_time(spec: NemesisSpec, count: int, s
 
 @given(both_modes, seeds)
 def test_under_a_limit_no_node_is_in_two_downtimes_at_once(spec: NemesisSpec, seed: int) -> None:
-    if spec.down_limit(len(NODES)) is None:
+    if spec.max_nodes_down(len(NODES)) is None:
         return
     assert not overlapping_twice(drawn(spec, seed))
 
@@ -403,8 +403,8 @@ PINNED_LIVENESS: list[dict[str, object]] = [
 
 def test_plan_for_a_seed_is_pinned() -> None:
     """Changing this plan would change every recorded campaign."""
-    assert to_values(drawn(replace(SAFETY, budget=5), 9)) == PINNED_SAFETY
-    assert to_values(drawn(replace(LIVENESS, budget=5), 11)) == PINNED_LIVENESS
+    assert serialize_plan(drawn(replace(SAFETY, budget=5), 9)) == PINNED_SAFETY
+    assert serialize_plan(drawn(replace(LIVENESS, budget=5), 11)) == PINNED_LIVENESS
 
 
 PROGRAM = """
@@ -482,4 +482,4 @@ def _same_targets(first: Fault, second: Fault) -> bool:
 def test_generated_plans_can_be_written_to_a_scenario() -> None:
     for seed in range(50):
         plan = drawn(SAFETY, seed)
-        assert parse_plan(to_values(plan), nodes=NODES, roles=ROLES, **PLACES) == plan
+        assert parse_plan(serialize_plan(plan), nodes=NODES, roles=ROLES, **PLACES) == plan

@@ -15,7 +15,7 @@ from tests.sim.faults.test_nemesis import S, both_modes
 def test_a_specification_is_read_with_its_defaults() -> None:
     assert parse_nemesis({"stop": "30s"}) == NemesisSpec(stop_us=30 * S)
     assert parse_nemesis({}, duration_us=60 * S).stop_us == 60 * S
-    assert parse_nemesis({"mode": "liveness"}, duration_us=60 * S).end_us == 30 * S
+    assert parse_nemesis({"mode": "liveness"}, duration_us=60 * S).latest_fault_end_us == 30 * S
     healed = parse_nemesis({"mode": "liveness", "heal_at": "20s"}, duration_us=60 * S)
     assert (healed.stop_us, healed.heal_at_us) == (20 * S, 20 * S)
     assert parse_nemesis({"stop": "9s", "kinds": "crash"}).kinds == ("crash",)

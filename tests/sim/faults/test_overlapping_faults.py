@@ -109,7 +109,7 @@ def up_at(end: int, *plan: f.Fault) -> tuple[Cluster, list[int]]:
     injector = Injector(cluster, plan)
     cluster.start()
     cluster.run_until(end)
-    return cluster, [usage.touched for usage in injector.collect_usage()]
+    return cluster, [usage.touched for usage in injector.collect_fault_hit_counts()]
 
 
 def test_the_end_of_one_crash_does_not_undo_another() -> None:
@@ -153,7 +153,7 @@ def test_a_crash_ends_a_pause_and_loses_what_waited() -> None:
         f.Crash(at_us=2 * SECOND, until_us=3 * SECOND, targets=at("n1")),
     )
     assert cluster.nodes["n1"].process.boots == 2
-    assert cluster.network.drops()["crashed before handling it"] > 5
+    assert cluster.network.drop_counts_by_reason()["crashed before handling it"] > 5
 
 
 def test_one_mid_step_crash_does_not_cancel_another() -> None:
@@ -231,12 +231,12 @@ def test_held_messages_keep_the_order_of_a_fifo_link(until_us: int) -> None:
 
 def test_drifts_that_add_up_never_stop_the_clock() -> None:
     clock = NodeClock()
-    clock.drift(0, -600_000)
-    clock.drift(0, -600_000)
-    assert clock.local(10 * SECOND) >= 0
-    assert clock.global_delay(1) > 0
-    clock.drift(0, 600_000)
-    assert clock.local(10 * SECOND) == 4 * SECOND
+    clock.add_drift(0, -600_000)
+    clock.add_drift(0, -600_000)
+    assert clock.to_local_time(10 * SECOND) >= 0
+    assert clock.to_global_delay(1) > 0
+    clock.add_drift(0, 600_000)
+    assert clock.to_local_time(10 * SECOND) == 4 * SECOND
 
 
 def test_the_direct_path_refuses_mutable_fields_too() -> None:
@@ -277,7 +277,7 @@ def served_at(plan: tuple[f.Fault, ...], service_us: int | None = 10 * MS) -> li
     cluster = voters()
     node = cluster.nodes["n1"]
     node.service = None if service_us is None else lambda: service_us
-    node.refresh_flags()
+    node.refresh_fast_path_flags()
     Injector(cluster, plan)
     cluster.start()
     ask(cluster, "n2", 90 * MS)
@@ -359,14 +359,14 @@ def test_pause_ended_by_a_crash_does_not_keep_the_node_paused() -> None:
 def test_a_message_fault_is_over_when_it_is_used_up() -> None:
     """The fault becomes inactive although it has no end time."""
     cluster = talkers(mesh(2))
-    cluster.record(Recorder())
+    cluster.attach_recorder(Recorder())
     ends = {"src": at("n1"), "dst": at("n2")}
     lost = f.OneMessage(at_us=SECOND, **ends, does="drop", times=2)
     never = f.OneMessage(at_us=SECOND, **ends, does="drop", type="Unheard")
     injector = Injector(cluster, (lost, never))
     cluster.start()
     cluster.run_until(3 * SECOND)
-    first, second = injector.collect_usage()
+    first, second = injector.collect_fault_hit_counts()
     assert first.used_up_us is not None and SECOND < first.used_up_us < 2 * SECOND
     assert second.used_up_us is None
     assert cluster.recorder is not None

@@ -40,7 +40,7 @@ from splitbrain.sim.faults.faults import (
     Twin,
 )
 from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS, parse_nemesis
-from splitbrain.sim.faults.plan import Plan, describe, parse_plan, to_values
+from splitbrain.sim.faults.plan import Plan, describe, parse_plan, serialize_plan
 from splitbrain.sim.validation import FieldErrors
 
 S = 1_000_000
@@ -204,7 +204,7 @@ FORMS: list[tuple[str, Fault]] = [
 @pytest.mark.parametrize(("line", "fault"), FORMS)
 def test_each_fault_syntax_parses_and_round_trips(line: str, fault: Fault) -> None:
     assert read(line) == fault
-    assert parse_plan(to_values(Plan((fault,))), **SETTING) == Plan((fault,))
+    assert parse_plan(serialize_plan(Plan((fault,))), **SETTING) == Plan((fault,))
 
 
 def test_examples_cover_every_fault_keyword() -> None:
@@ -469,7 +469,7 @@ ENDLESS = SETTING | {"duration_us": None}
 
 @given(plans)
 def test_reading_what_was_written_gives_the_same_plan(plan: Plan) -> None:
-    assert parse_plan(to_values(plan), **ENDLESS) == plan
+    assert parse_plan(serialize_plan(plan), **ENDLESS) == plan
     plan.validate(**ENDLESS)
 
 
@@ -477,7 +477,7 @@ def test_reading_what_was_written_gives_the_same_plan(plan: Plan) -> None:
 @given(plans)
 def test_a_plan_survives_a_yaml_file(plan: Plan) -> None:
     yaml, file = YAML(typ="safe"), io.StringIO()
-    yaml.dump(to_values(plan), file)
+    yaml.dump(serialize_plan(plan), file)
     assert parse_plan(yaml.load(file.getvalue()), **ENDLESS) == plan
 
 
@@ -557,4 +557,4 @@ def test_docs_list_the_kinds_excluded_from_liveness_mode() -> None:
 
 def test_documented_nemesis_parses() -> None:
     (block,) = re.findall(r"^```yaml nemesis\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
-    assert parse_nemesis(load(block)).end_us == 25 * S
+    assert parse_nemesis(load(block)).latest_fault_end_us == 25 * S

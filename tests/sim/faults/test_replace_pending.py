@@ -26,8 +26,8 @@ def test_active_faults_end_as_planned_and_pending_ones_are_replaced() -> None:
     cluster.start()
     cluster.run_until(2 * SECOND)
     assert injector.upcoming_faults() == [never]
-    injector.replace_upcoming([f.Crash(at_us=3 * SECOND, targets=at("n3"))])
-    injector.replace_upcoming([f.Crash(at_us=3 * SECOND, targets=at("n4"))])
+    injector.replace_upcoming_faults([f.Crash(at_us=3 * SECOND, targets=at("n3"))])
+    injector.replace_upcoming_faults([f.Crash(at_us=3 * SECOND, targets=at("n4"))])
     assert [usage.fault for usage in injector.started_faults()] == [begun, cut]
     cluster.run_until(5 * SECOND)
     assert cluster.lifecycle == [
@@ -35,18 +35,18 @@ def test_active_faults_end_as_planned_and_pending_ones_are_replaced() -> None:
         (3 * SECOND, "n4", "crash"),
         (4 * SECOND, "n1", "recover"),
     ]
-    usage = injector.collect_usage()
+    usage = injector.collect_fault_hit_counts()
     assert [one.index for one in usage] == [0, 1, 2]
     assert all(one.touched for one in usage)  # messages that the partition stopped, too
     with pytest.raises(ValueError, match="time must be at least"):
-        injector.replace_upcoming([begun])
+        injector.replace_upcoming_faults([begun])
 
 
 def test_pending_twins_determine_the_byzantine_nodes() -> None:
     cluster = talkers(mesh(4), 1)
     injector = Injector(cluster, [f.Twin(at_us=SECOND, targets=at("n1"))])
     assert "n1" in cluster.byzantine
-    injector.replace_upcoming([f.Twin(at_us=SECOND, targets=at("n2"))])
+    injector.replace_upcoming_faults([f.Twin(at_us=SECOND, targets=at("n2"))])
     assert "n1" not in cluster.byzantine and "n2" in cluster.byzantine
 
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 
 from splitbrain.sim.faults.faults import FAULTS
-from splitbrain.sim.faults.plan import Plan, plan_schema, to_values
+from splitbrain.sim.faults.plan import Plan, plan_schema, serialize_plan
 from tests.sim.faults.test_plan import FORMS, load, mistakes, plans
 
 
@@ -28,7 +28,7 @@ def test_the_schema_has_a_described_branch_for_every_fault() -> None:
 @pytest.mark.slow
 @given(plan=plans)
 def test_schema_accepts_serialized_plans(schema_says: Any, plan: Plan) -> None:
-    assert all(schema_says(value) for value in to_values(plan))
+    assert all(schema_says(value) for value in serialize_plan(plan))
 
 
 @pytest.mark.parametrize("line", [line for line, _ in FORMS])

@@ -21,7 +21,7 @@ from splitbrain.search.shrinking.fault_reductions import with_fewer_effects, wit
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_kinds import KINDS
 from splitbrain.sim.faults.nemesis_spec import parse_nemesis
-from splitbrain.sim.faults.plan import describe, to_values
+from splitbrain.sim.faults.plan import describe, serialize_plan
 from splitbrain.sim.faults.targets import PlanScope
 from splitbrain.sim.validation import FieldError
 
@@ -60,7 +60,7 @@ def elections(result: RunResult) -> list[tuple[int, str]]:
 
 def behaviour(result: RunResult) -> object:
     cluster = result.cluster
-    return [one[:3] for one in result.observations], cluster.lifecycle, cluster.delivered
+    return [one[:3] for one in result.observations], cluster.lifecycle, cluster.delivered_count
 
 
 def assert_within_limits(result: RunResult) -> None:
@@ -110,7 +110,7 @@ def test_until_cuts_the_duration_short() -> None:
 @pytest.mark.parametrize("escape", [0, 2, None])
 def test_escape_interrupts_the_triggering_broadcast(escape: int | None, disk: object) -> None:
     fault = crash({"sends": "AppendEntries"}, **({} if escape is None else {"escape": escape}))
-    end_us = run(fault, disk=disk).usage[0].at_us + 30 * MS
+    end_us = run(fault, disk=disk).usage[0].start_time_us + 30 * MS
     probes = [crash({"receives": "AppendEntries", "node": f"n{n}"}) for n in range(1, 6)]
     result = run(fault, *probes, disk=disk, duration=f"{end_us}us")
     assert sum(one.touched for one in result.usage[1:]) == (4 if escape is None else escape)
@@ -136,14 +136,14 @@ def test_untriggered_fault_changes_nothing_and_is_reported(fault: dict[str, Any]
 def test_max_down_accounts_for_later_faults() -> None:
     later = {"at": "1500ms", "for": "1ms", "crash": {"random": 1}}
     result = run(crash({"receives": "AppendEntries", "max_down": 1}), later)
-    assert result.usage[0].at_us > 1501 * MS
+    assert result.usage[0].start_time_us > 1501 * MS
 
 
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("more", [{}, {"random_ties": True, "disk": {"sync": "1ms..3ms"}}])
 def test_drawn_plan_replays_untraced_and_within_limits(seed: int, more: dict[str, Any]) -> None:
     traced = run_scenario(raft(nemesis=NEMESIS, **more), seed)
-    written = run_scenario(raft(faults=to_values(traced.plan), **more), seed, trace=False)
+    written = run_scenario(raft(faults=serialize_plan(traced.plan), **more), seed, trace=False)
     assert written.plan == traced.plan
     assert behaviour(written) == behaviour(traced)
     assert_within_limits(traced)

@@ -8,7 +8,11 @@ import pytest
 
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.history import History, HistoryError, Operation, parse_history
-from splitbrain.sim.history.alternative_parses import looks_keyed, normalize_types, split_keys
+from splitbrain.sim.history.alternative_parses import (
+    has_keys_in_values,
+    normalize_types,
+    split_keys_from_values,
+)
 
 
 def edn(*events: str) -> bytes:
@@ -61,9 +65,9 @@ def test_result_for_another_key_is_an_error() -> None:
 @pytest.mark.parametrize(("value", "read"), [((1, (2, 3)), (2, 3)), ((1, 2, 3), (2, 3))])
 def test_keyed_cas_is_split_into_key_and_arguments(value: Any, read: Any) -> None:
     history = History((Operation(0, "c", 0, 1, "ok", "cas", None, value, True),))
-    (operation,) = split_keys(history)
+    (operation,) = split_keys_from_values(history)
     assert (operation.key, operation.value, operation.result) == (1, read, True)
-    assert not looks_keyed(history)
+    assert not has_keys_in_values(history)
 
 
 def test_untyped_coerces_strings() -> None:

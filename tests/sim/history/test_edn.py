@@ -9,11 +9,11 @@ import pytest
 
 from splitbrain.protocols.values import Map
 from splitbrain.sim.history import HistoryError
-from splitbrain.sim.history.edn import OpaqueValue, read_forms, read_value
+from splitbrain.sim.history.edn import OpaqueValue, parse_first_value, parse_top_level_forms
 
 
 def forms(text: str) -> list[Any]:
-    return [value for value, _ in read_forms(text)]
+    return [value for value, _ in parse_top_level_forms(text)]
 
 
 @pytest.mark.parametrize(
@@ -40,7 +40,7 @@ def forms(text: str) -> list[Any]:
     ],
 )
 def test_values_are_parsed(text: str, value: Any) -> None:
-    assert read_value(text) == value
+    assert parse_first_value(text) == value
 
 
 @pytest.mark.parametrize(
@@ -64,7 +64,9 @@ def test_opaque_values_do_not_break_parsing(text: str) -> None:
 
 
 def test_enclosing_list_is_unwrapped_with_line_numbers() -> None:
-    assert [tuple(form) for form in read_forms("; first\n[1\n\n {:a\n 2} #_{:gone 3}]\n")] == [
+    assert [
+        tuple(form) for form in parse_top_level_forms("; first\n[1\n\n {:a\n 2} #_{:gone 3}]\n")
+    ] == [
         (1, 2),
         (Map({":a": 2}), 4),
     ]

@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.linearizable import check
-from splitbrain.sim.history import history_lines, parse_history
+from splitbrain.sim.history import parse_history, serialize_history_lines
 
 Event: TypeAlias = tuple[int, str, str, Any]
 """An event as ``(process, type, operation, value)``."""
@@ -85,6 +85,6 @@ def test_all_formats_parse_to_the_same_history(given: list[Event]) -> None:
         history = parse_history(write(given).encode())
         assert history.operations == first.operations, write.__name__
         assert check(history, "cas-register") == verdict
-    ours = parse_history("".join(history_lines(first)).encode())
+    ours = parse_history("".join(serialize_history_lines(first)).encode())
     assert ours.operations == first.operations
     assert check(ours, "cas-register") == verdict

@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.sim.cluster import OperationRecord
-from splitbrain.sim.history import HistoryError, Operation, from_records
+from splitbrain.sim.history import HistoryError, Operation, history_from_records
 
 
 @dataclass(frozen=True)
@@ -38,7 +38,7 @@ def test_cluster_records_convert_to_a_history() -> None:
         OperationRecord(3, "n2", Put("x", 4), 31, 33, fail("not-leader")),
         OperationRecord(4, "n2", Put("x", 5), 50),
     ]
-    history = from_records(records, model="kv")
+    history = history_from_records(records, model="kv")
     assert (history.model, history.unit) == ("kv", "us")
     assert history.operations == (
         Operation(0, "n1", 10, 20, "ok", "put", "x", 3),
@@ -56,6 +56,6 @@ def added(call: Any) -> tuple[str, Any, Any]:
 def test_call_description_can_be_overridden() -> None:
     record = OperationRecord(0, "n1", ("inc", 2), 10, 20, ok(2))
     with pytest.raises(HistoryError, match="cannot derive a name, key and value from the call"):
-        from_records([record])
-    (operation,) = from_records([record], describe=added)
+        history_from_records([record])
+    (operation,) = history_from_records([record], describe=added)
     assert (operation.op, operation.value, operation.result) == ("add", 2, 2)

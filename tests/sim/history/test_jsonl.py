@@ -14,9 +14,9 @@ from splitbrain.sim.history import (
     History,
     HistoryError,
     Operation,
-    history_lines,
     parse_history,
     read_history,
+    serialize_history_lines,
     write_history,
 )
 from splitbrain.sim.history.operations import Kind
@@ -62,10 +62,10 @@ def test_history_round_trips(
     operations: list[Operation], unit: str, model: str, initial: tuple[bool, Any]
 ) -> None:
     history = History.of(operations, unit=unit, model=model, initial=initial)
-    text = "".join(history_lines(history))
+    text = "".join(serialize_history_lines(history))
     again = parse_history(text.encode())
     assert again == history
-    assert "".join(history_lines(again)) == text
+    assert "".join(serialize_history_lines(again)) == text
 
 
 def test_history_round_trips_through_a_file(tmp_path: Path) -> None:
@@ -82,4 +82,4 @@ def test_history_round_trips_through_a_file(tmp_path: Path) -> None:
 def test_value_without_a_json_form_is_rejected(value: Any) -> None:
     history = History((Operation(0, "c", 0, 1, "ok", "write", None, value),))
     with pytest.raises(HistoryError, match="field 'value': cannot write"):
-        list(history_lines(history))
+        list(serialize_history_lines(history))

@@ -105,7 +105,7 @@ def test_samples_follow_the_cdf(law: Latency) -> None:
         worst = max(worst, abs(upto / N - cdf(law, value)), abs(below / N - cdf(law, value - 1)))
         below = upto
     assert worst < bound
-    assert samples[0] >= law.least_us >= 0
+    assert samples[0] >= law.lower_bound_us >= 0
 
 
 @pytest.mark.slow
@@ -121,7 +121,7 @@ def test_the_cdf_is_a_distribution_with_the_declared_mean(law: Latency) -> None:
     step = max(1, top // 40_000)
     tail = [1 - cdf(law, k) for k in range(0, top, step)]
     assert all(0 <= b <= a <= 1 for a, b in pairwise(tail))
-    assert cdf(law, law.least_us - 1) == 0.0
+    assert cdf(law, law.lower_bound_us - 1) == 0.0
     mean = sum(tail) * step
     # Left sums of a falling function are too high by less than one step times its fall (1); the
     # rest beyond `top` is below 1e-4 of the mean for every law listed.

@@ -51,7 +51,7 @@ def test_any_distribution_round_trips_and_draws_non_negative_integers(
     assert parse_latency(law.to_value()) == law
     for us in draws(law, n=20, seed=seed):
         assert type(us) is int
-        assert us >= law.least_us >= 0
+        assert us >= law.lower_bound_us >= 0
 
 
 @pytest.mark.parametrize(

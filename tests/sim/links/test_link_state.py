@@ -67,6 +67,6 @@ def test_fifo_preserves_order_and_never_shortens_a_delay(sends: list[tuple[int, 
     clock, now, last = FifoClock(), 0, 0
     for gap, delay in sends:
         now += gap
-        due = now + clock.ordered_delay(now, delay)
+        due = now + clock.extend_delay_for_fifo(now, delay)
         assert due == max(now + delay, last)
         last = due

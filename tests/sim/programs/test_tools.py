@@ -21,7 +21,7 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.cli import main
 from splitbrain.protocols.commit.messages import Began, Decided, Voted
 from splitbrain.search.crash_map import crash_map
-from splitbrain.sim.programs.aio.process import process_class
+from splitbrain.sim.programs.aio.process import make_process_class
 from splitbrain.sim.testing.stateful import ClusterMachine
 from splitbrain.testing import check, scenarios
 from tests.sim.programs.aio import store
@@ -157,7 +157,7 @@ def test_hypothesis_drives_programs():
 
     class Machine(ClusterMachine):
         def process(self, node, nodes):
-            return process_class(leaky)(me=node, members=tuple(nodes))
+            return make_process_class(leaky)(me=node, members=tuple(nodes))
 
     generated()
     with pytest.raises(sb.RunError, match="lost"):

@@ -8,7 +8,7 @@ from splitbrain.protocols.api import Context, process
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.clients.messages import NOT_LEADER, Response
 from splitbrain.protocols.replication.abd import UNWRITTEN, AbdServer, Record
-from splitbrain.protocols.replication.register import Asker, answer
+from splitbrain.protocols.replication.register import Asker, reply_to_client
 
 
 @process
@@ -28,4 +28,4 @@ class Hasty(AbdServer):
         self.store_if_newer(key, copy)
         for peer in self.peers:
             ctx.send(peer, Record(asker, key, copy))
-        answer(ctx, asker, read=False)
+        reply_to_client(ctx, asker, read=False)

@@ -20,7 +20,7 @@ def test_weight_latency_prefers_the_quick_detour() -> None:
     assert parse_topology(value, "abc").path("a", "c") == ("a", "c")
     by_delay = parse_topology({**value, "weight": "latency"}, "abc")
     assert by_delay.path("a", "c") == ("a", "b", "c")
-    assert by_delay.route("a", "c") == (LinkSpec(Constant(10_000)),) * 2
+    assert by_delay.links_on_route("a", "c") == (LinkSpec(Constant(10_000)),) * 2
 
 
 def test_a_mean_delay_is_needed_for_weights_only() -> None:
@@ -43,7 +43,7 @@ def test_ten_thousand_nodes_of_degree_eight() -> None:
 def test_regions_in_files() -> None:
     in_turn = parse_topology({"regions": ["Dallas", "London/z1"]}, nodes(3))
     assert in_turn.link("n1", "n2") == LinkSpec(Constant(56_500))  # 113 ms
-    assert in_turn.members("region", "Dallas") == ("n1", "n3")
+    assert in_turn.nodes_in_domain("region", "Dallas") == ("n1", "n3")
     value = {
         "regions": {
             "matrix": {
@@ -60,7 +60,7 @@ def test_regions_in_files() -> None:
     topology = parse_topology(value, nodes(3))
     assert topology.link("n2", "n1") == LinkSpec(LogNormal(2_000, 0.5, min_us=20_000), loss=0.01)
     assert topology.link("n1", "n3") == LinkSpec(LogNormal(50, 0.5, min_us=500), loss=0.01)
-    assert topology.members("zone", "x/z") == ("n1", "n3")
+    assert topology.nodes_in_domain("zone", "x/z") == ("n1", "n3")
     value["regions"]["jitter"] = {"exponential": "10%"}  # type: ignore[index]
     topology = parse_topology(value, nodes(3))
     assert topology.link("n1", "n2") == LinkSpec(Exponential(1_500, min_us=15_000), loss=0.01)

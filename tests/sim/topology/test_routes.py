@@ -37,11 +37,11 @@ def test_hops_take_the_first_of_all_shortest_paths(graph: nx.Graph[Any]) -> None
             found = topology.path(str(src), str(dst))
             if not nx.has_path(graph, src, dst):
                 assert found is None
-                assert topology.route(str(src), str(dst)) is None
+                assert topology.links_on_route(str(src), str(dst)) is None
                 continue
             first = min(nx.all_shortest_paths(graph, src, dst), key=lambda p: in_order(graph, p))
             assert found == tuple(map(str, first))
-            assert topology.route(str(src), str(dst)) == (LINK,) * (len(first) - 1)
+            assert topology.links_on_route(str(src), str(dst)) == (LINK,) * (len(first) - 1)
 
 
 @pytest.mark.parametrize("fractions", [False, True])

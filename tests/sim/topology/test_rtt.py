@@ -17,13 +17,15 @@ def test_halves_are_rounded_up() -> None:
 
 
 def test_jitter_around_a_one_way_time() -> None:
-    assert Jitter(0.05).latency_around(10_000) == Normal(10_000, 500)
-    assert Jitter(0.05, "exponential").latency_around(10_000) == Exponential(500, min_us=10_000)
-    assert Jitter(0.05, "lognormal", 0.5).latency_around(10_000) == LogNormal(
+    assert Jitter(0.05).latency_distribution(10_000) == Normal(10_000, 500)
+    assert Jitter(0.05, "exponential").latency_distribution(10_000) == Exponential(
+        500, min_us=10_000
+    )
+    assert Jitter(0.05, "lognormal", 0.5).latency_distribution(10_000) == LogNormal(
         500, 0.5, min_us=10_000
     )
-    assert Jitter(0.0).latency_around(10_000) == Constant(10_000)
-    assert Jitter(0.05).latency_around(9) == Constant(9)  # 0.45 µs rounds to no jitter
+    assert Jitter(0.0).latency_distribution(10_000) == Constant(10_000)
+    assert Jitter(0.05).latency_distribution(9) == Constant(9)  # 0.45 µs rounds to no jitter
 
 
 @pytest.mark.parametrize(

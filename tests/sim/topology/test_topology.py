@@ -24,7 +24,7 @@ def test_full_mesh_shares_one_link_and_never_lists_pairs() -> None:
     assert mesh.link("n1", "n99999") is LINK
     assert mesh.uniform_link is LINK
     assert mesh.path("n5", "n2") == ("n5", "n2")
-    assert mesh.route("n5", "n2") == (LINK,)
+    assert mesh.links_on_route("n5", "n2") == (LINK,)
     assert len(mesh.neighbours("n2")) == 99_999
     assert mesh.neighbours("n2")[:2] == ("n1", "n3")
 
@@ -33,7 +33,7 @@ def test_a_message_to_itself_uses_no_link() -> None:
     for topology in (Topology.full_mesh(["a", "b"]), parse_topology("ring", ["a", "b"])):
         assert topology.link("a", "a") is None
         assert topology.path("a", "a") == ("a",)
-        assert topology.route("a", "a") == ()
+        assert topology.links_on_route("a", "a") == ()
 
 
 def test_unknown_and_repeated_nodes_are_refused() -> None:
@@ -42,7 +42,7 @@ def test_unknown_and_repeated_nodes_are_refused() -> None:
         parse_topology({"ring": None, "mode": "hops"}, nodes(3)),
         Topology.regions(dict.fromkeys(nodes(3), "Dallas"), parse_rtt_matrix("ibm-cloud-2024")),
     ):
-        for ask in (topology.link, topology.path, topology.route):
+        for ask in (topology.link, topology.path, topology.links_on_route):
             for pair in (("n1", "n9"), ("n9", "n1"), ("n9", "n9")):
                 with pytest.raises(FieldError, match="a node of this topology: n1, n2, n3"):
                     ask(*pair)
@@ -56,7 +56,7 @@ def test_mode_links_lets_only_neighbours_talk() -> None:
     topology = Topology.from_graph(nx.path_graph(3), LINK)
     assert topology.link("0", "1") is LINK
     assert topology.path("0", "1") == ("0", "1")
-    for ask in (topology.link, topology.path, topology.route):
+    for ask in (topology.link, topology.path, topology.links_on_route):
         assert ask("0", "2") is None
     assert topology.neighbours("1") == ("0", "2")
     assert topology.uniform_link is None
@@ -75,9 +75,9 @@ def test_attributes_of_graphs() -> None:
     assert topology.link("2", "1") == LinkSpec(Uniform(3_000, 5_000))
     assert topology.link("1", "2") is LINK
     assert topology.link("1", "1") is None
-    assert dict(topology.attributes("2")) == {"region": "eu", "zone": "z1"}
-    assert dict(topology.attributes("1")) == {"zone": "z1", "rack": "7"}
-    assert topology.members("zone", "z1") == ("2", "1")
+    assert dict(topology.failure_domains_of("2")) == {"region": "eu", "zone": "z1"}
+    assert dict(topology.failure_domains_of("1")) == {"zone": "z1", "rack": "7"}
+    assert topology.nodes_in_domain("zone", "z1") == ("2", "1")
 
 
 @pytest.mark.parametrize(
@@ -100,27 +100,31 @@ def test_wrong_edges_are_refused(edge: dict[str, object], weight: str | None, sa
 def test_domains_in_node_order() -> None:
     value = {"zones": {"z2": ["n4", "n1"], "z1": ["n2"]}, "racks": {"r1": ["n1", "n2"]}}
     topology = parse_topology({"ring": None, **value}, nodes(4))
-    assert topology.members("zone", "z2") == ("n1", "n4")
-    assert topology.members("rack", "r1") == ("n1", "n2")
-    assert topology.members("rack", "z2/r1") == ("n1",)
+    assert topology.nodes_in_domain("zone", "z2") == ("n1", "n4")
+    assert topology.nodes_in_domain("rack", "r1") == ("n1", "n2")
+    assert topology.nodes_in_domain("rack", "z2/r1") == ("n1",)
     assert topology.domain_names("zone") == ("z2", "z1")
     assert topology.domain_names("region") == ()
-    assert dict(topology.attributes("n3")) == {}
+    assert dict(topology.failure_domains_of("n3")) == {}
     with pytest.raises(FieldError, match="a zone of this topology: z2, z1; did you mean 'z1'"):
-        topology.members("zone", "z11")
+        topology.nodes_in_domain("zone", "z11")
     with pytest.raises(FieldError, match="region, zone, rack; did you mean 'rack'"):
-        topology.members("racks", "r1")
+        topology.nodes_in_domain("racks", "r1")
     with pytest.raises(TypeError):
-        topology.attributes("n1")["zone"] = "z9"  # type: ignore[index]
+        topology.failure_domains_of("n1")["zone"] = "z9"  # type: ignore[index]
 
 
 def test_zones_with_the_same_name_are_distinguished_by_region() -> None:
     placement = {"a": "Dallas/z1/r1", "b": "Dallas/z1/r2", "c": "London/z1", "d": "London"}
     topology = Topology.regions(placement, parse_rtt_matrix("ibm-cloud-2024"))
-    assert topology.members("region", "Dallas") == ("a", "b")
-    assert topology.members("zone", "z1") == ("a", "b", "c")
-    assert topology.members("zone", "Dallas/z1") == ("a", "b")
-    assert topology.members("rack", "Dallas/z1/r2") == topology.members("rack", "r2") == ("b",)
+    assert topology.nodes_in_domain("region", "Dallas") == ("a", "b")
+    assert topology.nodes_in_domain("zone", "z1") == ("a", "b", "c")
+    assert topology.nodes_in_domain("zone", "Dallas/z1") == ("a", "b")
+    assert (
+        topology.nodes_in_domain("rack", "Dallas/z1/r2")
+        == topology.nodes_in_domain("rack", "r2")
+        == ("b",)
+    )
 
 
 def test_region_delays_are_half_the_round_trips() -> None:

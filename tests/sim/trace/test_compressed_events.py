@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from splitbrain.sim.trace import read
-from splitbrain.sim.trace.compressed_events import BLOCK, PackedEvents, events_from
+from splitbrain.sim.trace.compressed_events import BLOCK, PackedEvents, iter_events_from
 from splitbrain.sim.trace.diff import diff
 from splitbrain.sim.trace.read import Trace, parse_trace
 
@@ -38,7 +38,7 @@ def test_packed_events_are_a_sequence(long: Trace) -> None:
     for at in (0, BLOCK - 1, BLOCK, COUNT - 1, -1):
         assert long.events[at] == events[at]
     assert long.events[BLOCK - 2 : BLOCK + 2] == events[BLOCK - 2 : BLOCK + 2]
-    assert list(events_from(long.events, BLOCK + 3)) == events[BLOCK + 3 :]
+    assert list(iter_events_from(long.events, BLOCK + 3)) == events[BLOCK + 3 :]
     with pytest.raises(IndexError):
         long.events[COUNT]
 

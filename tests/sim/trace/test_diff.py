@@ -15,8 +15,8 @@ from splitbrain.sim.trace.diff import (
     Difference,
     Divergence,
     diff,
-    differences,
     format_divergence,
+    json_differences,
 )
 from splitbrain.sim.trace.read import Trace, parse_trace
 from splitbrain.sim.units import format_duration
@@ -141,7 +141,7 @@ def test_values_are_the_same_only_if_json_writes_them_the_same(
 
 
 def test_no_difference_of_equal_values() -> None:
-    assert differences({"a": [1, {"b": None}]}, {"a": [1, {"b": None}]}) == ()
+    assert json_differences({"a": [1, {"b": None}]}, {"a": [1, {"b": None}]}) == ()
 
 
 # -- the reason ---------------------------------------------------------------------------------

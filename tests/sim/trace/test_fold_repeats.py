@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.sim.trace.fold_repeats import Repetition, fold_chain
+from splitbrain.sim.trace.fold_repeats import Repetition, collapse_chain_repeats
 
 
 def chain(*kinds: str) -> list[dict[str, Any]]:
@@ -17,7 +17,7 @@ def chain(*kinds: str) -> list[dict[str, Any]]:
 def shown(*kinds: str) -> list[str]:
     return [
         str(one) if isinstance(one, Repetition) else one["value"]["$"]
-        for one in fold_chain(chain(*kinds))
+        for one in collapse_chain_repeats(chain(*kinds))
     ]
 
 

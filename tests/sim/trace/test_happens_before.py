@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 
-from splitbrain.sim.trace.happens_before import happens_before_graph, light_cone
+from splitbrain.sim.trace.happens_before import causal_past_and_future, happens_before_graph
 from splitbrain.sim.trace.happens_before import vector_clocks as clocks_in_turn
 from splitbrain.sim.trace.read import Trace
 from tests.sim.synthetic_traces import Settings, make_trace, traces
@@ -36,8 +36,8 @@ def vector_clocks(trace: Trace, *, forget_at_crash: bool = False) -> list[dict[s
 
 
 def happens_before(trace: Trace, a: int, b: int, *, forget_at_crash: bool = False) -> bool:
-    past, _ = light_cone(trace, b, forget_at_crash=forget_at_crash)
-    _, future = light_cone(trace, a, forget_at_crash=forget_at_crash)
+    past, _ = causal_past_and_future(trace, b, forget_at_crash=forget_at_crash)
+    _, future = causal_past_and_future(trace, a, forget_at_crash=forget_at_crash)
     assert (a in past) == (b in future)
     return a in past
 
@@ -63,7 +63,7 @@ def test_order_and_cones_follow_the_definition(trace: Trace) -> None:
     pasts = naive_pasts(trace)
     numbers = range(len(trace.events))
     for number in itertools.islice(numbers, 0, None, 7):
-        past, future = light_cone(trace, number)
+        past, future = causal_past_and_future(trace, number)
         assert past == sorted(pasts[number])
         assert future == [later for later in numbers if number in pasts[later]]
         for other in itertools.islice(numbers, 0, None, 11):
@@ -114,8 +114,8 @@ def test_a_message_orders_its_sender_before_its_receiver() -> None:
     assert not happens_before(trace, 4, 3)  # concurrent
     assert not happens_before(trace, 3, 4)
     assert not happens_before(trace, 3, 3)
-    assert light_cone(trace, 0) == ([], [3, 4])
-    assert light_cone(trace, 3) == ([0, 1], [])
+    assert causal_past_and_future(trace, 0) == ([], [3, 4])
+    assert causal_past_and_future(trace, 3) == ([0, 1], [])
 
 
 def test_both_arrivals_of_a_duplicate_follow_the_one_send() -> None:
@@ -150,7 +150,7 @@ CRASH = (
 def test_a_fault_is_before_the_crash_and_all_that_follows_from_it() -> None:
     trace = trace_of(*CRASH)
     assert vector_clocks(trace) == [{"n1": 1}, {}, {"n1": 2}, {}, {"n1": 3}, {"n1": 4}]
-    assert light_cone(trace, 1) == ([], [2, 4, 5])
+    assert causal_past_and_future(trace, 1) == ([], [2, 4, 5])
     assert happens_before(trace, 3, 5)
     assert not happens_before(trace, 1, 3)
 
@@ -161,7 +161,7 @@ def test_recovered_node_is_the_same_process_by_default() -> None:
     assert not happens_before(trace, 0, 5, forget_at_crash=True)
     assert processes(trace, forget_at_crash=True) == ["n1", None, "n1", None, "n1#2", "n1#2"]
     assert vector_clocks(trace, forget_at_crash=True)[5] == {"n1#2": 2}
-    assert light_cone(trace, 5, forget_at_crash=True) == ([3, 4], [])
+    assert causal_past_and_future(trace, 5, forget_at_crash=True) == ([3, 4], [])
 
 
 def test_disk_event_while_down_belongs_to_the_old_incarnation() -> None:
@@ -187,7 +187,7 @@ def test_a_node_that_joins_for_the_first_time_keeps_its_name() -> None:
 def test_unknown_events_are_refused() -> None:
     trace = trace_of(*SIMPLE)
     for ask in (
-        light_cone,
+        causal_past_and_future,
         lambda t, i: happens_before(t, i, 0),
         lambda t, i: happens_before(t, 0, i),
     ):
@@ -200,9 +200,9 @@ def test_unknown_events_are_refused() -> None:
 def test_a_hundred_thousand_events() -> None:
     trace = make_trace(Settings(nodes=5, events=100_000, faults=[(9_000, "crash", "n2")]))
     clocks = vector_clocks(trace)
-    past, future = light_cone(trace, 50_000)
+    past, future = causal_past_and_future(trace, 50_000)
     a, b = trace.event(10), trace.event(99_999)
     assert len(clocks) == 100_000
     assert all(happens_before(trace, p, 50_000) for p in past[:: len(past) // 4])
     assert len(past) + len(future) < 100_000
-    assert a["id"] in light_cone(trace, b["id"])[0]
+    assert a["id"] in causal_past_and_future(trace, b["id"])[0]

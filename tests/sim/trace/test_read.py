@@ -117,7 +117,7 @@ def test_recorder_output_is_readable(tmp_path: Path) -> None:
     cluster = talkers(mesh(3, Uniform(1_000, 9_000), loss=0.2, duplicate=0.2, corrupt=0.2))
     header = Model(Settings()).header()
     recorder = Recorder({name: header[name] for name in header if name != "splitbrain_trace"})
-    cluster.record(recorder)
+    cluster.attach_recorder(recorder)
     crash = faults.Crash(at_us=150_000, until_us=350_000, targets=(faults.Target("node", "n2"),))
     Injector(cluster, [crash])
     cluster.start()

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from splitbrain.sim.trace.happens_before import happens_before_graph, vector_clocks
 from splitbrain.sim.trace.read import Trace
-from splitbrain.sim.trace.shiviz import PARSER, shiviz_log, shiviz_text
+from splitbrain.sim.trace.shiviz import PARSER, format_shiviz_file, format_shiviz_log
 from tests.sim.synthetic_traces import Settings, make_trace, traces
 
 SAMPLE = r"\[akka://Broadcast/user/(?<host>\S+)\] (?<clock>\{.*?\}) (?<event>.*)"
@@ -55,9 +55,9 @@ def body(text: str) -> str:
 
 @given(traces(), st.booleans())
 def test_the_log_obeys_the_rules_of_shiviz(trace: Trace, environment: bool) -> None:
-    log = parse(body("".join(shiviz_text(trace, environment=environment))), PARSER)
+    log = parse(body("".join(format_shiviz_file(trace, environment=environment))), PARSER)
     assert mistakes(log) == []
-    lines = len(list(shiviz_log(trace, environment=environment)))
+    lines = len(list(format_shiviz_log(trace, environment=environment)))
     assert len(log) * 2 == lines
     if environment:
         assert len(log) == len(trace.events)
@@ -68,7 +68,7 @@ def test_the_clocks_are_the_vector_clocks_of_the_trace(trace: Trace) -> None:
     off_node = ("fault", "heal", "drop", "duplicate", "delay", "hold", "corrupt")
     clocks = vector_clocks(happens_before_graph(trace))
     expected = [c for c, e in zip(clocks, trace.events, strict=True) if e["kind"] not in off_node]
-    log = parse(body("".join(shiviz_text(trace))), PARSER)
+    log = parse(body("".join(format_shiviz_file(trace))), PARSER)
     assert [entry.clock for entry in log] == expected
 
 
@@ -93,7 +93,7 @@ def test_a_small_log() -> None:
         {"id": 5, "t": 2_500, "node": "n1", "kind": "crash", "cause": 4},
     ]
     trace = Trace({}, events, "")
-    assert list(shiviz_log(trace)) == [
+    assert list(format_shiviz_log(trace)) == [
         '0 n1 {"n1":1}',
         "start",
         '0 n%202%25 {"n%202%25":1}',
@@ -103,7 +103,7 @@ def test_a_small_log() -> None:
         '2500 n1 {"n1":2}',
         "crash",
     ]
-    assert list(shiviz_log(trace, environment=True))[6:] == [
+    assert list(format_shiviz_log(trace, environment=True))[6:] == [
         '2000 (network) {"n1":1,"(network)":1}',
         "drop a\\nb from n1 (loss)",
         '2500 (nemesis) {"(nemesis)":1}',
@@ -115,7 +115,7 @@ def test_a_small_log() -> None:
 
 def test_a_node_that_joins_again_is_another_host() -> None:
     trace = make_trace(Settings(events=60, faults=[(500, "leave", "n1")]))
-    hosts = [entry.host for entry in parse(body("".join(shiviz_text(trace))), PARSER)]
+    hosts = [entry.host for entry in parse(body("".join(format_shiviz_file(trace))), PARSER)]
     assert "n1#2" in hosts
 
 
@@ -141,7 +141,7 @@ def test_the_sample_of_shiviz_has_the_same_structure() -> None:
     theirs = parse(sample(), SAMPLE)
     assert len(theirs) > 30
     assert mistakes(theirs) == []
-    ours = parse(body("".join(shiviz_text(make_trace()))), PARSER)
+    ours = parse(body("".join(format_shiviz_file(make_trace()))), PARSER)
     for log in (theirs, ours):
         received = [entry for entry in log if len(entry.clock) > 1]
         assert received  # clocks grow by what was received, one line names one host

@@ -10,7 +10,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import in_doubt_periods, transactions
+from splitbrain.sim.check.commit import collect_transactions, in_doubt_periods
 from splitbrain.views.plots import PlotError, view
 from splitbrain.views.plots.in_doubt import doubt_intervals
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
@@ -23,7 +23,7 @@ def test_bars_match_the_in_doubt_metric(written: Callable[..., str], tmp_path: P
     run = sb.run("two-phase-coordinator-crash")
     assert run.cluster.recorder is not None
     run.cluster.recorder.write(tmp_path / "trace.jsonl.gz", run.end_us)
-    periods = in_doubt_periods(transactions(run.settled), run.end_us)
+    periods = in_doubt_periods(collect_transactions(run.settled), run.end_us)
     expected = {node: [one[2:] for one in periods if one[1] == node] for node in ("n2", "n3", "n4")}
     assert doubt_intervals(view(run)) == doubt_intervals(view(tmp_path)) == expected
     assert default_plot_kind(view(run), WHOLE_RUN) == "in-doubt"

@@ -11,7 +11,7 @@ import pytest
 from splitbrain.scenarios.loader import from_value, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.faults.in_flight import in_flight
+from splitbrain.sim.faults.in_flight import list_in_flight_messages
 from splitbrain.views.viewer.page_data import page_data
 
 TWO = {
@@ -38,7 +38,7 @@ def test_in_flight_messages_match_the_event_queue(end_us: int) -> None:
     run = run_scenario(replace(load("raft-rolling-restarts"), duration_us=end_us), 1)
     waiting = Counter(
         (one.envelope.src, one.envelope.dst, type(one.envelope.message).__name__)
-        for one in in_flight(run.cluster)
+        for one in list_in_flight_messages(run.cluster)
     )
     assert waiting and in_flight_counts(run) == waiting
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from splitbrain.protocols.canonical import plain
-from splitbrain.protocols.step import field_names, flat, snapshot
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.step import field_names, flatten_snapshot, snapshot
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
 from tests.browser.conftest import run_first_seed
 
@@ -27,11 +27,11 @@ def test_replaying_a_trace_prefix_reconstructs_node_states(name: str) -> None:
         past.add(line)
     twins = {twin.id: twin for twin in run.cluster.twins.copies.values()}
     for name, node in {**run.cluster.nodes, **twins}.items():
-        values = map(plain, flat(node.process, snapshot(node.process)))
+        values = map(to_json_data, flatten_snapshot(node.process, snapshot(node.process)))
         fields = dict(zip(field_names(node.process), values, strict=True))
         assert past.nodes[name]["up"] == node.up
         assert past.nodes[name]["fields"] == fields
-        running = [plain(value) for value, timer in node.timers.items() if timer.due >= 0]
+        running = [to_json_data(value) for value, timer in node.timers.items() if timer.due >= 0]
         assert sorted(map(repr, running)) == sorted(
             repr(timer["timer"]) for timer in past.nodes[name]["timers"].values()
         )

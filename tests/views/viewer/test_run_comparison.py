@@ -22,7 +22,11 @@ def test_runs_diverge_at_the_missing_fault():
     assert [path for path, _, _ in found["causes"]] == ["scenario.faults[0]", "plan[0]"]
     dropped = [one for one in found["effects"] if one[0] == "messages.dropped.partition"]
     assert dropped == [
-        ["messages.dropped.partition", run.cluster.network.drops()["partition"], "–"]
+        [
+            "messages.dropped.partition",
+            run.cluster.network.drop_counts_by_reason()["partition"],
+            "–",
+        ]
     ]
     assert set(found["other"]) == {"index", "trace"}
 

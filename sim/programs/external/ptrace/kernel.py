@@ -57,7 +57,7 @@ def open_pidfd(pid: int) -> int:
     return pidfd
 
 
-def copy_descriptor(pidfd: int, descriptor: int) -> int | None:
+def duplicate_child_fd(pidfd: int, descriptor: int) -> int | None:
     """Duplicate a child's file descriptor, or return None if it is not open."""
     copy: int = libc().syscall(_PIDFD_GETFD, pidfd, descriptor, 0)
     if copy < 0 and ctypes.get_errno() != errno.EBADF:

@@ -40,7 +40,7 @@ class Memory:
         """Release the file descriptor."""
         os.close(self._file)
 
-    def virtualize(self, entropy: bytes) -> None:
+    def patch_vdso_and_entropy(self, entropy: bytes) -> None:
         """Replace the vDSO's functions and the 16 random bytes that the kernel passes."""
         self.write(self._auxv[_AT_RANDOM], entropy)
         # The stack ends with the executable's name and one unused word (fs/exec.c).

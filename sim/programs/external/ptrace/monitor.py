@@ -19,12 +19,14 @@ class _Monitor:
         self._lock = threading.Lock()
 
     @contextmanager
-    def watch(self, check: Callable[[], None]) -> Iterator[None]:
+    def check_periodically(self, check: Callable[[], None]) -> Iterator[None]:
         """Call ``check`` periodically. The thread ends with the last check, so forks stay safe."""
         with self._lock:
             if not self._checks:
                 self._stop = threading.Event()
-                self._thread = threading.Thread(target=self._run, args=(self._stop,), daemon=True)
+                self._thread = threading.Thread(
+                    target=self._run_check_loop, args=(self._stop,), daemon=True
+                )
                 self._thread.start()
             self._checks.append(check)
         try:
@@ -36,7 +38,7 @@ class _Monitor:
                     self._stop.set()
                     self._thread.join()
 
-    def _run(self, stop: threading.Event) -> None:
+    def _run_check_loop(self, stop: threading.Event) -> None:
         while not stop.wait(INTERVAL_S):
             for check in self._checks.copy():
                 check()

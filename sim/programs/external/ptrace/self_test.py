@@ -27,7 +27,7 @@ def why_unavailable() -> str:
     if (sys.platform, platform.machine(), sys.maxsize) != ("linux", "x86_64", 2**63 - 1):
         return f"ptrace needs Linux x86-64, and this is {platform.system()} {platform.machine()}"
     try:
-        first, second = _probe(), _probe()
+        first, second = _run_probe_program(), _run_probe_program()
     except (Unsupported, Misbehaviour) as error:
         return f"the ptrace self-test {error}"
     except (OSError, ImportError) as error:
@@ -37,7 +37,7 @@ def why_unavailable() -> str:
     return "" if first == second else "the ptrace self-test gave two results for one seed"
 
 
-def _probe() -> list[str]:
+def _run_probe_program() -> list[str]:
     # Imported late: it needs ctypes, which some Python builds lack.
     from splitbrain.sim.programs.external.ptrace.tracer import TracedInstance
 
@@ -45,6 +45,6 @@ def _probe() -> list[str]:
     with closing(TracedInstance(program, seed=0)) as instance:
         instance.start()
         instance.stdin += b"hello\n"
-        if wake_ns := instance.advance(10 * _NS, 5 * _NS):
-            instance.advance(wake_ns, 5 * _NS)
+        if wake_ns := instance.run_until_blocked(10 * _NS, 5 * _NS):
+            instance.run_until_blocked(wake_ns, 5 * _NS)
         return instance.stdout.take_lines()

@@ -23,7 +23,7 @@ from splitbrain.sim.programs.external.program import (
     polling_delay_ns,
     random_bytes,
 )
-from splitbrain.sim.programs.external.ptrace.kernel import Registers, copy_descriptor
+from splitbrain.sim.programs.external.ptrace.kernel import Registers, duplicate_child_fd
 from splitbrain.sim.programs.external.ptrace.memory import WALL_CLOCKS, Memory
 
 _NS, _INT = 10**9, 0xFFFFFFFF
@@ -140,11 +140,13 @@ class SystemCalls:
 
     # -- file descriptors -----------------------------------------------------------------
 
-    def _must_wait(self, thread: Thread, wanted: Sequence[tuple[int, int]]) -> bool:
+    def _watch_fds_and_check_blocked(
+        self, thread: Thread, wanted: Sequence[tuple[int, int]]
+    ) -> bool:
         """Watch (descriptor, events) pairs, and return whether all are open and none is ready."""
         thread.poller, thread.cleared = select.poll(), ()
         for descriptor, events in wanted:
-            copy = copy_descriptor(self.pidfd, descriptor)
+            copy = duplicate_child_fd(self.pidfd, descriptor)
             if copy is None:
                 return False
             thread.descriptors.append(copy)
@@ -158,15 +160,15 @@ class SystemCalls:
         timeout_ns: float,
         cleared: Sequence[tuple[int, int]] = (),
     ) -> int | None:
-        if self._must_wait(thread, wanted):
+        if self._watch_fds_and_check_blocked(thread, wanted):
             thread.cleared = cleared
             return self._sleep(thread, timeout_ns)
         thread.empty_polls = 0
         thread.wake(None)
         return None
 
-    def _receive(self, thread: Thread, descriptor: int, flags: int = 0) -> int | None:
-        if not self._must_wait(thread, [(descriptor, select.POLLIN)]):
+    def _wait_until_readable(self, thread: Thread, descriptor: int, flags: int = 0) -> int | None:
+        if not self._watch_fds_and_check_blocked(thread, [(descriptor, select.POLLIN)]):
             thread.empty_polls, thread.poller = 0, None
             return None
         blocks = os.get_blocking(thread.descriptors[0]) and not flags & socket.MSG_DONTWAIT
@@ -174,7 +176,7 @@ class SystemCalls:
         return -errno.EAGAIN
 
     def read(self, thread: Thread, descriptor: int, out: int, size: int, *_: int) -> int | None:
-        result, copies = self._receive(thread, descriptor), thread.descriptors
+        result, copies = self._wait_until_readable(thread, descriptor), thread.descriptors
         if descriptor and copies and os.fstat(copies[0]).st_rdev in _RANDOM_DEVICES:
             return self.getrandom(thread, out, size)
         return result
@@ -183,24 +185,26 @@ class SystemCalls:
         return self.read(thread, descriptor, *unpack("qq", self.memory.read(vectors, 16)))
 
     def recvfrom(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
-        return self._receive(thread, descriptor, flags=rest[2])
+        return self._wait_until_readable(thread, descriptor, flags=rest[2])
 
     def recvmsg(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
-        return self._receive(thread, descriptor, flags=rest[1])
+        return self._wait_until_readable(thread, descriptor, flags=rest[1])
 
     def epoll_wait(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
         return self._poll(thread, [(descriptor, select.POLLIN)], _timeout_ms_to_ns(rest[2]))
 
-    def _poll_array(self, thread: Thread, array: int, count: int, timeout_ns: float) -> int | None:
+    def _poll_pollfd_array(
+        self, thread: Thread, array: int, count: int, timeout_ns: float
+    ) -> int | None:
         entries = iter_unpack("iH2x", self.memory.read(array, 8 * count))
         revents = [(array + 8 * index + 6, 2) for index in range(count)]
         return self._poll(thread, [one for one in entries if one[0] >= 0], timeout_ns, revents)
 
     def poll(self, thread: Thread, array: int, count: int, timeout: int, *_: int) -> int | None:
-        return self._poll_array(thread, array, count, _timeout_ms_to_ns(timeout))
+        return self._poll_pollfd_array(thread, array, count, _timeout_ms_to_ns(timeout))
 
     def ppoll(self, thread: Thread, array: int, count: int, timeout: int, *_: int) -> int | None:
-        return self._poll_array(thread, array, count, self._read_duration(timeout))
+        return self._poll_pollfd_array(thread, array, count, self._read_duration(timeout))
 
     def pselect(self, thread: Thread, count: int, *rest: int, unit_ns: int = 1) -> int | None:
         *sets, timeout = rest
@@ -241,7 +245,7 @@ class SystemCalls:
             self._sleep(thread, self._time_until_deadline(arg, bool(flags & _FUTEX_CLOCK_REALTIME)))
         return -errno.ETIMEDOUT
 
-    def remove(self, thread: Thread) -> None:
+    def remove_exited_thread(self, thread: Thread) -> None:
         """Forget a thread that has exited. The kernel has cleared the word that a join awaits."""
         self.threads.remove(thread)
         for other in self.threads:
@@ -254,7 +258,7 @@ class SystemCalls:
 
     def exit(self, thread: Thread, code: int, *_: int) -> int | None:
         if len(self.threads) == 1:
-            raise Misbehaviour.exit(code & 255)
+            raise Misbehaviour.from_exit_code(code & 255)
         # The kernel would not report the main thread's exit before that of all others.
         return self.pause(thread) if thread is self.threads[0] else None
 
@@ -288,7 +292,7 @@ class SystemCalls:
 
     def kill(self, thread: Thread, target: int, number: int, *_: int) -> None:
         if number == signal.SIGABRT:
-            raise Misbehaviour.exit(-number)
+            raise Misbehaviour.from_exit_code(-number)
         raise Unsupported(f"sends signal {number}")
 
     def tgkill(self, thread: Thread, process: int, *rest: int) -> None:

@@ -21,8 +21,8 @@ from splitbrain.sim.programs.external.program import (
     Misbehaviour,
     Program,
     Unsupported,
-    environment,
     random_bytes,
+    reproducible_env_vars,
 )
 from splitbrain.sim.programs.external.ptrace import kernel
 from splitbrain.sim.programs.external.ptrace.kernel import (
@@ -78,7 +78,7 @@ class TracedInstance(Instance):
                 stdin=pipe,
                 stdout=pipe,
                 stderr=pipe,
-                env=_environment(),
+                env=_child_environment(),
                 start_new_session=True,  # no signals from the terminal
                 preexec_fn=kernel.child_setup(HANDLERS, ABSENT),
             )
@@ -99,26 +99,26 @@ class TracedInstance(Instance):
         self._calls.threads.append(Thread(self._pid))
         self._calls.pidfd = kernel.open_pidfd(self._pid)
         self._cleanup.callback(os.close, self._calls.pidfd)
-        self._after_exec(0)
-        self._cleanup.enter_context(MONITOR.watch(self._check_for_hang))
+        self._set_up_after_exec(0)
+        self._cleanup.enter_context(MONITOR.check_periodically(self._check_for_hang))
 
-    def _after_exec(self, wall_offset_ns: int) -> None:
+    def _set_up_after_exec(self, wall_offset_ns: int) -> None:
         calls, executable = self._calls, Path(f"/proc/{self._pid}/exe")
         try:
             if executable.readlink().name == "java":
                 raise Unsupported("runs on a JVM")
-            is_go = b".go.buildinfo" in _section_names(executable)
+            is_go = b".go.buildinfo" in _read_elf_section_names(executable)
             calls.memory = Memory(self._pid)
             self._cleanup.callback(calls.memory.close)
-            calls.memory.virtualize(random_bytes(calls.entropy, 16))
+            calls.memory.patch_vdso_and_entropy(random_bytes(calls.entropy, 16))
             calls.memory.set_clock(calls.now_ns, wall_offset_ns)
         except OSError as error:
             raise Unsupported(f"cannot be given a virtual clock ({error})") from None
-        if is_go and (stdin := kernel.copy_descriptor(calls.pidfd, 0)) is not None:
+        if is_go and (stdin := kernel.duplicate_child_fd(calls.pidfd, 0)) is not None:
             os.set_blocking(stdin, False)  # during a blocking read, Go's sysmon polls every 20 µs
             os.close(stdin)
 
-    def cpu_s(self) -> float:
+    def cpu_time_s(self) -> float:
         return process_cpu_s(self._pid)
 
     def close(self) -> None:
@@ -136,7 +136,7 @@ class TracedInstance(Instance):
 
     # -- scheduling -----------------------------------------------------------------------
 
-    def advance(self, now_ns: int, wall_offset_ns: int) -> int | None:
+    def run_until_blocked(self, now_ns: int, wall_offset_ns: int) -> int | None:
         self._steps += 1
         try:
             return self._run_until_idle(now_ns, wall_offset_ns)
@@ -163,7 +163,9 @@ class TracedInstance(Instance):
                 ready = [one for one in threads if one.deadline_ns <= calls.now_ns]
                 ready = ready or [one for one in threads if one.poller and one.poller.poll(0)]
                 if ready:
-                    self._run(self._scheduler.choice(ready) if len(ready) > 1 else ready[0])
+                    self._run_to_next_syscall(
+                        self._scheduler.choice(ready) if len(ready) > 1 else ready[0]
+                    )
                 elif not (self._drain_output() or self._feed_stdin()):
                     break
             wake_ns = min(one.deadline_ns for one in threads)
@@ -171,7 +173,7 @@ class TracedInstance(Instance):
             raise self._failure
         return None if wake_ns == inf else int(wake_ns)
 
-    def _run(self, thread: Thread) -> None:
+    def _run_to_next_syscall(self, thread: Thread) -> None:
         """Complete the thread's pending system call, and run it up to the next one."""
         calls, r, result = self._calls, thread.registers, thread.result
         if thread.poller is not None:
@@ -186,19 +188,19 @@ class TracedInstance(Instance):
             ptrace(kernel.SETREGS, thread.id, r)
         self._stops += 1
         self._running = thread
-        if self._continue(thread):
+        if self._resume_until_stop(thread):
             ptrace(kernel.GETREGS, thread.id, r)
             handler = HANDLERS[r[ORIG_RAX]]
             thread.result = handler(calls, thread, r[RDI], r[RSI], r[RDX], r[R10], r[R8])
         else:
-            calls.remove(thread)
+            calls.remove_exited_thread(thread)
 
-    def _continue(self, thread: Thread) -> bool:
+    def _resume_until_stop(self, thread: Thread) -> bool:
         """Run a thread until the filter stops it. Return False if it exits instead."""
         pending_signal = 0
         while True:
             ptrace(kernel.CONT, thread.id, pending_signal)
-            status = self._wait(thread.id, thread.registers[ORIG_RAX] == EXIT)
+            status = self._wait_for_thread_status(thread.id, thread.registers[ORIG_RAX] == EXIT)
             event, pending_signal = status >> 16, 0
             if event == kernel.EVENT_SECCOMP:
                 return True
@@ -207,15 +209,15 @@ class TracedInstance(Instance):
             if event == kernel.EVENT_CLONE:
                 ptrace(kernel.GETEVENTMSG, thread.id, ctypes.byref(child := ctypes.c_long()))
                 if self._newborn != child.value:
-                    self._wait(child.value)
+                    self._wait_for_thread_status(child.value)
                 self._newborn = 0
                 self._calls.threads.append(Thread(child.value))
             elif event == kernel.EVENT_EXEC:
-                self._after_exec(self._calls.memory.wall_offset_ns)
+                self._set_up_after_exec(self._calls.memory.wall_offset_ns)
             else:
                 pending_signal = os.WSTOPSIG(status)
 
-    def _wait(self, thread_id: int, exiting: bool = False) -> int:
+    def _wait_for_thread_status(self, thread_id: int, exiting: bool = False) -> int:
         # Waiting for one thread would hang when the process dies, because the main thread's death
         # is reported only once the others have been reaped.
         while True:
@@ -228,7 +230,7 @@ class TracedInstance(Instance):
                 self._newborn = found
             elif found == self._pid:
                 self._process.returncode = os.waitstatus_to_exitcode(status)
-                raise Misbehaviour.exit(self._process.returncode)
+                raise Misbehaviour.from_exit_code(self._process.returncode)
             elif found == thread_id and exiting and os.WIFEXITED(status):
                 return status
 
@@ -260,25 +262,25 @@ class TracedInstance(Instance):
             if self._running is None or self._failure is not None:
                 return
             try:
-                self._check_spin()
-                self._check_blocked(self._running)
+                self._check_cpu_spin()
+                self._check_blocked_in_kernel(self._running)
             except (Misbehaviour, Unsupported) as failure:
                 self._failure = failure
                 if self._process.returncode is None:
                     os.kill(self._pid, signal.SIGKILL)
 
-    def _check_spin(self) -> None:
-        used_s, limit_s = self.cpu_s() + self._stops * _STOP_COST_S, self.program.spin_s
+    def _check_cpu_spin(self) -> None:
+        used_s, limit_s = self.cpu_time_s() + self._stops * _STOP_COST_S, self.program.spin_s
         if self._seen_step != self._steps:
             self._seen_step, self._step_start_s = self._steps, used_s
         elif used_s - self._step_start_s > limit_s:
-            spin = Misbehaviour.spin(limit_s)
+            spin = Misbehaviour.from_busy_loop(limit_s)
             # With preemption, the other threads might keep the node working.
             if len(self._calls.threads) > 1 and self.program.runtime == "auto":
                 raise Unsupported(f"has a thread that {spin}")
             raise spin
 
-    def _check_blocked(self, thread: Thread) -> None:
+    def _check_blocked_in_kernel(self, thread: Thread) -> None:
         """Relieve a write to a full pipe, and reject any other wait in the real kernel.
 
         Pipes are otherwise drained only while all threads wait, so that the results of
@@ -290,7 +292,7 @@ class TracedInstance(Instance):
         elif self._drain_output():
             self._blocked_s = 0.0
             while stop == self._stops and self._drain_output(timeout_ms=2):
-                self._check_spin()
+                self._check_cpu_spin()
         else:
             self._blocked_s += INTERVAL_S
             if self._blocked_s > _BLOCKED_S:
@@ -300,15 +302,15 @@ class TracedInstance(Instance):
                 raise Unsupported(f"blocks in system call {number}, which is not simulated")
 
 
-def _environment() -> dict[str, str]:
-    variables = {"GOMAXPROCS": "1", **environment()}
+def _child_environment() -> dict[str, str]:
+    variables = {"GOMAXPROCS": "1", **reproducible_env_vars()}
     # Go would preempt with signals, and Python's bytecode cache would make the first run special.
     variables["GODEBUG"] = f"{variables.get('GODEBUG', '')},asyncpreemptoff=1".lstrip(",")
     variables["PYTHONDONTWRITEBYTECODE"] = "1"
     return variables
 
 
-def _section_names(executable: Path) -> bytes:
+def _read_elf_section_names(executable: Path) -> bytes:
     with executable.open("rb") as file:
         bits, table, entry_size, index = unpack("<4xB35xQ10xH2xH", file.read(64))
         if bits != 2:  # ELFCLASS64

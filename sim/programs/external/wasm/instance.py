@@ -72,13 +72,13 @@ def _compile(path: str, version: object) -> CompiledModule:
         name, kind = wanted.name or "", wanted.type
         if wanted.module != _WASI or not isinstance(kind, wasmtime.FuncType):
             raise CannotRun(f"{path} imports {wanted.module}.{name}, which is not WASI; {_BUILD}")
-        linker.define_func(_WASI, name, kind, _host_function(name))
+        linker.define_func(_WASI, name, kind, _make_wasi_host_function(name))
     if not {"_start", "memory"} <= {one.name for one in module.exports}:
         raise CannotRun(f"{path} does not export _start and memory; {_BUILD}")
     return CompiledModule(engine, module, linker)
 
 
-def _host_function(name: str) -> Callable[..., int]:
+def _make_wasi_host_function(name: str) -> Callable[..., int]:
     method = None if name.startswith("_") else vars(Wasi).get(name)
 
     def call(*arguments: int) -> int:
@@ -96,7 +96,7 @@ class WasmInstance(Instance):
         super().__init__(program)
         self._compiled = load_module(program.argv[0])
         self._wasi = Wasi(self, seed, self._memory_view, self._suspend)
-        self._thread = threading.Thread(target=self._main, name="wasm", daemon=True)
+        self._thread = threading.Thread(target=self._run_module, name="wasm", daemon=True)
         self._resumes: SimpleQueue[bool] = SimpleQueue()  # False: end the instance
         self._results: SimpleQueue[int | Exception | None] = SimpleQueue()
         self._bytes = memoryview(b"")
@@ -106,7 +106,7 @@ class WasmInstance(Instance):
     def start(self) -> None:
         self._thread.start()
 
-    def advance(self, now_ns: int, wall_offset_ns: int) -> int | None:
+    def run_until_blocked(self, now_ns: int, wall_offset_ns: int) -> int | None:
         self._wasi.now_ns = max(self._wasi.now_ns, now_ns)
         self._wasi.wall_offset_ns = wall_offset_ns
         began_s = time.process_time()
@@ -121,9 +121,9 @@ class WasmInstance(Instance):
                 raise result
             return result
         self.close()
-        raise Misbehaviour.spin(self.program.spin_s)
+        raise Misbehaviour.from_busy_loop(self.program.spin_s)
 
-    def cpu_s(self) -> float:
+    def cpu_time_s(self) -> float:
         return self._cpu_s
 
     def close(self) -> None:
@@ -135,13 +135,13 @@ class WasmInstance(Instance):
 
     # -- on the instance's thread ---------------------------------------------------------
 
-    def _main(self) -> None:
+    def _run_module(self) -> None:
         import wasmtime
 
         _current.wasi = self._wasi
         engine, module, linker = self._compiled
         self._store = store = wasmtime.Store(engine)
-        end: Exception = Misbehaviour.exit(0)
+        end: Exception = Misbehaviour.from_exit_code(0)
         try:
             self._await_resume()
             exports: Any = linker.instantiate(store, module).exports(store)

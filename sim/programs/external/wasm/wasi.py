@@ -16,9 +16,9 @@ from splitbrain.sim.programs.external.program import (
     Instance,
     Misbehaviour,
     Unsupported,
-    environment,
     polling_delay_ns,
     random_bytes,
+    reproducible_env_vars,
 )
 
 _AGAIN, _BADF, _NOENT, _SPIPE = 6, 8, 44, 70
@@ -51,19 +51,19 @@ class Wasi:
         self._entropy = Random(seed)
         name, *arguments = instance.program.argv
         self._arguments = [os.fsencode(one) for one in (os.path.basename(name), *arguments)]
-        self._environment = [os.fsencode("=".join(one)) for one in environment().items()]
+        self._environment = [os.fsencode("=".join(one)) for one in reproducible_env_vars().items()]
         self._stdin_flags = self._empty_polls = self._yields = 0
         self._next_file = _FIRST_FILE
         self.now_ns = self.wall_offset_ns = 0
 
-    def _store(self, address: int, layout: str, *values: object) -> None:
+    def _pack_into_memory(self, address: int, layout: str, *values: object) -> None:
         data = pack("<" + layout, *values)
         self._view(address, len(data))[:] = data
 
-    def _buffers(self, vectors: int, count: int) -> list[memoryview]:
+    def _iovec_buffers(self, vectors: int, count: int) -> list[memoryview]:
         return [self._view(*one) for one in iter_unpack("<II", self._view(vectors, 8 * count))]
 
-    def _wait(self, deadline_ns: int | None) -> None:
+    def _suspend_until(self, deadline_ns: int | None) -> None:
         self._empty_polls = 0
         self._suspend(deadline_ns)
 
@@ -71,10 +71,10 @@ class Wasi:
 
     def clock_time_get(self, clock: int, precision: int, out: int) -> None:
         self.now_ns += CLOCK_TICK_NS
-        self._store(out, "q", self.now_ns + self.wall_offset_ns * (clock == _REALTIME))
+        self._pack_into_memory(out, "q", self.now_ns + self.wall_offset_ns * (clock == _REALTIME))
 
     def clock_res_get(self, clock: int, out: int) -> None:
-        self._store(out, "Q", CLOCK_TICK_NS)
+        self._pack_into_memory(out, "Q", CLOCK_TICK_NS)
 
     def random_get(self, out: int, size: int) -> None:
         buffer = self._view(out, size)
@@ -85,7 +85,7 @@ class Wasi:
         if self._yields > _MAX_YIELDS:  # such a loop never polls stdin, so the node would be deaf
             raise Unsupported("yields without ever waiting, as Go does after signal.Notify")
 
-    def _note_empty_poll(self) -> None:
+    def _back_off_after_empty_poll(self) -> None:
         self._empty_polls += 1
         if delay_ns := polling_delay_ns(self._empty_polls):
             self._suspend(self.now_ns + delay_ns)
@@ -103,14 +103,14 @@ class Wasi:
             wanted.append((tag, kind, due))
         deadline_ns = min((due for _, _, due in wanted if due is not None), default=None)
         if deadline_ns is not None and deadline_ns <= self.now_ns:
-            self._note_empty_poll()
+            self._back_off_after_empty_poll()
         while not (
             ready := [w for w in wanted if (stdin if w[2] is None else w[2] <= self.now_ns)]
         ):
-            self._wait(deadline_ns)
+            self._suspend_until(deadline_ns)
         for index, (tag, kind, _) in enumerate(ready):
-            self._store(events + 32 * index, "QHB5xQH6x", tag, 0, kind, len(stdin), 0)
-        self._store(out, "I", len(ready))
+            self._pack_into_memory(events + 32 * index, "QHB5xQH6x", tag, 0, kind, len(stdin), 0)
+        self._pack_into_memory(out, "I", len(ready))
 
     # -- files ----------------------------------------------------------------------------
 
@@ -120,50 +120,50 @@ class Wasi:
         stdin, self._yields = self._instance.stdin, 0
         while not stdin:
             if self._stdin_flags & _NONBLOCK:
-                self._note_empty_poll()
+                self._back_off_after_empty_poll()
                 return _AGAIN
-            self._wait(None)
+            self._suspend_until(None)
         before, self._empty_polls = len(stdin), 0
-        for buffer in self._buffers(vectors, count):
+        for buffer in self._iovec_buffers(vectors, count):
             size = min(len(buffer), len(stdin))
             buffer[:size] = stdin[:size]
             del stdin[:size]
-        self._store(out, "I", before - len(stdin))
+        self._pack_into_memory(out, "I", before - len(stdin))
         return None
 
     def fd_write(self, descriptor: int, vectors: int, count: int, out: int) -> None:
-        buffers = self._buffers(vectors, count)
+        buffers = self._iovec_buffers(vectors, count)
         if descriptor in (1, 2):
             stream = self._instance.stdout if descriptor == 1 else self._instance.stderr
             for buffer in buffers:
                 stream.add(bytes(buffer))
-        self._store(out, "I", sum(map(len, buffers)))
+        self._pack_into_memory(out, "I", sum(map(len, buffers)))
 
     def fd_fdstat_get(self, descriptor: int, out: int) -> None:
         flags = 0 if descriptor else self._stdin_flags
-        self._store(out, "BxH4xqq", _file_type(descriptor), flags, -1, -1)
+        self._pack_into_memory(out, "BxH4xqq", _file_type(descriptor), flags, -1, -1)
 
     def fd_fdstat_set_flags(self, descriptor: int, flags: int) -> None:
         if descriptor == 0:
             self._stdin_flags = flags & _NONBLOCK
 
     def fd_filestat_get(self, descriptor: int, out: int) -> None:
-        self._store(out, "16xB47x", _file_type(descriptor))
+        self._pack_into_memory(out, "16xB47x", _file_type(descriptor))
 
     def fd_prestat_get(self, descriptor: int, out: int) -> int | None:
         if descriptor != _ROOT:
             return _BADF
-        self._store(out, "II", 0, len("/"))
+        self._pack_into_memory(out, "II", 0, len("/"))
         return None
 
     def fd_prestat_dir_name(self, descriptor: int, out: int, size: int) -> None:
-        self._store(out, "c", b"/")
+        self._pack_into_memory(out, "c", b"/")
 
     def path_open(self, *arguments: int) -> int | None:
         _, _, _, _, flags, _, _, _, out = arguments
         if not flags & _CREATE:
             return _NOENT
-        self._store(out, "I", self._next_file)
+        self._pack_into_memory(out, "I", self._next_file)
         self._next_file += 1
         return None
 
@@ -180,30 +180,30 @@ class Wasi:
 
     # -- the process ----------------------------------------------------------------------
 
-    def _store_sizes(self, strings: list[bytes], count: int, size: int) -> None:
-        self._store(count, "I", len(strings))
-        self._store(size, "I", sum(len(one) + 1 for one in strings))
+    def _store_string_count_and_size(self, strings: list[bytes], count: int, size: int) -> None:
+        self._pack_into_memory(count, "I", len(strings))
+        self._pack_into_memory(size, "I", sum(len(one) + 1 for one in strings))
 
     def _store_strings(self, strings: list[bytes], pointers: int, text: int) -> None:
         for index, one in enumerate(strings):
-            self._store(pointers + 4 * index, "i", text)
-            self._store(text, f"{len(one)}sx", one)
+            self._pack_into_memory(pointers + 4 * index, "i", text)
+            self._pack_into_memory(text, f"{len(one)}sx", one)
             text += len(one) + 1
 
     def args_sizes_get(self, count: int, size: int) -> None:
-        self._store_sizes(self._arguments, count, size)
+        self._store_string_count_and_size(self._arguments, count, size)
 
     def args_get(self, pointers: int, text: int) -> None:
         self._store_strings(self._arguments, pointers, text)
 
     def environ_sizes_get(self, count: int, size: int) -> None:
-        self._store_sizes(self._environment, count, size)
+        self._store_string_count_and_size(self._environment, count, size)
 
     def environ_get(self, pointers: int, text: int) -> None:
         self._store_strings(self._environment, pointers, text)
 
     def proc_exit(self, code: int) -> None:
-        raise Misbehaviour.exit(code & 255)
+        raise Misbehaviour.from_exit_code(code & 255)
 
 
 def _file_type(descriptor: int) -> int:

@@ -12,7 +12,7 @@ from msgspec import Meta, Struct
 
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.reading.yaml import yaml_text
-from splitbrain.sim.cluster.recorder import write_bytes
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 BUNDLED = Path(__file__).parent / "assignments"
 SPEC_FILE = "assignment.yaml"
@@ -146,4 +146,4 @@ def write_files(folder: Path, files: Mapping[str, bytes]) -> None:
     """Write files in order, each atomically."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, content in files.items():
-        write_bytes(folder / name, content)
+        write_bytes_atomically(folder / name, content)

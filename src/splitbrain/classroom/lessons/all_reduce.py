@@ -15,7 +15,7 @@ from splitbrain.classroom.lessons.lesson import (
 )
 from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row
-from splitbrain.sim.check.all_reduce import collective_times
+from splitbrain.sim.check.all_reduce import mean_time_in_collectives
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.views.viewer.guide import Question
 
@@ -35,7 +35,10 @@ def hung_ranks(scene: Scene) -> list[str]:
 def facts(scene: Scene) -> Facts:
     """Compute the waiting times and the hung ranks for the lesson text."""
     require_nth(scene.observations("Reduced"), "no collective completes")
-    waits = [rank["wait_us"] for rank in collective_times(scene.run.observations)["ranks"].values()]
+    waits = [
+        rank["wait_us"]
+        for rank in mean_time_in_collectives(scene.run.observations)["ranks"].values()
+    ]
     return {
         "least": round(min(waits) / 1e3),
         "most": round(max(waits) / 1e3),
@@ -50,7 +53,7 @@ def holds(scene: Scene) -> Result:
     if not live or hung_ranks(scene) != live:
         return Unknown("the lesson expects a fault after which every live rank hangs")
     straggler = scene.observations("Contributed")[: len(nodes)][-1][1]
-    if collective_times(scene.run.observations)["waits_least"] != straggler:
+    if mean_time_in_collectives(scene.run.observations)["waits_least"] != straggler:
         return Unknown("no rank is a straggler; the lesson expects one that computes for longer")
     return Ok(f"the straggler {straggler} waits least, and in the end {join_node_names(live)} hang")
 

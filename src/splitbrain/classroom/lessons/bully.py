@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, Number, Step
 from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.views.viewer.guide import Question
 
 
@@ -54,7 +54,7 @@ def split_brain(scene: Scene) -> Result:
     found = tuple(leaders(scene))
     if len(found) < 2:
         return Ok("at most one node leads at the end")
-    return violation(f"{' and '.join(found)} each lead at the end", found, scene.run.end_us)
+    return build_violation(f"{' and '.join(found)} each lead at the end", found, scene.run.end_us)
 
 
 LESSON = Lesson(

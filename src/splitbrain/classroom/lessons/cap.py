@@ -8,7 +8,7 @@ from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, N
 from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.protocols.machines.kv import Get
 from splitbrain.reproduce.comparison_table import Row
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.views.viewer.guide import Question
 
@@ -62,7 +62,7 @@ def reads_stale_value(scene: Scene) -> Result:
     if answer(scene) != "old":
         return Ok(f"c2 reads {answer(scene)!r}, not 'old'")
     why = "c2 reads 'old' after the write of 'new' was acknowledged"
-    return violation(why, ("c2",), read(scene).completed_us or 0)
+    return build_violation(why, ("c2",), read(scene).completed_us or 0)
 
 
 LESSON = Lesson(

@@ -7,7 +7,7 @@ from dataclasses import replace
 from importlib import import_module
 from typing import TYPE_CHECKING, cast
 
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 if TYPE_CHECKING:
     from splitbrain.classroom.lessons.lesson import Lesson
@@ -49,7 +49,7 @@ def lesson(name: str) -> Lesson:
     if ":" in name:
         return _import_lesson(name)
     if name not in NAMES:
-        raise unknown_name(name, NAMES, "a lesson (or package.module:LESSON)")
+        raise unknown_name_error(name, NAMES, "a lesson (or package.module:LESSON)")
     return cast(
         "Lesson", import_module(f"splitbrain.classroom.lessons.{name.replace('-', '_')}").LESSON
     )

@@ -91,7 +91,7 @@ def holds(scene: Scene) -> Result:
             "the wall clocks agree with causal order: n2's reply is not timestamped before n1's "
             "question; the lesson expects clock skew to make the reply appear to come first"
         )
-    if question.lamport >= answer.lamport or not other.vector.concurrent(answer.vector):
+    if question.lamport >= answer.lamport or not other.vector.is_concurrent_with(answer.vector):
         return Unknown(
             "the lesson needs n2's reply to follow n1's question causally and to be concurrent "
             "with n3's message"

@@ -16,7 +16,7 @@ from splitbrain.classroom.lessons.lesson import (
 )
 from splitbrain.classroom.lessons.scene import Scene, happens, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.views.viewer.guide import Question
 
 BOTH = ("bread", "milk")
@@ -86,7 +86,7 @@ def latest_lost(scene: Scene) -> Result:
             "the replicas have not converged by the end of the run, so this check cannot tell "
             "whether the last write is lost"
         )
-    return violation(
+    return build_violation(
         f"the last write is lost: all replicas hold '{found[0][0]}', although 'milk' was written "
         "last",
         (),

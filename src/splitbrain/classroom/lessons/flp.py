@@ -56,7 +56,10 @@ def facts(scene: Scene) -> Facts:
 def holds(scene: Scene) -> Result:
     """Check that nodes decide only after the delays end, with no crashes or dropped messages."""
     calm, decided = calm_us(scene), scene.observations("Decided")
-    if any(True for _ in scene.select("kind=crash")) or scene.run.cluster.network.drops():
+    if (
+        any(True for _ in scene.select("kind=crash"))
+        or scene.run.cluster.network.drop_counts_by_reason()
+    ):
         return Unknown(
             "a server crashes or a message is lost, but the lesson needs a run with message "
             "delays only"
@@ -105,7 +108,7 @@ def leader_in_time(scene: Scene) -> Result:
     if won:
         at_us, node, _, _ = won[0]
         return Ok(f"{node} is elected leader after {at_us / 1e6:.3f} s")
-    if scene.run.cluster.network.drops() or not scene.run.cluster.delivered:
+    if scene.run.cluster.network.drop_counts_by_reason() or not scene.run.cluster.delivered_count:
         return Unknown(
             "no leader is elected, but messages are lost or none arrives; the exercise allows "
             "only delaying them, so prevent the election with delays alone and let messages "

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from splitbrain.classroom.lessons.scene import Scene
-from splitbrain.sim.check.result import Ok, Result, violation
+from splitbrain.sim.check.result import Ok, Result, build_violation
 
 
 def faults_have_ended(scene: Scene) -> bool:
@@ -25,7 +25,7 @@ def two_leaders_in_a_term(scene: Scene) -> Result:
         if node in scene.run.scenario.nodes and leaders.setdefault(won.term, node) != node:
             first = leaders[won.term]
             why = f"{first} and {node} both lead term {won.term}"
-            return violation(why, (first, node), at_us, (event,))
+            return build_violation(why, (first, node), at_us, (event,))
     return Ok("no term has two leaders")
 
 
@@ -36,7 +36,7 @@ def two_values_chosen(scene: Scene) -> Result:
         learners.setdefault(chosen.value, node)
         if len(learners) > 1:
             why = ", but ".join(f"{who} learns {value}" for value, who in learners.items())
-            return violation(why, tuple(learners.values()), at_us, (event,))
+            return build_violation(why, tuple(learners.values()), at_us, (event,))
     return Ok("at most one value is chosen")
 
 
@@ -49,5 +49,5 @@ def mixed_outcome(scene: Scene, nodes: tuple[str, ...]) -> Result:
             sides[decided.commit] = node
             if len(set(sides.values())) > 1:
                 why = f"{sides[True]} commits a transaction that {sides[False]} aborts"
-                return violation(why, tuple(sides.values()), at_us, (event,))
+                return build_violation(why, tuple(sides.values()), at_us, (event,))
     return Ok(f"no two of {', '.join(nodes)} decide a transaction differently")

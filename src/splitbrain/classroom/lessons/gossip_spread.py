@@ -102,7 +102,7 @@ def n7_missed(scene: Scene) -> Result:
         )
     cluster = scene.run.cluster
     network = cluster.network
-    settled = cluster.delivered + sum(network.drops().values())
+    settled = cluster.delivered_count + sum(network.drop_counts_by_reason().values())
     in_flight = network.sent + network.duplicated > settled
     if in_flight or any(node.process.hot for node in cluster.nodes.values()):
         return Ok("the rumor has not died out: a node is infective, or a message is in flight")

@@ -29,7 +29,10 @@ def facts(scene: Scene) -> Facts:
 
 def holds(scene: Scene) -> Result:
     """Check that no value is chosen, although no server crashes and no message is dropped."""
-    if any(True for _ in scene.select("kind=crash")) or scene.run.cluster.network.drops():
+    if (
+        any(True for _ in scene.select("kind=crash"))
+        or scene.run.cluster.network.drop_counts_by_reason()
+    ):
         return Unknown(
             "a server crashes or a message is lost, but the lesson needs a livelock without such "
             "faults"

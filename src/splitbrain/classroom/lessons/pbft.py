@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from splitbrain.classroom.lessons.lesson import Exercise, Knob, Lesson, Number, Step
 from splitbrain.classroom.lessons.scene import Scene, from_start, happens
 from splitbrain.reproduce.comparison_table import Row
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.views.viewer.guide import Question
 
 TWO_CALLS = """{clients: 2, machine: kv, calls: [
@@ -74,7 +74,7 @@ def correct_replicas_disagree(scene: Scene) -> Result:
     for number in range(1, min(first.last_index, second.last_index) + 1):
         if first[number].request != second[number].request:
             why = f"n3 and n4 execute different requests at sequence number {number}"
-            return violation(why, ("n3", "n4"), scene.run.end_us)
+            return build_violation(why, ("n3", "n4"), scene.run.end_us)
     return Ok("n3 and n4 never execute different requests at the same sequence number")
 
 

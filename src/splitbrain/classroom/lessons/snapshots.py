@@ -16,7 +16,7 @@ from splitbrain.classroom.lessons.lesson import (
 )
 from splitbrain.classroom.lessons.scene import Scene, at_end, happens, observes, require_nth
 from splitbrain.reproduce.comparison_table import Row, Source
-from splitbrain.sim.check.result import Ok, Result, Unknown, violation
+from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
 from splitbrain.views.viewer.guide import Question
 
 
@@ -121,7 +121,9 @@ def wrong_total(scene: Scene) -> Result:
     total = sum(part.balance + part.arrived for part in parts(scene).values())
     if total == 300:
         return Ok("the snapshot adds up to 300")
-    return violation(f"the snapshot adds up to {total} instead of 300", nodes, scene.run.end_us)
+    return build_violation(
+        f"the snapshot adds up to {total} instead of 300", nodes, scene.run.end_us
+    )
 
 
 LESSON = Lesson(

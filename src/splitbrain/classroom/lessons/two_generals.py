@@ -34,7 +34,7 @@ def holds(scene: Scene) -> Result:
             f"both generals decide the same: {first}; the lesson expects them to disagree, so "
             "that one attacks alone"
         )
-    arrived = scene.run.cluster.delivered
+    arrived = scene.run.cluster.delivered_count
     return Ok(
         f"the generals disagree after {arrived} delivered messages: n1 decides '{first}' and n2 "
         f"decides '{second}'"

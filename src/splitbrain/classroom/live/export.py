@@ -18,7 +18,7 @@ from typing import Any
 from splitbrain.classroom.live.persistence import SessionMismatchError, restore_session, to_data
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.scenarios.runs.run_directory import RUNS
-from splitbrain.sim.cluster.recorder import write_bytes
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 SCHEMA = "splitbrain.live/1"
 LIST = "branches.json"
@@ -120,7 +120,7 @@ class SessionStore:
             for path in _numbered(wanted)
             if self._is_own(path) or _claim_file(path) or path.read_bytes() == data
         )
-        write_bytes(path, data)
+        write_bytes_atomically(path, data)
         self._own[path] = data
         if path != wanted and wanted not in self._warned:
             self._warned.add(wanted)

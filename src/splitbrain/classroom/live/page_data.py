@@ -54,6 +54,6 @@ class RunSnapshot(NamedTuple):
             return LivePayload(version, run, page, None, None)
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
-        trace = b"".join((*self.lines, self.course.recorder.end_line(result.end_us)))
+        trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
         page = page_data(Source(trace, result.to_json(), first_failure_summary(result)))
         return LivePayload(version, run, page, guide, finding)

@@ -12,7 +12,7 @@ from typing import Annotated, Any
 import msgspec
 from msgspec import Meta
 
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 from splitbrain.views.viewer.guide import MAX_CHAPTERS, Guide, Question
 
 MAX_RESPONDENTS = 1000
@@ -75,7 +75,7 @@ class Disclosures:
     def reveal(self, title: object, show: object) -> None:
         """Reveal a question's ``tally``, or its ``solution`` and tally. Raises FieldError."""
         if not isinstance(title, str) or title not in self._questions:
-            raise unknown_name(title, self._questions, "chapters with a question", ("title",))
+            raise unknown_name_error(title, self._questions, "chapters with a question", ("title",))
         if show not in ("tally", "solution"):
             raise FieldError(show, "tally or solution", path=("show",))
         if self._shown.get(title) != "solution":

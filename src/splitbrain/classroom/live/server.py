@@ -37,7 +37,7 @@ from splitbrain.classroom.live.errors import (
 )
 from splitbrain.classroom.live.shared_session import Room, StaleRunError, error_body
 from splitbrain.scenarios.reading.errors import ScenarioError
-from splitbrain.sim.cluster.recorder import as_json
+from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer.page import html
 
@@ -270,7 +270,7 @@ class Handler(BaseHTTPRequestHandler):
                 return
             for name, (serial, data) in updates.items():
                 known[name] = serial
-                self.wfile.write(b"event: %s\ndata: %s\n\n" % (name.encode(), as_json(data)))
+                self.wfile.write(b"event: %s\ndata: %s\n\n" % (name.encode(), encode_json(data)))
             if time.monotonic() - heartbeat_s >= HEARTBEAT_S:
                 self.wfile.write(b"event: here\ndata: {}\n\n")
                 heartbeat_s = time.monotonic()
@@ -354,7 +354,7 @@ class Handler(BaseHTTPRequestHandler):
     # -- responses ------------------------------------------------------------------------
 
     def _json(self, status: HTTPStatus, data: Mapping[str, Any]) -> None:
-        self._send(status, "application/json", as_json(data))
+        self._send(status, "application/json", encode_json(data))
 
     def _send(self, status: HTTPStatus, kind: str, data: bytes) -> None:
         self.send_response(status)

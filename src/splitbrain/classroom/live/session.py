@@ -28,8 +28,8 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.faults.plan import to_values
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.faults.plan import serialize_plan
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 __all__ = ["Act", "Branch", "Replay", "Session"]
 
@@ -230,7 +230,7 @@ class Session:
 
     def _lookup(self, name: object) -> Branch:
         if not isinstance(name, str) or name not in self.branches:
-            raise unknown_name(name, self.branches, "a branch", ("branch",))
+            raise unknown_name_error(name, self.branches, "a branch", ("branch",))
         return self.branches[name]
 
     def switch(self, name: object) -> None:
@@ -337,4 +337,4 @@ def pin_scenario(scenario: Scenario, seed: int) -> Scenario:
     scenario = scenario.for_seed(seed)
     plan = full_plan(scenario, build(scenario, seed))
     raw = {key: value for key, value in scenario.raw.items() if key != "nemesis"}
-    return from_value({**raw, "faults": to_values(plan), "seeds": [seed]}, scenario.source)
+    return from_value({**raw, "faults": serialize_plan(plan), "seeds": [seed]}, scenario.source)

@@ -22,7 +22,7 @@ from splitbrain.protocols.values import MS, SECOND
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, Fields, unknown_name
+from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
 from splitbrain.views.viewer.guide import MAX_CHAPTERS
 
 __all__ = ["Room", "StaleRunError"]
@@ -260,7 +260,7 @@ class Room:
         """
         word = command.get("do") if isinstance(command, Mapping) else command
         if not isinstance(command, Mapping) or not isinstance(word, str) or word not in _KEYS:
-            raise unknown_name(word, _KEYS, 'a command such as {"do": "run"}', ("do",))
+            raise unknown_name_error(word, _KEYS, 'a command such as {"do": "run"}', ("do",))
         read = Fields(command, ("do", *_KEYS[word]), word)
         read.raise_errors()
         given = {key: command.get(key) for key in _KEYS[word]}

@@ -18,16 +18,16 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.loader import from_value, parse_scenario_plan
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.in_flight import in_flight
+from splitbrain.sim.faults.in_flight import list_in_flight_messages
 from splitbrain.sim.faults.inject import Usage
-from splitbrain.sim.faults.plan import Plan, describe, to_values
+from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
@@ -130,7 +130,7 @@ def _check_target_status(fault: Any, scene: ActionContext) -> None:
 
 
 def _with_plan(scene: ActionContext, faults: Sequence[f.Fault]) -> Scenario:
-    return from_value({**scene.scenario.raw, "faults": to_values(Plan(tuple(faults)))})
+    return from_value({**scene.scenario.raw, "faults": serialize_plan(Plan(tuple(faults)))})
 
 
 def _end_faults(scene: ActionContext, indexes: Sequence[int]) -> Scenario:
@@ -199,7 +199,7 @@ def _message(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     which = act["message"]
     if not isinstance(which, Mapping) or "event" not in which:
         return _fault(act, scene)
-    envelopes = [one.envelope for one in in_flight(scene.cluster())]
+    envelopes = [one.envelope for one in list_in_flight_messages(scene.cluster())]
     found = [e for e in envelopes if (e.cause, e.index) == (which["event"], which.get("index", 0))]
     if not found:
         known = ", ".join(f"{e.src}→{e.dst} {type(e.message).__name__}" for e in envelopes[:8])
@@ -228,7 +228,7 @@ def _fire(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     line = {key: value for key, value in act.items() if key != "value"}
     _fault(line, scene)  # validate the other keys first
     node = scene.cluster().nodes[act["fire"]]
-    shown = [plain(timer.value) for timer in node.next_timers(act.get("type", ""))]
+    shown = [to_json_data(timer.value) for timer in node.timers_by_deadline(act.get("type", ""))]
     if act["value"] not in shown:
         allowed = f"a timer pending on {act['fire']} at {scene.at}: {shown or 'there is none'}"
         raise FieldError(act["value"], allowed, path=("value",))

@@ -27,7 +27,7 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
 from splitbrain.sim.cluster.node import RunError
-from splitbrain.sim.validation import FieldError, format_given
+from splitbrain.sim.validation import FieldError, format_value_for_error
 from splitbrain.views.viewer.page import page
 
 if TYPE_CHECKING:
@@ -251,7 +251,7 @@ def _scenario_diagnostics(error: ScenarioError) -> Iterator[dict[str, Any]]:
         missing = ModuleNotFoundError.__name__ in one.hint
         field, hint = one.field and f"{one.field}: ", one.hint and f"; {one.hint}"
         hint = f"; {_IMPORT_HINT}" if missing else hint
-        message = f"{field}given {format_given(one.given)}, allowed: {one.allowed}{hint}"
+        message = f"{field}given {format_value_for_error(one.given)}, allowed: {one.allowed}{hint}"
         yield _diagnostic("scenario", one.line, message, one.column)
 
 

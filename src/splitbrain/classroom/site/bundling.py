@@ -22,7 +22,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from splitbrain.classroom.site.pyodide_runtime import PyodideRuntime, cache_folder
-from splitbrain.sim.cluster.recorder import write_bytes
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 __all__ = ["DEPENDENCIES", "RuntimeBundle", "build_bundle", "licences"]
 
@@ -164,7 +164,7 @@ def _precompiled_archives(
         cached.parent.mkdir(parents=True, exist_ok=True)
         for old in cached.parent.glob("compiled-*.zip"):
             old.unlink(missing_ok=True)
-        write_bytes(cached, result)
+        write_bytes_atomically(cached, result)
     compiled = _unzip(cached.read_bytes())
     own = {name[4:]: data for name, data in compiled.items() if name.startswith("std/")}
     more = {name[4:]: data for name, data in compiled.items() if name.startswith("lib/")}

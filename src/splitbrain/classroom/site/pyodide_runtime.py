@@ -19,7 +19,7 @@ from urllib.error import HTTPError
 from urllib.request import urlopen
 
 from splitbrain.scenarios.runs.run_directory import cache_folder
-from splitbrain.sim.cluster.recorder import write_bytes
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 from splitbrain.sim.validation import FieldError
 
 __all__ = [
@@ -182,7 +182,7 @@ def _load_file(part: RuntimeFile, given: str | None) -> bytes | None:
         raise FieldError(where, allowed, hint=f"fetch it again: {part.command}")
     if new != data:
         cached.parent.mkdir(parents=True, exist_ok=True)
-        write_bytes(cached, new)
+        write_bytes_atomically(cached, new)
     return new
 
 

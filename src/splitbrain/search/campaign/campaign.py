@@ -124,7 +124,7 @@ def run_campaign(
             ended=lambda seed: hung_row(seed, hung_at(notes, seed)),
         )  # fmt: skip
         try:
-            for outcome in drive.outcomes():
+            for outcome in drive.run_and_yield_outcomes():
                 row = worker_died_row(outcome.key) if outcome.dead else outcome.value
                 # Workers show no warnings. Findings depend on a worker's earlier seeds: store none.
                 for finding in row.pop("nondeterminism", ()):

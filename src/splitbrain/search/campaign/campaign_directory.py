@@ -23,7 +23,7 @@ from splitbrain.search.campaign.seed_job import FAILING_VERDICTS, WORKER_DIED, C
 from splitbrain.search.campaign.summary import summarise
 from splitbrain.search.campaign.sweep import CampaignError, check_empty
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row
-from splitbrain.sim.cluster.recorder import write_bytes
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 if TYPE_CHECKING:
     from typing import Self
@@ -81,7 +81,7 @@ class Folder:
     def __enter__(self) -> Self:
         """Rewrite the existing rows, dropping any truncated line, and open the file to append."""
         identity = json.dumps(self._campaign.identity, ensure_ascii=False, indent=2)
-        write_bytes(self.path / IDENTITY, identity.encode() + b"\n")
+        write_bytes_atomically(self.path / IDENTITY, identity.encode() + b"\n")
         self._rows.write(self._lines.values())
         self._rows.__enter__()
         return self
@@ -102,7 +102,7 @@ class Folder:
         seed = row["seed"]
         row["new_states"] = [s for s in row["new_states"] if self._first.get(s, seed) >= seed]
         self._index_row(seed, row)
-        self._lines[seed] = self._rows.add(row)
+        self._lines[seed] = self._rows.append_row(row)
 
     def forget(self, seeds: Iterable[int]) -> None:
         """Discard the stored results of ``seeds``.
@@ -122,7 +122,7 @@ class Folder:
         self._rows.write(self._sorted_lines())
         summary = {**self.summary(), "started_in": _relative_cwd(self.path)}
         text = json.dumps(summary, ensure_ascii=False, indent=2, allow_nan=False)
-        write_bytes(self.path / SUMMARY, text.encode() + b"\n")
+        write_bytes_atomically(self.path / SUMMARY, text.encode() + b"\n")
         return summary
 
     def summary(self) -> dict[str, Any]:

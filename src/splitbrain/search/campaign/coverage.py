@@ -315,7 +315,7 @@ def fault_kind(fault: f.Fault) -> str:
     """
     word = f.NAMES[type(fault)]
     if fault.after is not None:
-        return fault.after.label(word)
+        return fault.after.coverage_label(word)
     if isinstance(fault, f.Partition):
         return f"{word}:{fault.shape}"
     if isinstance(fault, f.Disk):

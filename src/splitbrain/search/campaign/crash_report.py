@@ -20,7 +20,10 @@ from types import FrameType
 
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.watchdog import kill_on_hang
-from splitbrain.sim.cluster.interrupt_location import position_of_error, position_of_frame
+from splitbrain.sim.cluster.interrupt_location import (
+    describe_error_location,
+    describe_frame_location,
+)
 
 _FRAME = re.compile(r'  File "(.+)", line (\d+) in (\S+)')
 _AT = "was at "
@@ -36,7 +39,7 @@ def crash_reporting(folder: str, seed: int) -> Iterator[None]:
         try:
             yield
         except KeyboardInterrupt as error:
-            error.add_note(f"seed {seed} was at {position_of_error(error)}")
+            error.add_note(f"seed {seed} was at {describe_error_location(error)}")
             raise
         return
     os.pwrite(_file(folder), b"%20d\n" % seed, 0)
@@ -51,7 +54,7 @@ def _file(folder: str) -> int:
     file.write(b" " * 20 + b"\n")
 
     def interrupted(number: int, frame: FrameType | None) -> None:
-        if where := position_of_frame(frame):
+        if where := describe_frame_location(frame):
             file.write(f"{_AT}{where}".encode())
         os._exit(1)
 

@@ -115,13 +115,13 @@ def digest_of(identity: Mapping[str, Any]) -> str:
 
 def _nemesis_kinds(scenario: Scenario) -> list[str]:
     """List the fault kinds that the scenario's nemesis can generate, or [] without a nemesis."""
-    from splitbrain.sim.faults.nemesis import possible_kinds
+    from splitbrain.sim.faults.nemesis import possible_fault_kinds
 
     spec, nodes = scenario.nemesis, len(scenario.nodes)
     if spec is None:
         return []
     with suppress(FieldError):  # no kind applies; each seed will report that
-        kinds = possible_kinds(spec, nodes, spec.down_limit(nodes))
+        kinds = possible_fault_kinds(spec, nodes, spec.max_nodes_down(nodes))
         return list(dict.fromkeys(label for kind in kinds for label in kind.coverage_labels))
     return []
 
@@ -251,7 +251,7 @@ def _result_fields(run: RunResult) -> Row:
         **({"situations": run.situations} if run.situations else {}),
         **({"nondeterminism": run.nondeterminism} if run.nondeterminism else {}),
         "faults": faults_of(run.usage),
-        "delivered": run.cluster.delivered,
+        "delivered": run.cluster.delivered_count,
     }
 
 

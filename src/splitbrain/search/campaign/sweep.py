@@ -231,7 +231,7 @@ def _rows(sweep: Sweep, jobs: Sequence[int], workers: int) -> Iterator[Row]:
     pool: Pool = ProcessPool(workers) if workers > 1 else InlinePool()
     finished = False
     try:
-        for outcome in ChunkScheduler(partial(run_job, sweep), jobs, pool).outcomes():
+        for outcome in ChunkScheduler(partial(run_job, sweep), jobs, pool).run_and_yield_outcomes():
             died = outcome.dead
             yield _row(sweep.job(outcome.key), "error", _DIED, {}) if died else outcome.value
         finished = True

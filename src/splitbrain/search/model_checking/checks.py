@@ -20,7 +20,7 @@ from splitbrain.sim.check.mutual_exclusion import (
     any_in_critical_section,
     at_most_one_in_critical_section,
 )
-from splitbrain.sim.check.snapshots import is_amount, total_balance
+from splitbrain.sim.check.snapshots import is_numeric_amount, total_balance
 from splitbrain.sim.explore.history_properties import (
     agreement_property,
     atomic_commit_property,
@@ -29,12 +29,12 @@ from splitbrain.sim.explore.history_properties import (
     snapshot_property,
 )
 from splitbrain.sim.explore.history_variables import Entry, step_entries
-from splitbrain.sim.explore.log_invariants import with_replicated_log
+from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property, always, at_end, witness
 from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.steps import Step
-from splitbrain.sim.history.from_simulation import describe
+from splitbrain.sim.history.from_simulation import split_call
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
     left_out = []
     for spec in scenario.checks:
         if spec.id == "replicated-log":
-            model = with_replicated_log(model)
+            model = with_log_invariants(model)
             continue
         if spec.id not in CHECKS:
             left_out.append(f"the check {spec.id}: it reads a finished run, not a state")
@@ -92,7 +92,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
         yield witness("somebody is inside", any_in_critical_section)
     elif spec.id == "snapshots":
         processes = [model.nodes[node] for node in scenario.nodes]
-        if not any(is_amount(getattr(process, "balance", None)) for process in processes):
+        if not any(is_numeric_amount(getattr(process, "balance", None)) for process in processes):
             raise ModelError("no node has a numeric field `balance`")
         yield snapshot_property(scenario.nodes, total_balance(processes))
     elif spec.id == "atomic-commit":
@@ -107,7 +107,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             for call in calls
             if _is_data_operation(call)
         ]
-        names = tuple(dict.fromkeys(describe(call)[0] for call in calls))
+        names = tuple(dict.fromkeys(split_call(call)[0] for call in calls))
         sequential_spec = model_of(scenario.traffic, str(spec.parameters.get("model", "")), names)
         if spec.id == "linearizable":
             yield linearizable(sequential_spec, read=_read)
@@ -170,4 +170,4 @@ def invariant(path: str) -> Property:
         function = import_object(path)
         return function if isinstance(function, Property) else always(path, invariant_of(path))
     except FieldError as error:
-        raise error.under("invariant") from None
+        raise error.with_path_prefix("invariant") from None

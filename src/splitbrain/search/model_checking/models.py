@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from splitbrain.protocols.clients.custom_commands import client_for
+from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.loader import from_value, load_scenario, read_raw
@@ -25,7 +25,7 @@ from splitbrain.search.model_checking.client_calls import (
 from splitbrain.sim.check.replicated_log import FIELDS
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.explore.model import Model
-from splitbrain.sim.validation import FieldError, unknown_name
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 DRAW_LEFT_OUT = "the scenario's draw: only the base configuration is explored"
 
@@ -85,7 +85,9 @@ def model_of_scenario(
         operations |= first
         kinds = scenario.kinds
         for name in first:
-            client = with_retry_budget(client_for(kinds.client, traffic.commands), traffic.options)
+            client = with_retry_budget(
+                client_class_for_commands(kinds.client, traffic.commands), traffic.options
+            )
             nodes[name] = client(me=name, servers=kinds.servers, options=traffic.options)
         if not traffic.calls:
             left_out.append(f"the traffic after the first calls of {len(first)} clients")
@@ -94,7 +96,7 @@ def model_of_scenario(
     crashable = budgets.pop("crashable", None) or tuple(scenario.nodes)
     for node in twins:
         if node not in scenario.nodes:
-            raise unknown_name(node, scenario.nodes, "a node", ("twin",))
+            raise unknown_name_error(node, scenario.nodes, "a node", ("twin",))
         nodes[node + SUFFIX] = nodes[node]
     twin_of = {node + SUFFIX: node for node in twins}
     model = Model(nodes=nodes, operations=operations, crashable=crashable, twins=twin_of, **budgets)

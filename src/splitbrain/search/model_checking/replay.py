@@ -21,7 +21,7 @@ from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.network_rules import Envelope as NetworkEnvelope
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.cluster.replay import RecordedStep, Replayer
-from splitbrain.sim.explore.counterexample_paths import follow_path
+from splitbrain.sim.explore.counterexample_paths import replay_in_state_space
 from splitbrain.sim.explore.history_variables import executed_effects
 from splitbrain.sim.explore.model import Model, without
 from splitbrain.sim.explore.result import Path
@@ -77,7 +77,7 @@ def replay_path(
         ValueError: If the model has no such path. Without ``strict``, the run ends early instead.
     """
     space = StateSpace(search.model(scenario)[0])
-    steps = follow_path(space, path, strict=strict)
+    steps = replay_in_state_space(space, path, strict=strict)
     twins = space.model.twins
     faults = Plan((*(_twin(scenario, name) for name in twins.values()), *_faults(steps)))
     cluster = Cluster(seed=1, topology=scenario.topology)
@@ -86,7 +86,7 @@ def replay_path(
         cluster.add(name, space.locals.new_process(name))
     found = {**search.to_json(), "start": path.start, "moves": path.moves}
     head = {**header(scenario, 1, faults), "on": "explorer", "explored": found}
-    cluster.record(Recorder({**head, "nodes": list(space.names)}))
+    cluster.attach_recorder(Recorder({**head, "nodes": list(space.names)}))
     usage = [Usage(n, fault, 1) for n, fault in enumerate(faults)]
     run = ExploredRun(scenario, 1, faults, cluster, [], usage, (len(steps) + 1) * STEP_US)
     _PathReplayer(run, space).replay(steps)
@@ -159,7 +159,7 @@ class _PathReplayer:
             self._fault(node, "fault")
             self.cluster.trace_event(twin, "join", self.causes[node], twin_of=node)
         for slot, name in enumerate(self.space.names):
-            first = self.space.locals.initial(slot)
+            first = self.space.locals.startup_transitions(slot)
             number = self.space.locals.intern
             done = next(d for d in first if number(d.local) == before[1][slot])
             self.replayer.boot(name, self.space.locals.new_process(name), 0)
@@ -249,5 +249,5 @@ class _PathReplayer:
             for n, f in enumerate(self.run.plan)
             if getattr(f, ends) == now and getattr(f, "targets", None) == targets
         )
-        event = recorder.event(now, None, kind, -1, fault=index, text=describe(fault))
+        event = recorder.record_event(now, None, kind, -1, fault=index, text=describe(fault))
         self.causes[about] = event

@@ -23,7 +23,7 @@ from splitbrain.protocols.machines import COMMANDS
 from splitbrain.protocols.machines.kv import Get, Put
 from splitbrain.protocols.step import Send
 from splitbrain.sim.explore.history_properties import linearizable
-from splitbrain.sim.explore.log_invariants import with_replicated_log
+from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.explore.model import Model, without
 from splitbrain.sim.explore.properties import Property, always, each, on_step, witness
 from splitbrain.sim.explore.state import State
@@ -172,7 +172,7 @@ RAFT_MODELS: Mapping[str, RaftModelSpec] = {
         budgets={"network": "fifo"},
     ),
     "stale-grant-counted": RaftModelSpec(
-        with_replicated_log, nodes=3, budgets={"network": "fifo", "messages": 8}
+        with_log_invariants, nodes=3, budgets={"network": "fifo", "messages": 8}
     ),
     "heartbeat-erases": RaftModelSpec(
         always("what is committed is held by a majority", _held_by_majority), calls=_WRITE

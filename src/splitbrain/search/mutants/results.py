@@ -41,12 +41,12 @@ def stored_results(name: str) -> Record:
 
 def store_results(name: str, record: Record) -> None:
     """Store a seeded bug's results in ``found.json``, replacing any earlier ones."""
-    from splitbrain.sim.cluster.recorder import write_bytes
+    from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
     _all.cache_clear()  # another process may have written since
     everything = {**_all(), name: record}
     text = json.dumps(everything, indent=1, sort_keys=True, ensure_ascii=False)
-    write_bytes(PATH, f"{text}\n".encode())
+    write_bytes_atomically(PATH, f"{text}\n".encode())
     _all.cache_clear()
 
 

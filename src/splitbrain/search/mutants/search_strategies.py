@@ -18,8 +18,8 @@ from splitbrain.scenarios.loader import from_value, read_raw
 from splitbrain.scenarios.process.seeded_bugs import SeededBug
 from splitbrain.search.shrinking.candidates import kinds_of
 from splitbrain.sim.faults.faults import NAMES, Disk, Fault
-from splitbrain.sim.faults.nemesis_spec import kinds_named
-from splitbrain.sim.faults.plan import Plan, to_values
+from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 
 if TYPE_CHECKING:
     from hypothesis.strategies import SearchStrategy
@@ -126,8 +126,8 @@ def fault_plan_strategy(raw: Mapping[str, Any], way: str = "drawn") -> SearchStr
     spec, faults = scenario.nemesis, scenario.faults.faults
     kinds, start_us, end_us = _kinds(faults), 0, scenario.duration_us * 2 // 3
     if spec is not None:
-        named = [kind.name for name in spec.kinds or () for kind in kinds_named(name)]
-        kinds, start_us, end_us = [*kinds, *named], spec.start_us, spec.end_us
+        named = [kind.name for name in spec.kinds or () for kind in find_kinds_by_name(name)]
+        kinds, start_us, end_us = [*kinds, *named], spec.start_us, spec.latest_fault_end_us
     elif faults:
         start_us = min(fault.at_us for fault in faults)
         end_us = max(scenario.faults.last_end_us(), start_us + 500 * MS)
@@ -219,7 +219,7 @@ def by_hypothesis(
         if not state.ended:
             state.count += 1
             tried = {key: value for key, value in raw.items() if key not in ("nemesis", "draw")}
-            state.raw = {**tried, "faults": to_values(plan)}
+            state.raw = {**tried, "faults": serialize_plan(plan)}
             state.kind = fails(state.raw, SEED)
             state.ended = bool(state.kind) or time.process_time() - began > seconds
         if state.ended:

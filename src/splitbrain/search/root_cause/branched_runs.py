@@ -20,9 +20,9 @@ from splitbrain.scenarios.runner import ActiveRun, begin, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
-from splitbrain.sim.faults.nemesis_spec import nemesis_like
+from splitbrain.sim.faults.nemesis_spec import nemesis_from_plan
 from splitbrain.sim.faults.plan import Plan
-from splitbrain.sim.programs.external.guest import runtime_of
+from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.lifecycle import CannotRun
 
 FAILURE_GRACE_US = 1 * SECOND
@@ -113,7 +113,7 @@ def advance(run: ActiveRun, moment: int) -> None:
         return
     if not engine.events_processed:
         cluster.start()
-    with cluster.attributing_errors():
+    with cluster.converting_to_run_errors():
         left = moment - 1 - engine.events_processed
         engine.run_until_us(run.scenario.duration_us, max_events=left)
 
@@ -194,7 +194,7 @@ def with_other_faults(run: FailingRun) -> FailingRun:
         FieldError: If the nemesis cannot generate any of these kinds.
     """
     scenario = run.scenario
-    nemesis = scenario.nemesis or nemesis_like(run.plan, len(scenario.nodes))
+    nemesis = scenario.nemesis or nemesis_from_plan(run.plan, len(scenario.nodes))
     return replace(run, scenario=replace(scenario, faults=Plan(), nemesis=nemesis))
 
 
@@ -203,7 +203,7 @@ def _failure_moment(run: FailingRun) -> int:
     active = run.begin()
     try:
         active.cluster.start()
-        if (runtime := runtime_of(active.cluster)) and not runtime.replayable:
+        if (runtime := runtime_used_by_run(active.cluster)) and not runtime.is_replayable:
             raise CannotRun(f"root-cause analysis needs virtual time, but the run is in {runtime}")
         active.cluster.run_until(run.time_us)
         moment = 1 + active.cluster.engine.events_processed

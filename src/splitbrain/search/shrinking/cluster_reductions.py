@@ -8,7 +8,7 @@ from typing import Any
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.shrinking.fault_reductions import without_node
-from splitbrain.sim.faults.plan import Plan, to_values
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 
 Raw = dict[str, Any]
 
@@ -23,7 +23,11 @@ def fewer_nodes(raw: Raw, gone: NodeId) -> Iterator[Raw]:
     if not all(kinds.values()):
         return
     faults = [left for fault in scenario.faults if (left := without_node(fault, gone)) is not None]
-    smaller: Raw = {**raw, "nodes": _nodes_value(kinds), "faults": to_values(Plan(tuple(faults)))}
+    smaller: Raw = {
+        **raw,
+        "nodes": _nodes_value(kinds),
+        "faults": serialize_plan(Plan(tuple(faults))),
+    }
     for key in ("parameters", "node_parameters", "clocks"):
         if key in raw:
             smaller[key] = _remove_node(raw[key], gone)

@@ -14,7 +14,7 @@ from splitbrain.scenarios.reading.draw_syntax import Dimension, Range, parse_dra
 from splitbrain.scenarios.reading.setting_paths import Raw, check_id, values_at, with_values
 from splitbrain.search.shrinking.fault_reductions import without_node
 from splitbrain.sim.explore.shrink import minimize_integer
-from splitbrain.sim.faults.plan import Plan, to_values
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.validation import FieldError
 
 _FAULT_KEYS = ("nemesis", "faults", "duration")
@@ -79,5 +79,5 @@ def _apply_difference(best: Raw, before: Mapping[str, Any], after: Raw) -> Raw |
         faults = scenario.faults.faults
         for gone in (node for node in scenario.nodes if node not in remaining):
             faults = tuple(left for one in faults if (left := without_node(one, gone)) is not None)
-        changes["faults"] = to_values(Plan(faults))
+        changes["faults"] = serialize_plan(Plan(faults))
     return {key: value for key, value in {**best, **changes}.items() if value is not None}

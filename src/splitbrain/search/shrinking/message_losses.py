@@ -11,7 +11,7 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.candidates import Case, Raw
 from splitbrain.sim.faults.faults import Fault, Link, OneMessage, Target
-from splitbrain.sim.faults.plan import Plan, to_values
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 
 MAX_EXPLICIT_LOSSES = 300
 """The maximum number of lost messages to convert to explicit faults."""
@@ -26,7 +26,7 @@ def with_explicit_losses(case: Case) -> Raw | None:
     if not 0 < len(lost) <= MAX_EXPLICIT_LOSSES:
         return None
     faults = [quiet for fault in from_value(case.raw).faults for quiet in _without_loss(fault)]
-    raw = {**case.raw, "faults": to_values(Plan((*faults, *lost)).sorted())}
+    raw = {**case.raw, "faults": serialize_plan(Plan((*faults, *lost)).sorted())}
     link = raw.get("link")
     if isinstance(link, Mapping):
         raw["link"] = {key: value for key, value in link.items() if key not in ("loss", "burst")}

@@ -39,7 +39,7 @@ from splitbrain.search.shrinking.message_losses import with_explicit_losses
 from splitbrain.search.shrinking.workload import expand_workload
 from splitbrain.sim.explore.shrink import ddmin, minimize_integer
 from splitbrain.sim.faults.faults import Fault
-from splitbrain.sim.faults.plan import Plan, to_values
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.units import format_duration
 
 MAX_KEPT_DROPS = 3  # beyond this, a loss rate is easier to read than individual dropped messages
@@ -61,7 +61,7 @@ def explicit_scenario(run: RunResult, check: str) -> Raw:
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
     checks = raw.get("checks", [])
     failed = [c for c in checks if (next(iter(c)) if isinstance(c, Mapping) else str(c)) == check]
-    faults = to_values(run.plan.sorted())
+    faults = serialize_plan(run.plan.sorted())
     return {**raw, "faults": faults, "seeds": [run.seed], "checks": failed or checks}
 
 
@@ -167,7 +167,7 @@ class Shrinker:
 
         If the result still fails, keep it and return True.
         """
-        return self.try_changes(other_seeds, faults=to_values(Plan(tuple(faults))))
+        return self.try_changes(other_seeds, faults=serialize_plan(Plan(tuple(faults))))
 
     # -- passes -------------------------------------------------------------------------------
 
@@ -189,7 +189,7 @@ class Shrinker:
         """Try a shorter duration, removing the faults that would start after it."""
         raw = {**self.best.raw, "duration": format_duration(until_us)}
         faults = [fault for fault in self.faults if fault.at_us < until_us]
-        raw["faults"] = to_values(Plan(tuple(faults)))
+        raw["faults"] = serialize_plan(Plan(tuple(faults)))
         return self.try_scenario(raw)
 
     def drop_faults(self) -> None:

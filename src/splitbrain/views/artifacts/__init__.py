@@ -45,7 +45,7 @@ from splitbrain.scenarios.runs.run_directory import (
     VIEW,
     read_result,
 )
-from splitbrain.sim.cluster.recorder import as_json, write_bytes
+from splitbrain.sim.cluster.recorder import encode_json, write_bytes_atomically
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.artifacts import legacy_folders
 
@@ -140,21 +140,21 @@ def _files_of(folder: Path) -> FileManifest:
 
 
 def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> dict[str, Any]:
-    from splitbrain.sim.faults.plan import to_values
+    from splitbrain.sim.faults.plan import serialize_plan
     from splitbrain.views.viewer.initial_state import build_initial_states
     from splitbrain.views.viewer.run_loading import first_failure_summary
 
     recorder = run.cluster.recorder
     if recorder is not None:
         recorder.write(at / TRACE, run.end_us)
-    write_bytes(at / SCENARIO, yaml_text(dict(run.scenario.raw)).encode())
-    write_bytes(at / PLAN, yaml_text(to_values(run.plan)).encode())
+    write_bytes_atomically(at / SCENARIO, yaml_text(dict(run.scenario.raw)).encode())
+    write_bytes_atomically(at / PLAN, yaml_text(serialize_plan(run.plan)).encode())
     named = [path.partition(":") for path in extension_paths(run.scenario.raw)]
     if recorder is not None and any(colon and not is_ours(module) for module, colon, _ in named):
         nodes = {"digest": run.digest, "nodes": build_initial_states(recorder.header)}
-        write_bytes(at / NODES, as_json(nodes))
+        write_bytes_atomically(at / NODES, encode_json(nodes))
     for name, data in {**run.more_files, **_maelstrom_files(run)}.items():
-        write_bytes(at / name, data)
+        write_bytes_atomically(at / name, data)
     if view:
         _write_view(run, at)
     artifacts: dict[str, Any] = {
@@ -171,7 +171,7 @@ def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> di
         artifacts["location"] = str(final.resolve())
     how = first_failure_summary(run)
     result = {**run.to_json(), **({"story": how} if how else {}), "artifacts": artifacts}
-    write_bytes(at / RESULT, _result_file(result))
+    write_bytes_atomically(at / RESULT, _result_file(result))
     return result
 
 

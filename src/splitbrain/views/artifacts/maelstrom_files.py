@@ -18,7 +18,7 @@ from splitbrain.scenarios.checks.maelstrom_statistics import (
     count_outcomes,
     maelstrom_statistics,
 )
-from splitbrain.sim.check.result import Result, combine
+from splitbrain.sim.check.result import Result, combine_results
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.history.operations import Operation
 from splitbrain.sim.programs.external.program import ProgramError
@@ -133,7 +133,7 @@ def _results(run: RunResult) -> dict[str, Any]:
     for name, section in (("replies", stats), ("availability", availability)):
         if (result := checks.pop(f"maelstrom[{name}]", None)) is not None:
             section |= _validity(result)
-    workload = _validity(combine(checks.values()))
+    workload = _validity(combine_results(checks.values()))
     workload |= {key: found[key] for key in ("stable_count", "lost_count", "notes") if key in found}
     if latencies := found.get("stable_latencies_ms"):
         workload["stable-latencies"] = {QUANTILES[name]: ms for name, ms in latencies.items()}

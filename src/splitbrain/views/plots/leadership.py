@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.availability import unavailable
-from splitbrain.sim.check.elections import BECAME, STEPPED, Leadership, elections
+from splitbrain.sim.check.availability import find_outages
+from splitbrain.sim.check.elections import BECAME, STEPPED, Leadership, summarize_elections
 from splitbrain.views.plots.client_operations import draw_latencies, outcome_lanes
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView, Span
@@ -37,7 +37,7 @@ def roles_figure(run: RunView) -> Figure:
 
     Periods of unavailability are shaded. Raises PlotError if no leader was ever elected.
     """
-    found = elections(
+    found = summarize_elections(
         ((o.t, o.node, o.kind, o.fields["term"]) for o in run.of_kind(BECAME, STEPPED)),
         run.lifecycle,
         run.end_us,
@@ -49,7 +49,7 @@ def roles_figure(run: RunView) -> Figure:
         )
     led = _clip_leaderships(found.leaderships, run.span)
     nodes = _select_nodes(run, led)
-    out = unavailable(run.operations, run.end_us, run.unavailable_after_us)
+    out = find_outages(run.operations, run.end_us, run.unavailable_after_us)
     panels: list[Panel] = [
         (lanes_height(len(nodes)) + 0.1, lambda axes: _draw_leaders(axes, run, nodes, led)),
         *lanes_panel(fault_lanes(run), run.span),

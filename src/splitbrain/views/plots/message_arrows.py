@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.sim.cluster.twins import SUFFIX
-from splitbrain.sim.trace.query import type_of
+from splitbrain.sim.trace.query import value_type_name
 from splitbrain.views.plots.single_run_results import Span
 from splitbrain.views.plots.trace_observations import event_observations
 
@@ -68,7 +68,7 @@ def _message_arrow(event: Event, events: Sequence[Event]) -> MessageArrow:
     lost = (
         _FAULT_INDEX_SUFFIX.sub("", event.get("reason", "lost")) if event["kind"] == "drop" else ""
     )
-    kind = type_of(event["value"]) or ""
+    kind = value_type_name(event["value"]) or ""
     return MessageArrow(kind, src, sent, event["node"], event["t"], lost)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.gossip import Spread, spread
+from splitbrain.sim.check.gossip import Spread, measure_spread
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
@@ -61,7 +61,9 @@ def _spreads(run: RunView) -> dict[str, Spread]:
     for t, node, _, seen in run.of_kind("Learned"):
         informed.setdefault(str(seen["rumor"]), []).append((t, node))
     max_informed = max(map(len, informed.values()), default=0)  # may exceed `nodes` after joins
-    return {r: spread(times, max(max_informed, len(run.nodes))) for r, times in informed.items()}
+    return {
+        r: measure_spread(times, max(max_informed, len(run.nodes))) for r, times in informed.items()
+    }
 
 
 def _steps(one: Spread, start_us: int, end_us: int) -> tuple[list[float], list[float]]:
@@ -70,7 +72,7 @@ def _steps(one: Spread, start_us: int, end_us: int) -> tuple[list[float], list[f
     The x values are seconds since ``start_us``; the y values are the percentage of nodes that know
     the rumor.
     """
-    points = [(t, share) for t, share in one.curve() if t <= end_us]
+    points = [(t, share) for t, share in one.coverage_curve() if t <= end_us]
     times = [one.start, *(t for t, _ in points), end_us]
     shares = [0.0, *(share for _, share in points), points[-1][1]]
     return [seconds(t - start_us) for t in times], [100 * share for share in shares]
@@ -92,7 +94,8 @@ def _draw_many(axes: Axes, run: RunView, rumors: dict[str, Spread]) -> None:
         axes.plot(times, shares, drawstyle="steps-post", color=COLOURS[4], linewidth=0.5, alpha=0.6)
     grid = [span * i // 200 for i in range(201)]
     means = [
-        100 * sum(s.fraction_at(s.start + t) for s in rumors.values()) / len(rumors) for t in grid
+        100 * sum(s.informed_fraction_at(s.start + t) for s in rumors.values()) / len(rumors)
+        for t in grid
     ]
     label = f"mean of {len(rumors)} rumors"
     axes.plot([seconds(t) for t in grid], means, color=COLOURS[1], linewidth=2.0, label=label)

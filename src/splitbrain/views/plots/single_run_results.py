@@ -16,7 +16,7 @@ from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import ClientOperation, client_operations
 from splitbrain.sim.faults.plan import describe
-from splitbrain.sim.trace.query import type_of
+from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.trace.validate import ENVIRONMENT, TraceError
 from splitbrain.sim.units import format_duration, parse_duration
@@ -154,7 +154,7 @@ def _from_file(path: Path) -> RunView:
             return shown
         return replace(shown, violated_us=_first_violation(result.get("checks", ())))
     except TraceError as error:
-        raise error if error.path else error.at(error.line, str(path)) from None
+        raise error if error.path else error.with_location(error.line, str(path)) from None
 
 
 def _first_violation(checks: Iterable[Mapping[str, Any]]) -> int | None:
@@ -279,7 +279,7 @@ def _read(trace: Trace) -> tuple[list[TraceObservation], list[Event], tuple[Clie
 def _track_operations(event: Event, invoked: dict[int, ClientOperation]) -> None:
     """Record the operation that ``event`` invokes and the operations that it completes."""
     if event["kind"] == "operation":
-        name = str(type_of(event["value"]) or "").lower()
+        name = str(value_type_name(event["value"]) or "").lower()
         invoked[event["operation"]] = ClientOperation(event["node"], name, event["t"], None, "open")
     for effect in event.get("effects", ()):
         number = effect.get("reply")

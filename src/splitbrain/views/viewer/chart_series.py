@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.check.elections import BECAME, STEPPED, elections
+from splitbrain.sim.check.elections import BECAME, STEPPED, summarize_elections
 from splitbrain.views.plots.single_run_results import RunView, thresholds_of
 from splitbrain.views.plots.suspicion_data import (
     Key,
@@ -76,7 +76,7 @@ class SeriesCollector:
 
 def _leaderships(run: RunView) -> list[dict[str, Any]]:
     changes = ((o.t, o.node, o.kind, o.fields["term"]) for o in run.of_kind(BECAME, STEPPED))
-    found = elections(changes, run.lifecycle, run.end_us)
+    found = summarize_elections(changes, run.lifecycle, run.end_us)
     return [] if found is None else [one._asdict() for one in found.leaderships]
 
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name
+from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name_error
 
 __all__ = ["Chapter", "Finding", "Guide", "Question"]
 
@@ -227,7 +227,7 @@ def _check_sources(value: object) -> None:
 
 def _check_panel(value: object, *path: str) -> None:
     if value not in PANELS:
-        raise unknown_name(value, PANELS, "viewer panels", path)
+        raise unknown_name_error(value, PANELS, "viewer panels", path)
 
 
 def _check_chapters(value: object) -> None:

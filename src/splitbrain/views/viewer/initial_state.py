@@ -13,8 +13,8 @@ from typing import Any, TypedDict
 
 import msgspec
 
-from splitbrain.protocols.canonical import plain
-from splitbrain.protocols.step import durable_state, field_names, flat, snapshot
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.step import durable_state, field_names, flatten_snapshot, snapshot
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.runner import build
@@ -82,8 +82,8 @@ def read_initial_states(folder: Path, digest: str | None) -> dict[str, Any]:
 
 
 def _initial_state(process: Any) -> dict[str, Any]:
-    values = flat(process, snapshot(process))
-    fields = dict(zip(field_names(process), map(plain, values), strict=True))
+    values = flatten_snapshot(process, snapshot(process))
+    fields = dict(zip(field_names(process), map(to_json_data, values), strict=True))
     return {"fields": fields, "durable": list(durable_state(process))}
 
 

@@ -11,19 +11,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from splitbrain.protocols.canonical import plain
+from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS, model_of
 from splitbrain.scenarios.checks.parse import parse_checks
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.traffic.parse import parse_traffic
-from splitbrain.sim.check.consistency_models import models_of
-from splitbrain.sim.check.linearizable import Analysis, Budget, Model, ModelError, analyse
+from splitbrain.sim.check.consistency_models import models_for_history_kind
+from splitbrain.sim.check.linearizable import Analysis, Budget, Model, ModelError, analyse_history
 from splitbrain.sim.check.linearizable.explain import Failure
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.history.errors import HistoryError
-from splitbrain.sim.history.from_simulation import describe_plain, from_records
+from splitbrain.sim.history.from_simulation import history_from_records, split_traced_call
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.validation import FieldError
 
@@ -31,7 +31,7 @@ SEARCH_STEPS, EXPLAIN_STEPS = 500_000, 50_000
 """Step budgets for the linearization search and for explaining a failure; about 1 s in total."""
 WEAKER_MODEL_STEPS = 20_000
 """Step budget for checking each weaker consistency model."""
-CHECKS = models_of("operations")
+CHECKS = models_for_history_kind("operations")
 """Names of the scenario checks that can supply the model for linearizability checking."""
 DISPLAYED_MODELS = ("linearizable", "sequential", "causal", "eventual")
 """The consistency models whose verdicts the viewer shows."""
@@ -52,10 +52,10 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
             return None
         records = [_Record(index, one) for index, one in enumerate(operations)]
         known = [
-            one for one in records if not model.ops or describe_plain(one.call)[0] in model.ops
+            one for one in records if not model.ops or split_traced_call(one.call)[0] in model.ops
         ]
-        history = from_records(known, model=model.name, describe=describe_plain)
-        found = analyse(
+        history = history_from_records(known, model=model.name, describe=split_traced_call)
+        found = analyse_history(
             history, model, Budget(steps=SEARCH_STEPS, explain=EXPLAIN_STEPS), orders=True
         )
     except (ModelError, HistoryError) as error:
@@ -96,7 +96,7 @@ def _model(raw: object, operations: Sequence[Mapping[str, Any]]) -> Model | None
             from splitbrain.scenarios.checks.commit import TRANSACTIONS
 
             return TRANSACTIONS
-        names = tuple(dict.fromkeys(describe_plain(one["call"])[0] for one in operations))
+        names = tuple(dict.fromkeys(split_traced_call(one["call"])[0] for one in operations))
         return model_of(traffic, str(check.parameters.get("model", "")), names)
     return None
 
@@ -142,13 +142,13 @@ def _orders(found: Analysis) -> Iterator[dict[str, Any]]:
     orders += [(failure.key, failure.prefix) for failure in found.failures]
     for key, order in orders:
         if order is not None:
-            yield {"key": plain(key), "order": [operation.id for operation in order]}
+            yield {"key": to_json_data(key), "order": [operation.id for operation in order]}
 
 
 def _failure(failure: Failure) -> dict[str, Any]:
     return {
         "operation": failure.operation.id,
-        "key": plain(failure.key),
+        "key": to_json_data(failure.key),
         "state": _to_json(failure.state),
         "possible": [_to_json(answer) for answer in failure.possible],
         "complete": failure.complete,
@@ -162,6 +162,6 @@ def _failure(failure: Failure) -> dict[str, Any]:
 def _to_json(value: Any) -> Any:
     """Convert a state or response to JSON data, falling back to its ``repr``."""
     try:
-        return plain(value)
+        return to_json_data(value)
     except TypeError:
         return repr(value)

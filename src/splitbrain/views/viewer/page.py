@@ -18,7 +18,7 @@ from typing import Any
 
 from splitbrain.report.sanitize import printable
 from splitbrain.scenarios.runs.manifest import write_file
-from splitbrain.sim.cluster.recorder import as_json
+from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.views.viewer.guide import Guide
 from splitbrain.views.viewer.page_data import PageData, page_data
 from splitbrain.views.viewer.run_comparison import comparison_data
@@ -106,7 +106,7 @@ def html(
     extra = {"guide": tour, "live": live, "compare": compare, "at": at}
     extra |= {} if decided is None else {"decided": decided}
     extra |= {"variants": variants} if variants else {}
-    parts = {**data.to_json(), "extra": base64.b64encode(as_json(extra)).decode()}
+    parts = {**data.to_json(), "extra": base64.b64encode(encode_json(extra)).decode()}
     held = "\n".join(
         f'<script type="text/plain" data-part="{name}">{text}</script>'
         for name, text in parts.items()

@@ -15,7 +15,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.cluster.recorder import as_json
+from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.read import iter_events
 from splitbrain.sim.trace.validate import TraceError, check_header
 from splitbrain.sim.units import format_duration
@@ -98,7 +98,9 @@ def page_data(
 def _trace_error(file: str, why: Exception) -> TraceError:
     """Convert a failure to load a trace into a TraceError, with a line number if possible."""
     if isinstance(why, TraceError):
-        return why.at(why.line or 1, file)  # an error without a line number is in the header
+        return why.with_location(
+            why.line or 1, file
+        )  # an error without a line number is in the header
     try:
         for _ in iter_events(file):
             pass
@@ -122,7 +124,7 @@ def _build_page_data(
     about = reading.about(check_history=not quick)
     kinds, packed = reading.columns.packed()
     about["columns"] = kinds
-    line = as_json(about)
+    line = encode_json(about)
     trace = source.packed if about["whole"] else None
     return PageData(
         about,

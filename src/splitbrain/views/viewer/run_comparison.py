@@ -7,7 +7,7 @@ from itertools import islice
 from typing import Any
 
 from splitbrain.sim.trace.compressed_events import PackedEvents
-from splitbrain.sim.trace.diff import MISSING, Difference, diff, differences
+from splitbrain.sim.trace.diff import MISSING, Difference, diff, json_differences
 from splitbrain.sim.trace.read import Trace
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import AnyRun, Source, source_of
@@ -39,7 +39,7 @@ def comparison_data(
     event = None if found is None else found.at
     first = None if found is None else found.a or found.b
     at = None if event is None else {"event": event}
-    effects = differences(_outcome(a.result), _outcome(b.result))
+    effects = json_differences(_outcome(a.result), _outcome(b.result))
     return {
         "event": event,
         "us": None if first is None else first["t"],

@@ -164,7 +164,7 @@ def _from_memory(run: RunResult) -> Source:
     recorder = run.cluster.recorder
     if recorder is None:
         recorder = Recorder(header(run.scenario, run.seed, run.plan))
-    trace = TraceLines.joined(recorder.chunks(run.end_us))
+    trace = TraceLines.joined(recorder.iter_trace_chunks(run.end_us))
     return Source(trace, run.to_json(), first_failure_summary(run))
 
 

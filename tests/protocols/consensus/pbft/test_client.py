@@ -10,7 +10,7 @@ from splitbrain.protocols.consensus.pbft.client import PbftClient
 from splitbrain.protocols.consensus.pbft.messages import ClientRequest, Reply
 from splitbrain.protocols.machines.kv import Get
 from splitbrain.protocols.step import Fire, Invoke, Receive, Send, Start, step
-from splitbrain.protocols.values import signed
+from splitbrain.protocols.values import make_signed
 
 NODES = ("n1", "n2", "n3", "n4")
 
@@ -26,7 +26,7 @@ def sent(effects: object) -> list[Send]:
 
 
 def request(number: int) -> ClientRequest:
-    return ClientRequest(signed("c1", Request("c1", 1, number, Get("k"), number - 1)))
+    return ClientRequest(make_signed("c1", Request("c1", 1, number, Get("k"), number - 1)))
 
 
 def test_client_multicasts_after_the_primary_times_out() -> None:

@@ -8,7 +8,7 @@ from splitbrain.protocols.api import Context, Map, Signed, process
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.consensus.pbft.replica import Pbft
 from splitbrain.protocols.machines.kv import Put
-from splitbrain.protocols.values import signed
+from splitbrain.protocols.values import make_signed
 from splitbrain.sim.explore import Exploration, Model, always, explore, witness
 from splitbrain.sim.explore.state import State
 
@@ -41,7 +41,7 @@ def explored(**options: int) -> Exploration:
     """Model-check the view. The twin of n1 sends messages but receives none."""
     nodes = {node: Begins(me=node, members=NODES, **options) for node in NODES[1:]}
     for name, client in (("n1", "c1"), ("n1.twin", "c2")):
-        first = signed(client, Request(client, 1, 1, Put("x", client), 0))
+        first = make_signed(client, Request(client, 1, 1, Put("x", client), 0))
         nodes[name] = Begins(me="n1", members=NODES, first=first, **options)
     return explore(
         Model(

@@ -33,7 +33,7 @@ from splitbrain.protocols.consensus.pbft.messages import (
 from splitbrain.protocols.consensus.pbft.replica import Pbft, PrimaryLate, check_parameters
 from splitbrain.protocols.machines.kv import Put
 from splitbrain.protocols.step import Fire, Receive, Send, SetTimer, Start, step
-from splitbrain.protocols.values import signed
+from splitbrain.protocols.values import make_signed
 from splitbrain.scenarios.loader import load_scenario
 from splitbrain.scenarios.runner import run_scenario
 
@@ -41,7 +41,7 @@ NODES = ("n1", "n2", "n3", "n4")
 
 
 def request(number: int) -> Signed[Request]:
-    return signed("c1", Request("c1", 1, number, Put("color", str(number)), number - 1))
+    return make_signed("c1", Request("c1", 1, number, Put("color", str(number)), number - 1))
 
 
 RED, BLUE = Proposal(request(1)), Proposal(request(2))
@@ -55,7 +55,7 @@ def replica(me: str = "n4", **options: int) -> Pbft:
 
 def vote(by: str, phase: Phase, proposal: Proposal = RED, number: int = 1, view: int = 0) -> Any:
     kind = {Phase.PRE_PREPARE: PrePrepare, Phase.PREPARE: Prepare, Phase.COMMIT: Commit}[phase]
-    return kind(signed(by, Vote(phase, view, number, proposal)))
+    return kind(make_signed(by, Vote(phase, view, number, proposal)))
 
 
 def told(made: Pbft, message: Any, src: str = "n1") -> list[Any]:
@@ -77,7 +77,7 @@ def test_the_primary_numbers_a_request_and_multicasts_it() -> None:
     (sent,) = told(made, ClientRequest(request(1)), "c1")
     assert sent == vote("n1", Phase.PRE_PREPARE)
     assert told(made, ClientRequest(request(1)), "c1") == []  # it has a number
-    assert told(made, ClientRequest(signed("c2", request(2).value)), "c2") == []  # not c1's
+    assert told(made, ClientRequest(make_signed("c2", request(2).value)), "c2") == []  # not c1's
 
 
 def test_a_backup_prepares_the_first_request_with_a_number() -> None:
@@ -118,17 +118,17 @@ def test_three_equal_digests_make_a_checkpoint_stable_and_move_the_watermarks() 
     told(made, vote("n1", Phase.COMMIT))
     _, mine = told(made, vote("n2", Phase.COMMIT))
     assert isinstance(mine, Checkpoint) and mine.signed.by == "n4"
-    told(made, Checkpoint(signed("n1", Mark(1, "another"))))
-    told(made, Checkpoint(signed("n2", mine.signed.value)))
+    told(made, Checkpoint(make_signed("n1", Mark(1, "another"))))
+    told(made, Checkpoint(make_signed("n2", mine.signed.value)))
     assert (made.low_watermark, made.high_watermark) == (0, 2)
-    told(made, Checkpoint(signed("n3", mine.signed.value)))
+    told(made, Checkpoint(make_signed("n3", mine.signed.value)))
     assert (made.low_watermark, made.high_watermark, len(made.orders)) == (1, 3, 0)
 
 
 def test_lagging_replica_installs_a_certified_checkpoint() -> None:
     made, empty = replica(), replica()
     state = State(48, 7, empty.machine, empty.sessions)
-    proof = tuple(signed(node, Mark(48, digest(state))) for node in NODES[:3])
+    proof = tuple(make_signed(node, Mark(48, digest(state))) for node in NODES[:3])
     told(made, Transfer(proof[:2], state))
     told(made, Transfer(proof, replace(state, time_us=8)))
     assert made.last_applied == 0
@@ -140,7 +140,7 @@ def test_lagging_replica_installs_a_certified_checkpoint() -> None:
 
 
 def report(by: str, view: int = 1, *certificates: Any) -> Any:
-    return signed(by, Report(view, (), certificates))
+    return make_signed(by, Report(view, (), certificates))
 
 
 def certificate(proposal: Proposal, number: int, view: int = 0) -> Any:
@@ -193,7 +193,7 @@ def commits(proposal: Proposal, number: int) -> list[Any]:
 
 
 def test_executing_other_requests_does_not_postpone_the_timer() -> None:
-    made, censored = replica(), signed("c2", Request("c2", 1, 1, Put("size", "9"), 0))
+    made, censored = replica(), make_signed("c2", Request("c2", 1, 1, Put("size", "9"), 0))
     assert starts_timer(made, ClientRequest(censored))
     assert not starts_timer(made, ClientRequest(request(1)), *commits(RED, 1))
     assert starts_timer(made, ClientRequest(request(2)), *commits(Proposal(censored), 2))
@@ -218,7 +218,7 @@ def test_status_recovers_the_proof_of_a_checkpoint_already_reached() -> None:
         told(ahead, commit)
         told(behind, commit)
     for node in ("n1", "n2"):
-        told(ahead, Checkpoint(signed(node, ahead.marks["n3"].value)))
+        told(ahead, Checkpoint(make_signed(node, ahead.marks["n3"].value)))
     for message in told(ahead, Status(0, True, 1, 0), "n4"):
         told(behind, message, "n3")
     assert behind.low_watermark == 1
@@ -238,14 +238,16 @@ def test_backup_validates_the_new_view_message() -> None:
     order = vote("n2", Phase.PRE_PREPARE, RED, 1, 1).signed
     made = replica()
     for wrong in (
-        signed("n2", Opening(1, reports, ())),  # forgets red
-        signed("n2", Opening(1, reports[:2], (order,))),
-        signed("n3", Opening(1, reports, (order,))),
-        signed("n2", Opening(1, reports, (order, vote("n1", Phase.PRE_PREPARE, BLUE, 2).signed))),
-        signed("n2", Opening(1, (*reports[:2], report("n3", 2)), (order,))),
+        make_signed("n2", Opening(1, reports, ())),  # forgets red
+        make_signed("n2", Opening(1, reports[:2], (order,))),
+        make_signed("n3", Opening(1, reports, (order,))),
+        make_signed(
+            "n2", Opening(1, reports, (order, vote("n1", Phase.PRE_PREPARE, BLUE, 2).signed))
+        ),
+        make_signed("n2", Opening(1, (*reports[:2], report("n3", 2)), (order,))),
     ):
         assert told(made, NewView(wrong)) == []
-    entered = told(made, NewView(signed("n2", Opening(1, reports, (order,)))))
+    entered = told(made, NewView(make_signed("n2", Opening(1, reports, (order,)))))
     assert entered == [vote("n4", Phase.PREPARE, RED, 1, 1)]
     assert (made.view, made.primary) == (1, "n2")
 
@@ -310,7 +312,7 @@ def test_single_replica_executes_across_checkpoints() -> None:
 
 def test_pipelined_request_removes_its_predecessor_from_the_queue() -> None:
     made = replica()
-    first, second = (signed("c1", Request("c1", 1, n, Put("k", n), 0)) for n in (1, 2))
+    first, second = (make_signed("c1", Request("c1", 1, n, Put("k", n), 0)) for n in (1, 2))
     told(made, ClientRequest(first), "c1")
     told(made, ClientRequest(second), "c1")
     made.idle_views = 1

@@ -103,7 +103,7 @@ def state(made: Any) -> dict[str, str]:
 def printed(configuration: Configuration) -> str:
     """Format a configuration as etcd does: ``voters=(1 2)&&(1) learners=(3) autoleave``."""
     text = f"voters=({' '.join(configuration.voters)})"
-    if configuration.joint:
+    if configuration.is_joint:
         text += f"&&({' '.join(configuration.voters_outgoing)})"
     for name in ("learners", "learners_next"):
         if nodes := getattr(configuration, name):

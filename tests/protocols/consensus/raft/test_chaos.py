@@ -153,7 +153,7 @@ class AnswersReadsAtOnce(RaftServer):
 class KeepsNoSessions(RaftServer):
     """Applies a command as often as it is in the log."""
 
-    def execute(self, request: Request, now_us: int) -> Outcome | None:
+    def execute_unless_duplicate(self, request: Request, now_us: int) -> Outcome | None:
         self.machine, answer = self.machine.apply(request.command, now_us)
         return ok(answer)
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.protocols.canonical import digest, plain, why_mutable
+from splitbrain.protocols.canonical import describe_mutability, digest, to_json_data
 from splitbrain.protocols.consensus.raft.configuration import (
     NO_NODE,
     AddLearner,
@@ -33,9 +33,9 @@ def test_groups_are_sorted_and_free_of_repetitions() -> None:
 
 def test_a_configuration_is_a_value_that_messages_and_traces_can_hold() -> None:
     made = THREE.enter_joint(True, [AddVoter("n4"), AddLearner("n1")])
-    assert why_mutable(made) is None
+    assert describe_mutability(made) is None
     assert pickle.loads(pickle.dumps(made)) == made == replace(made)
-    assert plain(made) == {
+    assert to_json_data(made) == {
         "$": "Configuration",
         "voters": ["n2", "n3", "n4"],
         "learners": [],
@@ -48,7 +48,7 @@ def test_a_configuration_is_a_value_that_messages_and_traces_can_hold() -> None:
 
 def test_members_voters_and_learners() -> None:
     made = Configuration(("n5", "n1"), ("n4",), ("n1", "n2", "n3"), ("n3",))
-    assert made.joint and not THREE.joint
+    assert made.is_joint and not THREE.is_joint
     assert made.members() == ("n1", "n2", "n3", "n4", "n5")
     assert [n for n in made.members() if made.is_voter(n)] == ["n1", "n2", "n3", "n5"]
     assert made.learners == ("n4",)
@@ -66,15 +66,19 @@ def test_the_text_shows_both_halves() -> None:
 
 
 def test_a_simple_change_differs_in_one_voter() -> None:
-    four = THREE.simple([AddVoter("n4"), AddLearner("l1")])
+    four = THREE.apply_simple_change([AddVoter("n4"), AddLearner("l1")])
     assert four == Configuration(("n1", "n2", "n3", "n4"), ("l1",))
-    assert four.simple([Remove("n1"), Remove("l1")]) == Configuration(("n2", "n3", "n4"))
-    assert four.simple([AddVoter("l1")]).voters == ("l1", "n1", "n2", "n3", "n4")
-    assert four.simple([AddLearner("n2")]) == Configuration(("n1", "n3", "n4"), ("l1", "n2"))
+    assert four.apply_simple_change([Remove("n1"), Remove("l1")]) == Configuration(
+        ("n2", "n3", "n4")
+    )
+    assert four.apply_simple_change([AddVoter("l1")]).voters == ("l1", "n1", "n2", "n3", "n4")
+    assert four.apply_simple_change([AddLearner("n2")]) == Configuration(
+        ("n1", "n3", "n4"), ("l1", "n2")
+    )
 
 
 def test_first_voter_can_join_an_empty_configuration() -> None:
-    assert Configuration().simple([AddVoter("n1")]) == Configuration(("n1",))
+    assert Configuration().apply_simple_change([AddVoter("n1")]) == Configuration(("n1",))
 
 
 @pytest.mark.parametrize(
@@ -82,7 +86,7 @@ def test_first_voter_can_join_an_empty_configuration() -> None:
     [(), (AddVoter("n1"),), (Remove("n9"),), (Update("n1"), Update("n9")), (AddVoter(NO_NODE),)],
 )
 def test_redundant_changes_are_no_ops(changes: tuple[Any, ...]) -> None:
-    assert THREE.simple(changes) == THREE
+    assert THREE.apply_simple_change(changes) == THREE
     assert THREE.enter_joint(False, changes).leave_joint() == THREE
 
 
@@ -110,15 +114,24 @@ def test_a_demoted_voter_is_a_learner_only_after_the_joint_configuration() -> No
 @pytest.mark.parametrize(
     ("change", "says"),
     [
-        (lambda: THREE.simple([Remove("n1"), AddVoter("n4")]), "n1, n4 differ; .* enter_joint"),
-        (lambda: THREE.simple([Remove(n) for n in THREE.voters]), "removed all voters .*keep"),
+        (
+            lambda: THREE.apply_simple_change([Remove("n1"), AddVoter("n4")]),
+            "n1, n4 differ; .* enter_joint",
+        ),
+        (
+            lambda: THREE.apply_simple_change([Remove(n) for n in THREE.voters]),
+            "removed all voters .*keep",
+        ),
         (lambda: THREE.enter_joint(True, [Remove(n) for n in THREE.voters]), "removed all voters"),
-        (lambda: THREE.enter_joint(True, ()).simple([]), r"\(n1 n2 n3\)&&.* is joint: no change"),
+        (
+            lambda: THREE.enter_joint(True, ()).apply_simple_change([]),
+            r"\(n1 n2 n3\)&&.* is joint: no change",
+        ),
         (lambda: THREE.enter_joint(True, ()).enter_joint(True, ()), "already: call leave_joint"),
         (lambda: Configuration().enter_joint(True, [AddVoter("n1")]), "without voters .* first"),
-        (lambda: Configuration().simple([AddLearner("n1")]), "removed all voters"),
+        (lambda: Configuration().apply_simple_change([AddLearner("n1")]), "removed all voters"),
         (lambda: THREE.leave_joint(), r"\(n1 n2 n3\) is not joint"),
-        (lambda: THREE.simple(["n4"]), "'n4' is not a change; give AddVoter"),
+        (lambda: THREE.apply_simple_change(["n4"]), "'n4' is not a change; give AddVoter"),
         (lambda: THREE.enter_joint(True, [AddVoter]), "is not a change"),
         (
             lambda: Configuration("n1"),

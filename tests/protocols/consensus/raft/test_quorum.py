@@ -20,8 +20,8 @@ from splitbrain.protocols.consensus.raft.quorum import (
     UNBOUNDED,
     VoteResult,
     committed_index,
-    majority_index,
-    majority_vote,
+    majority_match_index,
+    majority_vote_result,
     vote_result,
 )
 from splitbrain.protocols.values import Map
@@ -79,7 +79,7 @@ def test_quorums_intersect_across_a_simple_change(
     made: Configuration, wanted: list[Change]
 ) -> None:
     try:
-        after = made.simple(wanted)
+        after = made.apply_simple_change(wanted)
     except ConfigurationError:
         return
     assert overlap(made, after)
@@ -133,8 +133,8 @@ def test_the_committed_index_never_falls_when_a_node_gets_further(
 
 def test_no_voters_commit_everything_and_win_every_vote() -> None:
     nobody = Configuration()
-    assert committed_index(nobody, {"n1": 3}) == majority_index((), {}) == UNBOUNDED
-    assert vote_result(nobody, {"n1": False}) is majority_vote((), {}) is VoteResult.WON
+    assert committed_index(nobody, {"n1": 3}) == majority_match_index((), {}) == UNBOUNDED
+    assert vote_result(nobody, {"n1": False}) is majority_vote_result((), {}) is VoteResult.WON
 
 
 def test_learners_and_non_members_are_not_counted() -> None:

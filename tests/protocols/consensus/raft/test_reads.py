@@ -117,7 +117,7 @@ def test_a_new_leader_reads_nothing_before_it_has_committed_in_its_term() -> Non
     hear(s, "c1", get(1))
     before = AppendReply(2, True, 1, s.round)
     assert answered(1, None) not in hear(s, "n2", before)  # the round is confirmed
-    assert s.confirmed_round() == 1
+    assert s.confirmed_heartbeat_round() == 1
     effects = accept(s, "n3", 2)
     assert answered(1, 1) in effects
 

@@ -17,7 +17,7 @@ from splitbrain.protocols.consensus.raft.sessions import (
     Verdict,
     cache_response,
     classify_request,
-    expire,
+    expire_sessions,
 )
 from splitbrain.protocols.consensus.raft.state import HeartbeatDue
 from splitbrain.protocols.machines.kv import Append
@@ -152,13 +152,13 @@ def test_a_new_leader_goes_on_from_the_time_of_the_last_entry() -> None:
 def test_a_sweep_frees_memory_and_changes_no_verdict() -> None:
     sessions = cache_response(cache_response(Map(), ask(1), "a", 0), ask(3), "aa", 5)
     now, lifetime = 20, 10
-    swept = expire(sessions, now, lifetime)
+    swept = expire_sessions(sessions, now, lifetime)
     assert swept["c1"] == Session(1, active_us=5, closed=True)
     for request in (ask(1), ask(2), ask(9), ask(1, session=2)):
         assert classify_request(sessions, request, now, lifetime) is classify_request(
             swept, request, now, lifetime
         )
-    assert expire(sessions, 15, lifetime) == sessions
+    assert expire_sessions(sessions, 15, lifetime) == sessions
 
 
 def test_requests_are_classified_by_session_state() -> None:

@@ -234,4 +234,4 @@ def test_sessions_travel_in_the_snapshot() -> None:
         hear(other, "n2", message)
     assert (other.machine, other.sessions, other.snapshot) == (s.machine, s.sessions, s.snapshot)
     late = Request("c1", 1, 2, Put("x", 2), 1)
-    assert other.execute(late, 0) is None  # known, and acknowledged
+    assert other.execute_unless_duplicate(late, 0) is None  # known, and acknowledged

@@ -27,8 +27,8 @@ from splitbrain.protocols.consensus.raft.quorum import (
     UNBOUNDED,
     VoteResult,
     committed_index,
-    majority_index,
-    majority_vote,
+    majority_match_index,
+    majority_vote_result,
     vote_result,
 )
 from tests.protocols.consensus.raft.datadriven import Block, blocks
@@ -115,12 +115,14 @@ def check_committed(block: Block) -> None:
     match = {voter: int(index) for voter, index in known(block, "idx").items()}
     if not one:
         assert block.expected == ("<empty majority quorum>∞",)
-        assert committed_index(Configuration(), match) == majority_index((), match) == UNBOUNDED
+        assert (
+            committed_index(Configuration(), match) == majority_match_index((), match) == UNBOUNDED
+        )
         return
     *drawn, result = block.expected
     for configuration in configurations(block):
         assert committed_index(configuration, match) == int(result), block.where
-    assert min(majority_index(one, match), majority_index(other, match)) == int(result)
+    assert min(majority_match_index(one, match), majority_match_index(other, match)) == int(result)
     assert picture((*one, *other), match) == drawn, block.where
 
 
@@ -130,7 +132,7 @@ def check_vote(block: Block) -> None:
     for configuration in configurations(block):
         assert vote_result(configuration, votes) is expected, block.where
     if not halves(block)[1]:
-        assert majority_vote(halves(block)[0], votes) is expected, block.where
+        assert majority_vote_result(halves(block)[0], votes) is expected, block.where
 
 
 @pytest.mark.parametrize("name", QUORUM)

@@ -40,7 +40,7 @@ class Tracker:
         self.last_index = 0
 
     def simple(self, changes: Iterable[Change]) -> None:
-        self._move(self.configuration.simple(changes), changes)
+        self._move(self.configuration.apply_simple_change(changes), changes)
 
     def enter_joint(self, auto_leave: bool, changes: Iterable[Change]) -> None:
         self._move(self.configuration.enter_joint(auto_leave, changes), changes)

@@ -12,11 +12,11 @@ from hypothesis import strategies as st
 
 from splitbrain.sim.check.consistency import CONSISTENCIES, check_consistency
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis, checker_for
-from splitbrain.sim.check.consistency.program_order import programs_of
+from splitbrain.sim.check.consistency.program_order import build_program_order
 from splitbrain.sim.check.consistency.search import Search
-from splitbrain.sim.check.consistency_models import strongest, weaker
-from splitbrain.sim.check.linearizable import MODELS, Budget, Model, unpartitioned
-from splitbrain.sim.check.linearizable.search_input import tasks_of
+from splitbrain.sim.check.consistency_models import strongest_models, weaker_models
+from splitbrain.sim.check.linearizable import MODELS, Budget, Model, as_single_object_model
+from splitbrain.sim.check.linearizable.search_input import operations_to_linearize
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 from splitbrain.sim.history import History, Operation, read_history
 from tests.shared_data import shared_data
@@ -48,9 +48,12 @@ def test_register_verdicts_match_brute_force(operations: list[Operation]) -> Non
     if not returned(operations):
         return
     found = check_consistency(operations, "kv", ["sequential", "causal"])
-    whole = is_sequential(operations, unpartitioned(KV))
+    whole = is_sequential(operations, as_single_object_model(KV))
     assert found["sequential"].verdict == WORDS[whole]
-    assert Search(programs_of(tasks_of(operations, KV), KV), KV).run(10**6) is whole
+    assert (
+        Search(build_program_order(operations_to_linearize(operations, KV), KV), KV).run(10**6)
+        is whole
+    )
     assert found["causal"].verdict == WORDS[is_causal(operations)]
 
 
@@ -59,7 +62,9 @@ def test_other_data_types_match_brute_force(name: str, data: st.DataObject) -> N
     operations = data.draw(programs(name, 5))
     if returned(operations):
         found = check_consistency(operations, name, ["sequential"])["sequential"]
-        assert found.verdict == WORDS[is_sequential(operations, unpartitioned(MODELS[name]))]
+        assert (
+            found.verdict == WORDS[is_sequential(operations, as_single_object_model(MODELS[name]))]
+        )
 
 
 @given(programs("distinct", 9))
@@ -68,14 +73,14 @@ def test_stronger_models_imply_weaker_ones(operations: list[Operation]) -> None:
         name: result.verdict for name, result in check_consistency(operations, "kv").items()
     }
     held = [name for name, verdict in verdicts.items() if verdict == "ok"]
-    assert not [one for name in held for one in weaker(name) if verdicts[one] == "violated"]
+    assert not [one for name in held for one in weaker_models(name) if verdicts[one] == "violated"]
 
 
 DEFINITIONS = {
-    "sequential": lambda operations: is_sequential(operations, unpartitioned(KV)),
+    "sequential": lambda operations: is_sequential(operations, as_single_object_model(KV)),
     "causal": is_causal,
     "pram": is_pram,
-    **{name: partial(keeps, name) for name in (*weaker("pram"), "writes-follow-reads")},
+    **{name: partial(keeps, name) for name in (*weaker_models("pram"), "writes-follow-reads")},
 }
 
 
@@ -164,7 +169,7 @@ def test_the_strongest_models_of_classic_histories(name: str) -> None:
     clients, best = CLASSIC[name]
     found = check_consistency(litmus(*clients), "kv")
     held = [name for name, result in found.items() if result.verdict == "ok"]
-    assert strongest(held) == tuple(best.split())
+    assert strongest_models(held) == tuple(best.split())
 
 
 def test_sequential_consistency_allows_stale_reads() -> None:
@@ -182,10 +187,10 @@ def test_non_linearizable_etcd_logs_are_sequentially_consistent() -> None:
     for path in sorted(shared_data("linearizability", "etcd").glob("*.log")):
         history = read_history(path)
         verdicts.add(tuple(r.verdict for r in check_consistency(history).values())[:2])
-        tasks = tasks_of(history.operations, model)
-        search = Search(programs_of(tasks, model), model)
+        tasks = operations_to_linearize(history.operations, model)
+        search = Search(build_program_order(tasks, model), model)
         assert search.run(100_000)
-        follow([tasks[n].operation for n in search.order()], history.operations, model)
+        follow([tasks[n].operation for n in search.current_order()], history.operations, model)
     assert verdicts == {("ok", "ok"), ("violated", "ok")}
 
 

@@ -13,7 +13,7 @@ from splitbrain.sim.check.linearizable import (
     Call,
     Model,
     ModelError,
-    analyse,
+    analyse_history,
     check,
     guess_model,
     model_named,
@@ -159,10 +159,10 @@ def test_results_distinguish_a_set_from_a_counter() -> None:
             for n, (op, *rest) in enumerate(ops)
         ]
 
-    assert analyse(read((1,))).model == "set"
-    assert analyse(read(1)).model == "counter"
+    assert analyse_history(read((1,))).model == "set"
+    assert analyse_history(read(1)).model == "counter"
     with pytest.raises(ModelError, match="match set or counter"):
-        analyse(read(None))
+        analyse_history(read(None))
 
 
 def test_collection_reads_are_not_inferred_as_a_register() -> None:

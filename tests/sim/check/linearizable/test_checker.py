@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from splitbrain.sim.check.linearizable import MODELS, Analysis, Budget, analyse, check
+from splitbrain.sim.check.linearizable import MODELS, Analysis, Budget, analyse_history, check
 from splitbrain.sim.check.result import Ok, Unknown, Violated
 from splitbrain.sim.history import History, Operation
 from tests.sim.check.linearizable.histories import explains, recorded
@@ -61,7 +61,7 @@ def test_violation_names_client_time_and_reason() -> None:
 
 def test_failure_is_formatted_as_an_excerpt() -> None:
     late = Operation(3, "c", 45, None, "info", "put", "x", 3)
-    failure = analyse([*STALE, late], "kv").failure
+    failure = analyse_history([*STALE, late], "kv").failure
     assert failure is not None
     assert failure.text() == "\n".join(
         [
@@ -90,10 +90,10 @@ def test_exhausted_budget_is_unknown_and_reports_progress() -> None:
 
 def test_step_budget_is_deterministic() -> None:
     seen: list[Analysis] = [
-        analyse(hard(14, "x", wrong=True), "kv", Budget(1000)) for _ in range(2)
+        analyse_history(hard(14, "x", wrong=True), "kv", Budget(1000)) for _ in range(2)
     ]
     assert seen[0] == seen[1]
-    assert seen[0].steps == 1000
+    assert seen[0].search_step_count == 1000
 
 
 def test_time_budget_stops_the_search() -> None:
@@ -108,9 +108,9 @@ def test_slow_object_does_not_hide_a_violation_in_another() -> None:
         Operation(o.id + 100, o.client, o.start, o.end, o.kind, o.op, "bad", o.value, o.result)
         for o in hard(2, "z", wrong=True)
     ]
-    analysis = analyse(operations, "kv", Budget(100_000))
+    analysis = analyse_history(operations, "kv", Budget(100_000))
     assert analysis.result.verdict == "violated"
-    assert analysis.steps < 1000
+    assert analysis.search_step_count < 1000
     assert [part.verdict for part in analysis.parts] == ["unknown", "violated"]
 
 
@@ -135,8 +135,8 @@ def test_non_positive_budget_is_rejected(steps: int, seconds: float | None, says
 def test_the_order_in_which_operations_are_given_does_not_matter() -> None:
     operations = recorded("kv", MODELS["kv"], Random(3), 60)
     shuffled = Random(1).sample(operations, len(operations))
-    result = analyse(operations, "kv")
-    assert analyse(History.of(shuffled), "kv").result == result.result
+    result = analyse_history(operations, "kv")
+    assert analyse_history(History.of(shuffled), "kv").result == result.result
 
 
 def test_failed_operations_have_no_effect() -> None:
@@ -171,7 +171,7 @@ def test_orders_option_reports_every_object() -> None:
     recorded_one = recorded("kv", MODELS["kv"], Random(3), 60)
     good = [replace(o, id=o.id + 1000, key="good") for o in recorded_one]
     worse = [replace(o, id=o.id + 10, key="worse") for o in STALE]
-    found = analyse([*good, *STALE, *worse], "kv", orders=True)
+    found = analyse_history([*good, *STALE, *worse], "kv", orders=True)
     assert {part.key: part.verdict for part in found.parts} == {
         "good": "ok",
         "x": "violated",
@@ -181,5 +181,5 @@ def test_orders_option_reports_every_object() -> None:
     assert order is not None and explains(order, good, MODELS["kv"])
     assert [failure.operation.id for failure in found.failures] == [2, 12]
     assert found.failure is found.failures[0]
-    first = analyse([*good, *STALE, *worse], "kv")
+    first = analyse_history([*good, *STALE, *worse], "kv")
     assert len(first.failures) == 1 and not any(part.order for part in first.parts)

@@ -12,8 +12,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.consistency import check_consistency
-from splitbrain.sim.check.linearizable import MODELS, analyse, check
-from splitbrain.sim.check.linearizable.builtin_models import with_initial
+from splitbrain.sim.check.linearizable import MODELS, analyse_history, check
+from splitbrain.sim.check.linearizable.builtin_models import with_initial_value
 from splitbrain.sim.history import History, Operation, parse_history
 from splitbrain.sim.history.event_pairing import AMBIGUITIES
 from tests.sim.check.linearizable.histories import recorded
@@ -50,7 +50,7 @@ SWAPPED = edn("0 cas [0,7] [0,7]", "0 read nil 7")
 def test_verdict_names_the_option_that_resolves_the_ambiguity(
     data: bytes, asks: str, settled: dict[str, tuple[Any, Any]]
 ) -> None:
-    found = analyse(parse_history(data))
+    found = analyse_history(parse_history(data))
     assert found.result.verdict == "unknown" and asks in found.result.why
     assert found.failure is not None  # what could not be placed as it was read
     ((name, (meant, denied)),) = settled.items()
@@ -187,7 +187,7 @@ def test_correct_register_never_gives_a_false_positive(
     rng: Random, initial: Any, change: Callable[[Operation], Operation] | None
 ) -> None:
     """The results come from a real register, whichever options the file leaves unspecified."""
-    model = with_initial(MODELS["cas-register"], initial)
+    model = with_initial_value(MODELS["cas-register"], initial)
     operations = recorded("cas-register", model, rng, 25)
     if change is not None:
         operations = [change(operation) for operation in operations]

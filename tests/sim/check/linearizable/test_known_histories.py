@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.sim.check.linearizable import analyse, model_for, unpartitioned
+from splitbrain.sim.check.linearizable import analyse_history, as_single_object_model, select_model
 from splitbrain.sim.history import read_history
 from tests.shared_data import shared_data
 
@@ -31,9 +31,9 @@ def test_the_etcd_logs_get_their_verdicts() -> None:
     assert files
     wrong = {}
     for path, verdict in files:
-        found = analyse(read_history(path))
+        found = analyse_history(read_history(path))
         assert found.model == "cas-register"
-        assert found.steps < 100_000
+        assert found.search_step_count < 100_000
         if found.result.verdict != verdict:
             wrong[path.name] = found.result
     assert wrong == {}
@@ -42,7 +42,7 @@ def test_the_etcd_logs_get_their_verdicts() -> None:
 @pytest.mark.parametrize("option", [{"nil": "unread"}, {"untyped": True}, {"initial": None}])
 def test_options_that_change_nothing_change_no_verdict(option: dict[str, Any]) -> None:
     for path, verdict in known("etcd")[:15]:
-        assert analyse(read_history(path, **option)).result.verdict == verdict, path.name
+        assert analyse_history(read_history(path, **option)).result.verdict == verdict, path.name
 
 
 def test_the_key_value_histories_get_their_verdicts() -> None:
@@ -51,14 +51,17 @@ def test_the_key_value_histories_get_their_verdicts() -> None:
     for path, verdict in files:
         history = read_history(path)
         assert (history.model, history.initial) == ("kv", (True, ""))
-        assert analyse(history).result.verdict == verdict, path.name
+        assert analyse_history(history).result.verdict == verdict, path.name
 
 
 @pytest.mark.parametrize("size", ["c01", pytest.param("c10", marks=pytest.mark.slow)])
 def test_key_value_verdicts_hold_without_partitioning(size: str) -> None:
     for path, verdict in known(f"kv/{size}"):
         history = read_history(path)
-        assert analyse(history, unpartitioned(model_for(history))).result.verdict == verdict
+        assert (
+            analyse_history(history, as_single_object_model(select_model(history))).result.verdict
+            == verdict
+        )
 
 
 def test_the_registers_get_their_verdicts() -> None:
@@ -66,4 +69,4 @@ def test_the_registers_get_their_verdicts() -> None:
     assert files
     for path in files:
         verdict = "ok" if path.name.startswith("good") else "violated"
-        assert analyse(read_history(path)).result.verdict == verdict, path.name
+        assert analyse_history(read_history(path)).result.verdict == verdict, path.name

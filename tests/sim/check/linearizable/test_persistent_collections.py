@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table, Text
-from splitbrain.sim.check.linearizable.strict_booleans import to_plain, to_strict
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value, to_strict_booleans
 
 small = st.integers(0, 2)
 
@@ -20,12 +20,12 @@ def test_items_behaves_like_a_list(changes: list[int | None], others: list[int])
             state, held = state.append(change), [*held, change]
         elif held:
             assert state.first() == held[0]
-            state, held = state.rest(), held[1:]
-    other = Items.of(others)
+            state, held = state.without_first(), held[1:]
+    other = Items.from_iterable(others)
     assert (state == other) == (held == others)
-    assert hash(state) == hash(Items.of(held))
-    assert state.reads_as(tuple(held)) and not state.reads_as((*held, 0))
-    assert to_plain(state) == tuple(held)
+    assert hash(state) == hash(Items.from_iterable(held))
+    assert state.matches_read_result(tuple(held)) and not state.matches_read_result((*held, 0))
+    assert to_plain_value(state) == tuple(held)
 
 
 @given(st.lists(st.tuples(small, small, st.booleans())), st.dictionaries(small, small))
@@ -57,6 +57,6 @@ def test_text_behaves_like_a_str(pieces: list[str], others: list[str]) -> None:
 
 def test_strict_true_differs_from_one() -> None:
     value = (True, (0, frozenset({False})), "x")
-    assert to_strict(value) != (1, (0, frozenset({0})), "x")
-    assert to_plain(to_strict(value)) == value
-    assert type(to_plain(to_strict(True))) is bool
+    assert to_strict_booleans(value) != (1, (0, frozenset({0})), "x")
+    assert to_plain_value(to_strict_booleans(value)) == value
+    assert type(to_plain_value(to_strict_booleans(True))) is bool

@@ -15,12 +15,12 @@ from splitbrain.sim.check.linearizable import (
     Call,
     Model,
     ModelError,
-    analyse,
+    analyse_history,
+    as_single_object_model,
     check,
-    unpartitioned,
 )
 from splitbrain.sim.check.linearizable.search import Search
-from splitbrain.sim.check.linearizable.search_input import SearchInput, tasks_of
+from splitbrain.sim.check.linearizable.search_input import SearchInput, operations_to_linearize
 from splitbrain.sim.history import Operation
 from tests.sim.check.linearizable.histories import brute_force, drawn, explains, recorded
 
@@ -28,7 +28,7 @@ each_model = pytest.mark.parametrize("name", MODELS)
 
 
 def searched(operations: list[Operation], model: Model, turn: int = 10**6) -> Search:
-    search = Search(SearchInput(tasks_of(operations, model), model))
+    search = Search(SearchInput(operations_to_linearize(operations, model), model))
     while search.run(turn) is None:
         pass
     return search
@@ -44,7 +44,7 @@ def test_the_search_agrees_with_brute_force(name: str, data: st.DataObject) -> N
     search = searched(operations, model)
     assert search.found == brute_force(operations, model)
     if search.found:
-        order = [search.problem.tasks[n].operation for n in search.order()]
+        order = [search.problem.tasks[n].operation for n in search.current_linearization()]
         assert explains(order, operations, model)
 
 
@@ -56,7 +56,7 @@ def test_pausing_and_resuming_does_not_change_the_search(name: str, data: st.Dat
     operations = data.draw(drawn(name))
     one, many = searched(operations, MODELS[name]), searched(operations, MODELS[name], 1)
     assert (one.found, one.furthest, one.steps) == (many.found, many.furthest, many.steps)
-    assert one.order() == many.order()
+    assert one.current_linearization() == many.current_linearization()
 
 
 @pytest.mark.slow
@@ -67,7 +67,7 @@ def test_a_failure_is_where_the_longest_prefix_ends(name: str, data: st.DataObje
     model = MODELS[name]
     operations = [on_its_own(o) for o in data.draw(drawn(name))]
     with patch("splitbrain.sim.check.linearizable.explain._MAX_CANDIDATE_RESULTS", 1000):
-        failure = analyse(operations, model).failure
+        failure = analyse_history(operations, model).failure
     if failure is None:
         return
     at = operations.index(failure.operation)
@@ -142,16 +142,16 @@ def test_partitioning_does_not_change_the_verdict() -> None:
                         o.id, o.client + key, o.start, o.end, o.kind, o.op, key, o.value, answer
                     )
                 )
-        parts, whole = check(operations, model), check(operations, unpartitioned(model))
+        parts, whole = check(operations, model), check(operations, as_single_object_model(model))
         assert parts.verdict == whole.verdict
 
 
 def test_equal_pending_writes_do_not_multiply_the_work() -> None:
     lost = [Operation(n, f"l{n}", n, None, "info", "write", None, n % 3) for n in range(60)]
     wrong = Operation(60, "r", 100, 101, "ok", "read", None, None, 9)
-    analysis = analyse([*lost, wrong], "cas-register", Budget(30_000))
+    analysis = analyse_history([*lost, wrong], "cas-register", Budget(30_000))
     assert analysis.result.verdict == "violated"
-    assert analysis.steps < 30_000
+    assert analysis.search_step_count < 30_000
 
 
 def test_read_that_changes_the_state_raises() -> None:
@@ -166,7 +166,7 @@ def test_read_that_changes_the_state_raises() -> None:
 def test_explanation_can_be_disabled() -> None:
     write = Operation(0, "a", 0, 1, "ok", "write", None, 1)
     read = Operation(1, "b", 5, 6, "ok", "read", None, None, 2)
-    failure = analyse([write, read], "register", Budget(explain=0)).failure
+    failure = analyse_history([write, read], "register", Budget(explain=0)).failure
     assert failure is not None
     assert (failure.operation, failure.prefix, failure.certain) == (read, None, False)
     assert "or a later one cannot be linearized" in failure.summary_sentence()

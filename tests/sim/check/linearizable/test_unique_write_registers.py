@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.linearizable import MODELS, analyse
+from splitbrain.sim.check.linearizable import MODELS, analyse_history
 from splitbrain.sim.check.linearizable.search import Search
-from splitbrain.sim.check.linearizable.search_input import SearchInput, tasks_of
-from splitbrain.sim.check.linearizable.unique_write_registers import Zones, zone_check_applies
+from splitbrain.sim.check.linearizable.search_input import SearchInput, operations_to_linearize
+from splitbrain.sim.check.linearizable.unique_write_registers import Zones, can_use_zone_check
 from splitbrain.sim.history import Operation
 from splitbrain.sim.history.operations import Kind
 from tests.sim.check.linearizable.histories import brute_force, explains
@@ -45,12 +45,12 @@ def distinct(draw: st.DrawFn, most: int = 9) -> list[Operation]:
 @settings(max_examples=800, deadline=None)
 @given(distinct())
 def test_zones_agree_with_the_search(operations: list[Operation]) -> None:
-    tasks = tasks_of(operations, REGISTER)
-    assert zone_check_applies(tasks, REGISTER)
+    tasks = operations_to_linearize(operations, REGISTER)
+    assert can_use_zone_check(tasks, REGISTER)
     zones, search = Zones(tasks, REGISTER), Search(SearchInput(tasks, REGISTER))
     assert zones.linearizable == search.run(10**6)
     if zones.linearizable:
-        order = [tasks[n].operation for n in zones.order()]
+        order = [tasks[n].operation for n in zones.build_linearization()]
         assert explains(order, operations, REGISTER)
     returns = sum(task.end is not None for task in tasks)
     for cut in range(returns + 1):
@@ -60,7 +60,7 @@ def test_zones_agree_with_the_search(operations: list[Operation]) -> None:
 @settings(max_examples=200, deadline=None)
 @given(distinct(5))
 def test_zones_agree_with_brute_force(operations: list[Operation]) -> None:
-    zones = Zones(tasks_of(operations, REGISTER), REGISTER)
+    zones = Zones(operations_to_linearize(operations, REGISTER), REGISTER)
     assert zones.linearizable == brute_force(operations, REGISTER)
 
 
@@ -80,14 +80,14 @@ def test_other_histories_are_left_to_the_search(
         for n, (op, value, result) in enumerate(operations)
     ]
     model = MODELS["cas-register"]
-    assert not zone_check_applies(tasks_of(history, model), model), why
-    assert analyse(history, model).parts[0].method == "search"
+    assert not can_use_zone_check(operations_to_linearize(history, model), model), why
+    assert analyse_history(history, model).parts[0].method == "search"
 
 
 def test_back_to_back_operations_fall_back_to_the_search() -> None:
     write = Operation(0, "c", 0, 5, "ok", "write", None, 1)
     read = Operation(1, "c", 5, 9, "ok", "read", None, None, None)
-    analysis = analyse([write, read], "register")
+    analysis = analyse_history([write, read], "register")
     assert analysis.parts[0].method == "search"
     assert analysis.result.verdict == "violated"  # it does not see its own write
 
@@ -114,13 +114,13 @@ def big(count: int, stale: bool) -> list[Operation]:
 
 
 def test_twenty_thousand_operations_need_no_search() -> None:
-    analysis = analyse(big(20_000, stale=False))
-    assert (analysis.result.verdict, analysis.steps) == ("ok", 0)
+    analysis = analyse_history(big(20_000, stale=False))
+    assert (analysis.result.verdict, analysis.search_step_count) == ("ok", 0)
     assert analysis.parts[0].method == "zones"
 
 
 def test_a_violation_found_by_zones_is_explained() -> None:
-    analysis = analyse(big(2_000, stale=True))
+    analysis = analyse_history(big(2_000, stale=True))
     failure = analysis.failure
     assert failure is not None
     assert failure.operation.client == "s"

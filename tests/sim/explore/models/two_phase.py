@@ -171,12 +171,12 @@ def orbits(model: Model) -> int:
     space = StateSpace(model)
     symmetry = Symmetry(space)
     orders = list(permutations(model.symmetric))
-    seen, todo, found = set(), list(space.initial()), set()
+    seen, todo, found = set(), list(space.initial_states()), set()
     while todo:
         code = todo.pop()
         if code[0] not in seen:
             seen.add(code[0])
-            found.add(min(symmetry._fingerprint(code, order) for order in orders))
+            found.add(min(symmetry._permuted_fingerprint(code, order) for order in orders))
             todo += space.successors(code, seen)
     return len(found)
 

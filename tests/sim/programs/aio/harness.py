@@ -10,7 +10,7 @@ from splitbrain.protocols.api import MS, SECOND
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
-from splitbrain.sim.programs.aio.process import process_class
+from splitbrain.sim.programs.aio.process import make_process_class
 from splitbrain.sim.topology.topology import Topology
 
 T = TypeVar("T")
@@ -24,7 +24,9 @@ def cluster_of(*, seed: int = 0, **given: Any) -> Iterator[Cluster]:
     topology = Topology.full_mesh(tuple(programs), LinkSpec(Constant(1 * MS)))
     with closing(Cluster(seed=seed, topology=topology)) as cluster:
         for name, program in programs.items():
-            cluster.add(name, process_class(program)(me=name, members=(*programs,), **parameters))
+            cluster.add(
+                name, make_process_class(program)(me=name, members=(*programs,), **parameters)
+            )
         cluster.start()
         yield cluster
 

@@ -61,8 +61,8 @@ def test_drift_moves_both_clocks_and_a_jump_only_the_wall_clock():
         cluster.run_until(sb.SECOND)
         node = cluster.nodes["n1"]
         node.process.read(len)
-        node.ensure_clock().step(cluster.now, 100 * sb.SECOND)
-        node.ensure_clock().drift(cluster.now, 500_000)
+        node.ensure_clock().jump_by(cluster.now, 100 * sb.SECOND)
+        node.ensure_clock().add_drift(cluster.now, 500_000)
         cluster.run_until(11 * sb.SECOND)
         passed = node.process.read(lambda at: (time.time() - at[0], monotonic() - at[1]))
     assert list(map(round, passed)) == [116, 16]

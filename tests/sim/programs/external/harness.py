@@ -21,7 +21,7 @@ from splitbrain.scenarios.runner import begin
 from splitbrain.sim.programs.external.guest import ExternalGuest
 from splitbrain.sim.programs.external.program import Program
 from splitbrain.sim.programs.external.ptrace.self_test import why_unavailable
-from splitbrain.sim.programs.lifecycle import ProgramNode, guest_of
+from splitbrain.sim.programs.lifecycle import ProgramNode, get_or_create_guest
 
 # Only a system that forbids tracing is a reason to skip: any other failed self-test is a bug.
 needs_ptrace = pytest.mark.skipif(
@@ -64,7 +64,7 @@ class Terminal(ProgramNode):
 
     def step(self, ctx, line):
         program = Program(self.argv, self.runtime, self.cpu_ms / 1000, self.spin_ms / 1000)
-        guest = guest_of(ctx, lambda node: ExternalGuest(node, program, Wake()))
+        guest = get_or_create_guest(ctx, lambda node: ExternalGuest(node, program, Wake()))
         stdout, _, wake_us = guest.step(ctx.now(), line)
         for text in stdout:
             ctx.observe(Line(text))

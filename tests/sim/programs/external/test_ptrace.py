@@ -8,7 +8,7 @@ from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.replay import rerun
 from splitbrain.protocols.api import MS, SECOND
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.sim.programs.external.guest import runtime_of
+from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.external.program import ProgramError
 from splitbrain.sim.programs.external.ptrace import kernel, memory, self_test, tracer
 from splitbrain.sim.programs.lifecycle import CannotRun, RestartRun
@@ -56,8 +56,8 @@ def test_clock_jumps_spare_the_monotonic_clock_and_drift_affects_both():
     source = "for _ in sys.stdin: say(round(time.time()) - 1_700_000_000, round(time.monotonic()))"
     with session(python(source), "ptrace") as node:
         clock = node.cluster.nodes["n1"].ensure_clock()
-        clock.step(0, -60 * SECOND)
-        clock.drift(0, 500_000)
+        clock.jump_by(0, -60 * SECOND)
+        clock.add_drift(0, 500_000)
         assert node.ask() == "-60 1000"
         node.cluster.run_until(20 * SECOND)
         assert node.ask() == "-30 1030"
@@ -109,7 +109,7 @@ LATE_FORK = python("for _ in range(200): time.sleep(1e-4)\nos.system('true'); sa
 def test_unsupported_call_mid_run_restarts_in_real_time_and_marks_the_trace(tmp_path):
     run = run_scenario(scenario(LATE_FORK, duration="300ms"), 1)
     assert [line.text for _, _, line, _ in run.observations] == ["done"]
-    assert runtime_of(run.cluster).name == "real"
+    assert runtime_used_by_run(run.cluster).name == "real"
     run.cluster.recorder.write(path := tmp_path / "trace.jsonl", run.end_us)
     with pytest.raises(CommandError, match=r"real time \(node n1 starts another process"):
         rerun(read_trace(path), path)

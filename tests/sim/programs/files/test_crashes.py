@@ -66,11 +66,11 @@ def test_kill_does_not_make_data_durable():
 
 def volume_with(writes):
     volume, file = Volume(), File(2, 0)
-    volume.apply(Relink((Entry(volume.root, "f", file),), ""))
-    volume.apply(Sync(volume.root))
+    volume.apply_change(Relink((Entry(volume.root, "f", file),), ""))
+    volume.apply_change(Sync(volume.root))
     for data in writes:
-        volume.apply(Write(file, len(file.data), data))
-    volume.mark_complete(volume.changes)
+        volume.apply_change(Write(file, len(file.data), data))
+    volume.mark_changes_complete(volume.changes)
     return volume, file
 
 
@@ -85,7 +85,7 @@ def test_later_sector_can_survive_an_earlier_one():
 
 def test_unsynced_writes_are_bounded():
     _, file = volume_with([b"a"] * (MAX_UNSYNCED + 5))
-    assert (len(file.unsynced), file.durable) == (MAX_UNSYNCED, b"aaaaa")
+    assert (len(file.unsynced_writes), file.durable) == (MAX_UNSYNCED, b"aaaaa")
 
 
 def test_triggered_crash_falls_right_after_its_operation():

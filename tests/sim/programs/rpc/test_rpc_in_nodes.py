@@ -11,7 +11,7 @@ from msgspec import DecodeError
 from splitbrain.grpc_demo.protos.splitbrain.v1 import transport_pb2
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.programs.rpc.frames import Frame, describe, encode, take_frames
+from splitbrain.sim.programs.rpc.frames import Frame, describe_frames, encode, pop_complete_frames
 from tests.sim.programs.aio.harness import cluster_of, simulate
 from tests.sim.programs.rpc.cases import OPTIONS, Gate, echo, outcome, serving, start
 
@@ -145,7 +145,7 @@ def test_frames_are_described_by_method_and_message():
         Frame("status", 1, method, code="ABORTED", details="stale"),
         Frame("ping"),
     ]
-    assert describe(frames).split("; ") == [
+    assert describe_frames(frames).split("; ") == [
         'Transport/Exchange #1 response {node: "é"} ABORTED stale',
         r"Transport/Exchange #2 request {'\xff'}",
         "gRPC ping",
@@ -159,7 +159,7 @@ def test_frames_survive_any_segmentation_and_damage_is_a_decode_error():
         data = bytearray(b"".join(map(encode, frames)))
         cut = rng.randrange(len(data))
         buffer = data[:cut]
-        assert take_frames(buffer) + take_frames(buffer + data[cut:]) == frames
+        assert pop_complete_frames(buffer) + pop_complete_frames(buffer + data[cut:]) == frames
         data[cut] ^= rng.randrange(1, 256)
         with contextlib.suppress(DecodeError):
-            assert take_frames(data) != frames
+            assert pop_complete_frames(data) != frames
