@@ -141,11 +141,16 @@ class ProcessPool:
 
     def close(self, *, kill: bool = False) -> None:
         """Shut down all worker processes."""
+        manager = getattr(self._executor, "_executor_manager_thread", None)
         if self._executor is not None:
             self._executor.shutdown(wait=not kill, cancel_futures=True)
         self._executor = None
         if kill:
             terminate_children_except(self._others)
+        # Python's exit handler writes to a pipe that this thread closes when it ends. If the two
+        # coincide, the handler prints a traceback. The executor has no public way to wait for it.
+        if manager is not None:
+            manager.join(_EXIT_GRACE_S)
 
     def _ensure_executor(self) -> ProcessPoolExecutor:
         if self._executor is None:

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import time
+from concurrent.futures.process import _ThreadWakeup
 from pathlib import Path
 
 import pytest
@@ -57,6 +58,21 @@ def test_forced_close_leaves_no_process(tmp_path: Path) -> None:
     next(outcomes)
     pool.close(kill=True)
     assert not [p for p in multiprocessing.active_children() if p not in others]
+
+
+def test_forced_close_waits_until_the_executor_has_closed_its_pipe(monkeypatch) -> None:
+    """Otherwise Python's exit handler can find the pipe half closed, and print a traceback."""
+    close, closed = _ThreadWakeup.close, []
+
+    def close_late(wakeup):
+        time.sleep(0.3)  # the thread is descheduled, as on a busy machine
+        closed.append(close(wakeup))
+
+    monkeypatch.setattr(_ThreadWakeup, "close", close_late)
+    pool = ProcessPool(1)
+    pool.submit(squared, [1]).result()
+    pool.close(kill=True)
+    assert closed
 
 
 PARENT = """
