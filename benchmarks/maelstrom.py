@@ -24,7 +24,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.external.program import Program
 from splitbrain.sim.programs.external.selection import choose_runtime
-from splitbrain.sim.programs.program_files import program_trust_scope
+from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
 EXAMPLES = Path(__file__).parents[1] / "examples" / "maelstrom"
 RELAY = """
@@ -43,7 +43,7 @@ while data := os.read(0, 1 << 16):
 def simulate(**fields: Any) -> RunResult:
     """Run five nodes."""
     common = {"name": "benchmark", "title": "Benchmark", "protocol": "maelstrom", "nodes": 5}
-    with program_trust_scope():
+    with trust_all_commands_scope():
         return run_scenario(from_value({**common, "link": {"latency": "200us"}, **fields}), 1)
 
 

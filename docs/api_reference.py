@@ -56,7 +56,7 @@ INTERNAL_MEMBERS = {
     "Rpc": ("incarnation", "pending"),
     "RunResult": ("more_files",),
     "Scenario": ("maker", "restarted"),
-    "SequentialSpec": ("object_of",),
+    "SequentialSpec": ("object_accessed_by",),
     "ServiceClient": ("callbacks", "finished", "on_start", "send"),
     "TraceError": ("with_location",),
 }

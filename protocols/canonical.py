@@ -127,21 +127,21 @@ def _encode_length_prefixed(tag: bytes, data: bytes) -> bytes:
     return b"%b%d:%b" % (tag, len(data), data)
 
 
-def _encode_sequence(tag: bytes, values: Any, put: Callable[[bytes], object]) -> None:
+def _write_sequence_encoding(tag: bytes, values: Any, put: Callable[[bytes], object]) -> None:
     put(tag)
     for value in values:
         _write_encoding(value, put)
     put(b")")
 
 
-def _encode_set(value: Any, put: Callable[[bytes], object]) -> None:
+def _write_set_encoding(value: Any, put: Callable[[bytes], object]) -> None:
     put(b"S(")
     for part in sorted(encode(member) for member in value):
         put(part)
     put(b")")
 
 
-def _encode_map(value: Any, put: Callable[[bytes], object]) -> None:
+def _write_map_encoding(value: Any, put: Callable[[bytes], object]) -> None:
     put(b"M(")
     for key, item in sorted((encode(k), encode(v)) for k, v in value._map.items()):
         put(key)
@@ -156,11 +156,11 @@ _ENCODERS: dict[type, Callable[[Any, Callable[[bytes], object]], object]] = {
     float: lambda v, put: put(b"d%b;" % v.hex().encode()),
     str: lambda v, put: put(_encode_length_prefixed(b"s", v.encode("utf-8", "surrogatepass"))),
     bytes: lambda v, put: put(_encode_length_prefixed(b"b", v)),
-    tuple: lambda v, put: _encode_sequence(b"T(", v, put),
-    range: lambda v, put: _encode_sequence(b"R(", (v.start, v.stop, v.step), put),
-    frozenset: _encode_set,
-    Map: _encode_map,
-    Log: lambda v, put: _encode_sequence(b"L%d(" % v.first, v, put),
+    tuple: lambda v, put: _write_sequence_encoding(b"T(", v, put),
+    range: lambda v, put: _write_sequence_encoding(b"R(", (v.start, v.stop, v.step), put),
+    frozenset: _write_set_encoding,
+    Map: _write_map_encoding,
+    Log: lambda v, put: _write_sequence_encoding(b"L%d(" % v.first, v, put),
 }
 
 
@@ -172,7 +172,7 @@ def _build_encoder(value: object) -> Callable[[Any, Callable[[bytes], object]], 
     if is_value_class(cls):
         head = _encode_length_prefixed(b"c", cls.__qualname__.encode()) + b"("
         names = [f.name for f in dataclasses.fields(cls)]  # type: ignore[arg-type]
-        return lambda v, put: _encode_sequence(head, [getattr(v, n) for n in names], put)
+        return lambda v, put: _write_sequence_encoding(head, [getattr(v, n) for n in names], put)
     raise TypeError(
         f"cannot encode {value!r}: {describe_mutability(value) or 'unknown kind of value'}"
     )
@@ -198,7 +198,7 @@ def to_json_list(values: Any) -> list[Any]:
     return [x if type(x) in JSON_SCALARS else _PLAIN[type(x)](x) for x in values] if values else []
 
 
-def _raise_expected_instance(value: Any) -> Any:
+def _raise_class_not_instance(value: Any) -> Any:
     name = value.__name__
     raise TypeError(f"expected an instance, but {name} is a class: write {name}(…)")
 
@@ -207,7 +207,7 @@ def _build_json_converter(cls: type) -> Callable[[Any], Any]:
     if issubclass(cls, Enum):
         return lambda v: v.name.lower()
     if issubclass(cls, type):
-        return _raise_expected_instance
+        return _raise_class_not_instance
     if not is_value_class(cls):
         raise TypeError(
             f"{cls.__name__} cannot be shown in a trace: it is not a value class (frozen dataclass)"

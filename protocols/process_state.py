@@ -52,16 +52,16 @@ def recovered(process: Any, stored: Mapping[str, Any]) -> Any:
     """
     spec = spec_of(type(process))
     new = spec.cls(**{name: getattr(process, name) for name in spec.params})
-    _restore_durable(new, stored)
+    _restore_durable_fields(new, stored)
     return new
 
 
-def _restore_durable(process: Any, stored: Mapping[str, Any]) -> None:
+def _restore_durable_fields(process: Any, stored: Mapping[str, Any]) -> None:
     spec = spec_of(type(process))
     for name, value in stored.items():
         part, dot, rest = name.partition(".")
         if dot:
-            _restore_durable(getattr(process, part), {rest: value})
+            _restore_durable_fields(getattr(process, part), {rest: value})
         elif name in spec.durable:
             setattr(process, name, value)
 
@@ -95,7 +95,7 @@ def flatten_snapshot(process: Any, state: Snapshot) -> tuple[object, ...]:
 def check_attributes_declared(process: Any) -> None:
     """Raise ProtocolError if a handler gave the process an attribute that isn't declared."""
     spec = spec_of(type(process))
-    if not spec.has_declared_attribute_count(process):
+    if not spec.is_attribute_count_as_declared(process):
         declared = {*spec.params, *spec.defaults}
         extra = [name for name in process.__dict__ if name not in declared]
         if not extra:

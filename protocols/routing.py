@@ -44,7 +44,7 @@ def _is_client_of(process: Any, server: NodeId) -> bool:
     )
 
 
-def has_full_address(message: Any) -> bool:
+def is_addressed_from_node_root(message: Any) -> bool:
     """Return whether a message's envelopes already lead from the node to its receiver."""
     while type(message) is Inner:
         message = message.value

@@ -100,7 +100,7 @@ class Spec:
         self.timers: dict[type, Callable[..., None]] = tables["on_timer"]
         self.operations: dict[type, Callable[..., None]] = tables["on_operation"]
         self.observations: dict[type, Callable[..., None]] = tables["on_observation"]
-        self.validate_every_step = bool(self.inner)  # `_scan_attribute_assignments` may set it, too
+        self.validate_every_step = bool(self.inner)  # `_set_up_assignment_checks` may set it, too
         self._few = 1 < self.size <= 30 and not any(
             getattr(b, "__slots__", ()) for b in cls.__mro__
         )
@@ -120,10 +120,10 @@ class Spec:
         for handler, given in calls:
             if signature_error := _describe_signature_error(handler, given):
                 raise TypeError(f"{self.cls.__name__}.{handler.__name__} {signature_error}")
-        self._scan_attribute_assignments()
+        self._set_up_assignment_checks()
         self._handlers_fit = True
 
-    def _scan_attribute_assignments(self) -> None:
+    def _set_up_assignment_checks(self) -> None:
         """Scan the methods' bytecode for attribute assignments that need checking at run time.
 
         If a method may assign an undeclared attribute, every step is validated. If it may assign a
@@ -145,7 +145,7 @@ class Spec:
                     {what: _guard_parameter_writes(one, names) for what, one in table.items()}
                 )
 
-    def has_declared_attribute_count(self, process: Any) -> bool:
+    def is_attribute_count_as_declared(self, process: Any) -> bool:
         """Return whether the process has exactly as many attributes as its class declares.
 
         CPython creates the ``__dict__`` of an object with up to 30 attributes lazily, and on 3.11

@@ -29,7 +29,7 @@ from splitbrain.protocols.process_state import recovered as recovered
 from splitbrain.protocols.process_state import restore as restore
 from splitbrain.protocols.process_state import snapshot as snapshot
 from splitbrain.protocols.process_state import state_digest as state_digest
-from splitbrain.protocols.routing import find_inner_receiver, has_full_address
+from splitbrain.protocols.routing import find_inner_receiver, is_addressed_from_node_root
 from splitbrain.protocols.spec import Spec, spec_of
 from splitbrain.protocols.values import NodeId, Signed, make_signed
 
@@ -149,7 +149,7 @@ def validate_message(value: T) -> T:
     return value
 
 
-def check_outcome(outcome: object) -> None:
+def require_outcome_type(outcome: object) -> None:
     """Raise ProtocolError unless ``outcome`` is an ``Outcome``."""
     if not isinstance(outcome, Outcome):
         raise ProtocolError(
@@ -195,7 +195,7 @@ class Recording(Context):
         self.effects.append(Send(dst, message))
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
-        check_outcome(outcome)
+        require_outcome_type(outcome)
         self.effects.append(Reply(operation, outcome))
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
@@ -237,7 +237,7 @@ class InnerContext(Context):
         self.outer, self._part, self.outer_ctx = outer, part, ctx
 
     def send(self, dst: NodeId, message: object, /) -> None:
-        addressed = type(message) is Inner and has_full_address(message)
+        addressed = type(message) is Inner and is_addressed_from_node_root(message)
         self.outer_ctx.send(dst, message if addressed else Inner(self._part, message))
 
     @property
@@ -405,7 +405,7 @@ def _step_without_inner_processes(spec: Spec, process: Any, event: Event, ctx: C
         dispatch(process, event, ctx)
     else:
         handler(process, ctx, event.src, event.message)  # type: ignore[union-attr]
-    if not spec.has_declared_attribute_count(process):
+    if not spec.is_attribute_count_as_declared(process):
         check_attributes_declared(process)
     after = spec.read_fields(process)
     for was, now in zip(before, after):  # noqa: B905 (both have one value per field)

@@ -37,7 +37,7 @@ _Change = tuple[Any, Any, int]
 _MUTABLE: frozenset[type] = frozenset({list, dict, set, bytearray})
 
 
-def _reject_mutable(value: object) -> None:
+def _raise_mutable_value_error(value: object) -> None:
     raise TypeError(
         f"a Log or Map holds immutable values, not the {type(value).__name__} {value!r}"
     )
@@ -94,15 +94,15 @@ class Log(Generic[T]):
     def append(self, entry: T) -> Log[T]:
         """Return a new log with ``entry`` appended."""
         if type(entry) in _MUTABLE:
-            _reject_mutable(entry)
+            _raise_mutable_value_error(entry)
         last = self.last_index + 1
-        tail = (*self._tail, entry) if self._tail else self._new_chunk_with_entry(last, entry)
+        tail = (*self._tail, entry) if self._tail else self._padded_chunk_for_entry(last, entry)
         if (last + 1) % _CHUNK:
             return self._from_chunks(self._chunks, tail, self.first, last)
         return self._from_chunks(self._chunks.set(last // _CHUNK, tail), (), self.first, last)
 
     @staticmethod
-    def _new_chunk_with_entry(index: int, entry: T) -> tuple[T, ...]:
+    def _padded_chunk_for_entry(index: int, entry: T) -> tuple[T, ...]:
         # A log need not begin at a chunk border: pad, so that position in chunk = index % 32.
         return (*cast("tuple[T, ...]", (None,) * (index % _CHUNK)), entry)
 
@@ -111,7 +111,7 @@ class Log(Generic[T]):
         items = tuple(entries)
         for entry in items:
             if type(entry) in _MUTABLE:
-                _reject_mutable(entry)
+                _raise_mutable_value_error(entry)
         if not items:
             return self
         begin, chunks = self.last_index + 1, self._chunks
@@ -271,14 +271,14 @@ class Map(Mapping[K, V], Generic[K, V]):
         given = dict(items)
         for value in given.values():
             if type(value) in _MUTABLE:
-                _reject_mutable(value)
+                _raise_mutable_value_error(value)
         self._map: PersistentMap[K, V] = PersistentMap(given)
         self._change = (object(), None, 0)
 
     def set(self, key: K, value: V) -> Map[K, V]:
         """Return the map with ``key`` set to ``value``; TypeError if the value is mutable."""
         if type(value) in _MUTABLE:
-            _reject_mutable(value)
+            _raise_mutable_value_error(value)
         new: Map[K, V] = _new_map(Map)
         new._map = self._map.set(key, value)
         before = self._change

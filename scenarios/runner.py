@@ -56,7 +56,7 @@ def _fault_targets(scenario: Scenario) -> dict[str, Any]:
     assert nemesis is not None
     named = {
         *nemesis.sole_roles,
-        *(t.name for _, one in nemesis.kinds_with_options for t in one.targets),
+        *(t.name for _, one in nemesis.kind_names_and_options for t in one.targets),
     }
     roles = tuple(role for role in kinds.roles if role in named or role in kinds.enum_roles)
     return {"roles": roles, **failure_domains(scenario.topology)}
@@ -71,9 +71,9 @@ def build(scenario: Scenario, seed: int) -> Cluster:
         hosted = cluster.add(node, make(node))
         hosted.inbox_limit = scenario.inbox
         if scenario.service is not None:
-            hosted.service = scenario.service.sampler(cluster.streams["service"])
+            hosted.service = scenario.service.make_sampler(cluster.streams["service"])
         if scenario.disk_sync is not None:
-            hosted.ensure_disk().sync_us = scenario.disk_sync.sampler(cluster.streams["disk"])
+            hosted.ensure_disk().sync_us = scenario.disk_sync.make_sampler(cluster.streams["disk"])
         if node in scenario.clocks:
             hosted.clock = NodeClock(*scenario.clocks[node])
         hosted.refresh_fast_path_flags()
@@ -109,7 +109,9 @@ class ActiveRun:
         ]
         injector.triggers.disarm(keep=written)
         begun = [
-            one for one in injector.started_faults() if one.timed_fault or one.fault in written
+            one
+            for one in injector.started_faults()
+            if one.fault_with_actual_times or one.fault in written
         ]
         drawn = draw_future_faults(
             nemesis,
@@ -124,7 +126,7 @@ class ActiveRun:
 
     def result(self, error: RunError | None = None) -> RunResult:
         """Return the run so far, without evaluating checks; ``error`` is a protocol's exception."""
-        usage = self.injector.collect_fault_hit_counts()
+        usage = self.injector.collect_fault_usage()
         plan = Plan(tuple(one.fault for one in usage))
         return RunResult(
             self.scenario,
@@ -166,7 +168,7 @@ def begin(
     def note(now: int, node: NodeId, observation: object) -> None:
         if recorder is None and type(observation) in TRACE_ONLY:
             return
-        by, number = nodes.get(node) or twins.find(node), len(observations)
+        by, number = nodes.get(node) or twins.find_twin_by_id(node), len(observations)
         assert by is not None
         observations.append((now, node, observation, by.step_cause))
         if by.disk is not None:

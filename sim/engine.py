@@ -1,8 +1,8 @@
 """The event loop: a ``simpy.Environment`` with an integer clock and lightweight callbacks.
 
 Ordinary SimPy processes, stores, resources and interrupts run on it unchanged. A callback costs one
-heap entry and one call (:meth:`Engine.call_later`). Timers use alarms (:meth:`Engine.set_alarm`),
-which can be postponed without adding an entry.
+heap entry and one call (:meth:`Engine.call_later`). Timers use alarms
+(:meth:`Engine.schedule_alarm`), which can be postponed without adding an entry.
 
     engine = Engine()
     engine.call_later(150, print, "after 150 µs")
@@ -116,9 +116,9 @@ class Engine(Environment):
         if type(time_us) is not int or time_us < self.now:
             raise _invalid_time_error("time", time_us, self.now)
         self._reserved_keys -= 1
-        self.push((time_us, key, fn, arg))
+        self.push_queue_entry((time_us, key, fn, arg))
 
-    def push(self, entry: Entry) -> None:
+    def push_queue_entry(self, entry: Entry) -> None:
         """Add an entry to the event queue.
 
         Its tie-breaking key must be unique, and its time must not be in the past.
@@ -128,7 +128,7 @@ class Engine(Environment):
         else:
             self.later.add(entry)
 
-    def set_alarm(self, alarm: Alarm, delay_us: int) -> None:
+    def schedule_alarm(self, alarm: Alarm, delay_us: int) -> None:
         """Schedule an alarm (a cancellable timer) to fire after ``delay_us``, a non-negative int.
 
         The alarm must not already be in the event queue.
@@ -349,9 +349,9 @@ class Engine(Environment):
                 self.look()
                 if self.later.edge == NEVER and len(self._queue) > _MANY and self._running == 1:
                     self._queue.sort()  # not in a nested run: the outer one needs the full heap
-                    self.later.enable(self.now, self._queue)
+                    self.later.start_bucketing(self.now, self._queue)
             elif end_of_queue < end_us:
-                self._push_all(self.later.pop_earliest(end_us))
+                self._push_queue_entries(self.later.pop_earliest_bucket(end_us))
             else:
                 return True
         return False
@@ -384,7 +384,7 @@ class Engine(Environment):
         """Return the number of entries that are waiting in the event queue."""
         return len(self._queue) + self.later.count
 
-    def _push_all(self, entries: list[Entry]) -> None:
+    def _push_queue_entries(self, entries: list[Entry]) -> None:
         if len(self._queue) < len(entries):
             self._queue += entries
             self._queue.sort()  # a sorted list is a heap, and sorting beats repeated pushes
@@ -395,7 +395,7 @@ class Engine(Environment):
     def _move_buckets_to_heap(self) -> None:
         """Move all future events from the time buckets back into the event queue's heap."""
         if self.later.edge != NEVER:
-            self._push_all(self.later.disable())
+            self._push_queue_entries(self.later.stop_bucketing_and_drain())
 
 
 def _invalid_time_error(what: str, given: object, least: int) -> Exception:

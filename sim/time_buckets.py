@@ -68,7 +68,7 @@ class TimeBuckets:
         self.slices = _Buckets()
         self.count = self.withdrawn = 0
 
-    def enable(self, now: int, entries: list[Entry]) -> None:
+    def start_bucketing(self, now: int, entries: list[Entry]) -> None:
         """Start storing future events in time buckets instead of the event heap.
 
         ``entries`` is the heap, which must be sorted. Events due after the current bucket are moved
@@ -95,7 +95,7 @@ class TimeBuckets:
         self.slices[entry[0] // self.width][0].append(entry)
         self.count += 1
 
-    def pop_earliest(self, end_us: int) -> list[Entry]:
+    def pop_earliest_bucket(self, end_us: int) -> list[Entry]:
         """Remove the earliest non-empty time bucket and return its events.
 
         Return [] if no such bucket starts by ``end_us``. This also advances ``self.edge``, the time
@@ -109,7 +109,7 @@ class TimeBuckets:
         self.edge = max(self.edge, (number + 1) * self.width)
         return self._pop_bucket(number) if found else []
 
-    def disable(self) -> list[Entry]:
+    def stop_bucketing_and_drain(self) -> list[Entry]:
         """Disable bucketing and return all bucketed entries."""
         self.edge = NEVER
         entries = [entry for number in list(self.slices) for entry in self._pop_bucket(number)]

@@ -81,7 +81,7 @@ def parse_duration(value: object, *, allow_negative: bool = False) -> int:
         UnitError: For a missing unit (except on 0), an unknown unit, a fraction of a microsecond,
             or a negative value unless `allow_negative` is set.
     """
-    us = _parse_base_units(value, _DURATION)
+    us = _parse_to_whole_base_units(value, _DURATION)
     if us < 0 and not allow_negative:
         raise UnitError(value, _DURATION.allowed, hint="it must not be negative")
     return us
@@ -97,7 +97,7 @@ def parse_positive_duration(value: object) -> int:
 
 def parse_size(value: object) -> int:
     """Parse a size such as "1400B", "1.5kB" or "64KiB" into bytes, or raise UnitError."""
-    size_bytes = _parse_base_units(value, _SIZE)
+    size_bytes = _parse_to_whole_base_units(value, _SIZE)
     if size_bytes < 0:
         raise UnitError(value, _SIZE.allowed, hint="it must not be negative")
     return size_bytes
@@ -109,7 +109,7 @@ def parse_bandwidth(value: object) -> int:
     B is a byte. k, M, G and T are powers of 1,000; Ki, Mi and Gi are powers of 1,024. Invalid input
     raises UnitError.
     """
-    bps = _parse_base_units(value, _BANDWIDTH)
+    bps = _parse_to_whole_base_units(value, _BANDWIDTH)
     if bps <= 0:
         raise UnitError(value, _BANDWIDTH.allowed, hint="for a dead link use loss: 100%")
     return bps
@@ -117,7 +117,7 @@ def parse_bandwidth(value: object) -> int:
 
 def parse_probability(value: object) -> float:
     """Parse a probability in [0, 1], written as 0.01 or "1%", or raise UnitError."""
-    share = _parse_fraction(value)
+    share = _parse_number_or_percent(value)
     if share is None or not 0 <= share <= 1:
         allowed = 'a probability from 0 to 1 such as 0.01, or from "0%" to "100%"'
         raise UnitError(value, allowed, hint=_probability_hint(value, share))
@@ -157,8 +157,8 @@ def _format_in_largest_unit(amount: int, kind: _Quantity, names: tuple[str, ...]
     return f"{amount // kind.units[name]}{name}"
 
 
-def _parse_base_units(value: object, kind: _Quantity) -> int:
-    amount = _parse_amount(value, kind)
+def _parse_to_whole_base_units(value: object, kind: _Quantity) -> int:
+    amount = _parse_quantity_with_unit(value, kind)
     if amount.denominator != 1:
         rounded = max(1, round(amount))
         unit = min(kind.units, key=lambda name: kind.units[name])
@@ -167,15 +167,15 @@ def _parse_base_units(value: object, kind: _Quantity) -> int:
     return int(amount)
 
 
-def _parse_amount(value: object, kind: _Quantity) -> Fraction:
+def _parse_quantity_with_unit(value: object, kind: _Quantity) -> Fraction:
     if isinstance(value, (int, float)) and not isinstance(value, bool):
-        return _parse_unitless(value, str(value), kind)
+        return _parse_unitless_zero(value, str(value), kind)
     match = _TEXT.fullmatch(value) if isinstance(value, str) else None
     if match is None:
         raise UnitError(value, kind.allowed)
     number, unit = match.groups()
     if not unit:
-        return _parse_unitless(value, number, kind)
+        return _parse_unitless_zero(value, number, kind)
     if unit in kind.units:
         return Fraction(number) * kind.units[unit]
     if (
@@ -222,7 +222,7 @@ def _duration_hint(text: str) -> str:
     return f'{"put the largest unit first" if len(parts) > 1 else "write"}: "{written}"'
 
 
-def _parse_unitless(value: object, number: str, kind: _Quantity) -> Fraction:
+def _parse_unitless_zero(value: object, number: str, kind: _Quantity) -> Fraction:
     if float(number) == 0:
         return Fraction(0)
     raise UnitError(value, kind.allowed, hint=f'add a unit: "{number}{kind.example}"')
@@ -240,7 +240,7 @@ def _unit_hint(unit: str, kind: _Quantity) -> str:
     return f"unknown unit {unit!r}" + (f"; {guess}" if guess else "")
 
 
-def _parse_fraction(value: object) -> Fraction | None:
+def _parse_number_or_percent(value: object) -> Fraction | None:
     if isinstance(value, (int, float)) and not isinstance(value, bool):
         finite = float("-inf") < value < float("inf")
         return Fraction(value) if finite else None

@@ -238,8 +238,9 @@ def check_probability(name: str, value: object) -> None:
 class Fields:
     """Reads a mapping from a scenario file key by key and collects validation errors.
 
-    Read each key with `read_optional` or `require`, then call `raise_errors` or `build` to raise
-    the collected errors as `FieldErrors`. Until then, an invalid value is returned as None.
+    Read each key with `read_optional` or `read_required`, then call `raise_errors` or
+    `build_or_raise_errors` to raise the collected errors as `FieldErrors`. Until then, an invalid
+    value is returned as None.
     """
 
     def __init__(self, value: object, known: Iterable[str], what: str) -> None:
@@ -263,9 +264,9 @@ class Fields:
 
     def read_optional(self, key: str, parse: Callable[[object], T], default: D) -> T | D:
         """Parse an optional key, returning `default` if it is absent."""
-        return self.try_read(key, parse) if key in self.value else default
+        return self.read_or_record_error(key, parse) if key in self.value else default
 
-    def require(self, key: str, parse: Callable[[object], T], allowed: str) -> T:
+    def read_required(self, key: str, parse: Callable[[object], T], allowed: str) -> T:
         """Parse the value of a required key, or record a validation error if the key is missing.
 
         `allowed` describes the valid values, for use in the error message.
@@ -273,9 +274,9 @@ class Fields:
         if key not in self.value:
             self.errors.append(FieldError(None, allowed, path=(key,), hint="add this key"))
             return cast(T, None)
-        return self.try_read(key, parse)
+        return self.read_or_record_error(key, parse)
 
-    def try_read(self, key: str, parse: Callable[[object], T]) -> T:
+    def read_or_record_error(self, key: str, parse: Callable[[object], T]) -> T:
         """Parse the value of `key`. If it is invalid, record the error and return None."""
         try:
             return parse(self.value[key])
@@ -285,7 +286,7 @@ class Fields:
 
     def read_or_raise(self, key: str, parse: Callable[[object], T]) -> T:
         """Parse the value of `key`, then raise FieldErrors if any validation has failed so far."""
-        parsed = self.try_read(key, parse)
+        parsed = self.read_or_record_error(key, parse)
         self.raise_errors()
         return parsed
 
@@ -294,7 +295,7 @@ class Fields:
         if self.errors:
             raise FieldErrors(self.errors)
 
-    def build(self, make: Callable[[], T]) -> T:
+    def build_or_raise_errors(self, make: Callable[[], T]) -> T:
         """Return ``make()`` if no validation errors were collected; otherwise raise them.
 
         A validation error from ``make`` itself is also raised as ``FieldErrors``.

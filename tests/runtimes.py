@@ -140,7 +140,7 @@ class ModelCheckerRuntime(Runtime):
             return
         armed = next(one for one in self.states[node].timers if one.timer == timer)
         assert not armed.after, f"the explorer would let {armed.after} fire before {timer}"
-        self.states[node] = self.locals.state_after_timer_fires(self.states[node], armed)
+        self.states[node] = self.locals.state_before_timer_handler(self.states[node], armed)
         self._event(node, Fire(timer))
 
     def _event(self, node: NodeId, event: Any) -> None:

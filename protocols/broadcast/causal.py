@@ -41,9 +41,9 @@ class CausalBroadcast(FifoBroadcast):
 
     delivered: Map[NodeId, int] = durable(Map())  # VT(p)
 
-    def disseminate(self, ctx: Context, content: Any) -> None:
+    def send_and_accept_locally(self, ctx: Context, content: Any) -> None:
         """Broadcast a message with this node's vector timestamp attached (CBCAST step 1)."""
-        super().disseminate(ctx, Stamped(self.delivered, content))
+        super().send_and_accept_locally(ctx, Stamped(self.delivered, content))
 
     def on_fifo_delivery(self, ctx: Context, sender: NodeId, content: Any) -> None:
         """Deliver every buffered message whose causal predecessors have been delivered.

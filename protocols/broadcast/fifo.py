@@ -89,14 +89,14 @@ class FifoBroadcast:
         """Broadcast ``content`` and return its sequence number."""
         number = self.received_count(self.me) + 1
         ctx.observe(Sent(number, content))
-        self.disseminate(ctx, content)
+        self.send_and_accept_locally(ctx, content)
         return number
 
-    def disseminate(self, ctx: Context, content: Any) -> None:
+    def send_and_accept_locally(self, ctx: Context, content: Any) -> None:
         """Send ``content`` to all peers and accept it locally."""
         for peer in self.peers:
             ctx.send(peer, Data(self.me, self.received_count(self.me) + 1, content))
-        self.accept_in_order(ctx, self.me, content)
+        self.accept_next_message(ctx, self.me, content)
 
     @on(Data)
     def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
@@ -107,9 +107,9 @@ class FifoBroadcast:
         while (following := (m.sender, self.received_count(m.sender) + 1)) in self.early:
             content = self.early[following]
             self.early = self.early.delete(following)
-            self.accept_in_order(ctx, m.sender, content)
+            self.accept_next_message(ctx, m.sender, content)
 
-    def accept_in_order(self, ctx: Context, sender: NodeId, content: Any) -> None:
+    def accept_next_message(self, ctx: Context, sender: NodeId, content: Any) -> None:
         """Store the next in-order message from ``sender`` and pass it to `on_fifo_delivery`.
 
         The stored copy is used to answer retransmission requests.
@@ -135,7 +135,7 @@ class FifoBroadcast:
     # -- retransmission ---------------------------------------------------------------------------
 
     @on_timer(AskDue)
-    def request_retransmission(self, ctx: Context, t: AskDue) -> None:
+    def poll_peer_for_missing_messages(self, ctx: Context, t: AskDue) -> None:
         """Request missing messages from a random peer, since their sender may have crashed."""
         if self.peers:
             counts = Map((sender, log.last_index) for sender, log in self.messages.items())

@@ -54,7 +54,7 @@ class SequencedBroadcast(FifoBroadcast):
         if isinstance(content, Next):
             self.order = self.order.append(content)
         elif self.me == self.members[0]:
-            self.disseminate(ctx, Next(sender, self.received_count(sender)))
+            self.send_and_accept_locally(ctx, Next(sender, self.received_count(sender)))
         self.deliver_in_order(ctx)
 
     def deliver_in_order(self, ctx: Context) -> None:

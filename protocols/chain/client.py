@@ -22,7 +22,7 @@ class ChainClient(SessionClient):
     def begin_next_call(self, ctx: Context) -> None:
         """Start the next call, at the tail for a query or at the head for an update."""
         if self.calls:
-            queries = self.is_read_only(self.calls.open[self.calls.first].command)
+            queries = self.is_command_read_only(self.calls.open[self.calls.first].command)
             if queries != self.queries:
                 self.queries = queries
                 self.leader, self.other_end = self.other_end, self.leader

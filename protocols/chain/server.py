@@ -140,7 +140,7 @@ class ChainServer:
     def on_start(self, ctx: Context) -> None:
         """Ping the master, and resume forwarding if this server is still a member."""
         self.ping_master(ctx, PingDue())
-        self.resend_or_request_state(ctx)
+        self.resend_updates_or_request_state(ctx)
 
     @on_timer(PingDue)
     def ping_master(self, ctx: Context, t: PingDue) -> None:
@@ -167,16 +167,16 @@ class ChainServer:
             if m.chain.number == 1:
                 self.machine = self.initial
         self.chain, self.early = m.chain, Map()
-        self.resend_or_request_state(ctx)
+        self.resend_updates_or_request_state(ctx)
 
     @on_timer(ResendDue)
     def on_resend_timeout(self, ctx: Context, t: ResendDue) -> None:
         """Retransmit unacknowledged updates or the state transfer request after a timeout."""
-        self.resend_or_request_state(ctx)
+        self.resend_updates_or_request_state(ctx)
 
-    def resend_or_request_state(self, ctx: Context) -> None:
+    def resend_updates_or_request_state(self, ctx: Context) -> None:
         """Resend unacknowledged updates, or request a state transfer if there is no local state."""
-        predecessor = self.neighbour(-1)
+        predecessor = self.neighbour_at_offset(-1)
         if self.machine is not None:
             self.forward_updates(ctx, self.sent)
         elif predecessor is not None:
@@ -187,7 +187,7 @@ class ChainServer:
         """Return the configuration number at which this server joined, or 0 for a non-member."""
         return next((one.since for one in chain.members if one.server == self.me), 0)
 
-    def neighbour(self, step: int) -> NodeId | None:
+    def neighbour_at_offset(self, step: int) -> NodeId | None:
         """Return the successor (``step=1``) or predecessor (``step=-1``), if there is one."""
         servers = [member.server for member in self.chain.members]
         position = servers.index(self.me) + step if self.me in servers else -1
@@ -266,7 +266,7 @@ class ChainServer:
 
         See van Renesse and Schneider (2004), section 2.
         """
-        successor = self.neighbour(1)
+        successor = self.neighbour_at_offset(1)
         if successor is None and self.can_serve(ctx):
             for request in self.sent.values():
                 self.answer_update(ctx, request)
@@ -294,7 +294,7 @@ class ChainServer:
             ctx.cancel_timer(ResendDue())
         elif len(self.sent) < before:
             ctx.set_timer(ResendDue(), after=self.resend_us)
-        if (predecessor := self.neighbour(-1)) is not None:
+        if (predecessor := self.neighbour_at_offset(-1)) is not None:
             ctx.send(predecessor, Ack(self.chain.number, number))
 
     # -- a new tail ---------------------------------------------------------------------------
@@ -311,7 +311,7 @@ class ChainServer:
         if m.chain == self.chain.number and self.machine is None:
             self.machine, self.sessions = m.machine, m.sessions
             self.done, self.sent = m.done, m.sent
-            self.resend_or_request_state(ctx)
+            self.resend_updates_or_request_state(ctx)
 
 
 def check_parameters(process: ChainServer) -> None:
@@ -326,7 +326,7 @@ def updates_propagate(state: Any) -> str | None:
     """
     servers = {n: one for n, one in state.items() if getattr(one, "machine", None) is not None}
     for node, one in servers.items():
-        predecessor = servers.get(one.neighbour(-1))
+        predecessor = servers.get(one.neighbour_at_offset(-1))
         if predecessor is None or predecessor.chain.number != one.chain.number:
             continue
         if (last := max((one.done, *one.early))) > predecessor.done:

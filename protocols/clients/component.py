@@ -27,7 +27,7 @@ class Component:
     def _embed_in(self, part: str) -> None:
         self.part = part
 
-    def _inner_context(self, outer_ctx: Context) -> Context:
+    def _build_inner_context(self, outer_ctx: Context) -> Context:
         if not self.part:
             raise self._not_embedded_error()
         return InnerContext(None, self.part, outer_ctx)
@@ -41,7 +41,7 @@ class Component:
         name = type(self).__name__
         return ProtocolError(f"{name} must be an inner process: inner(lambda outer: {name}(…))")
 
-    def _callback_name(self, then: Callback | None) -> str:
+    def _validated_callback_name(self, then: Callback | None) -> str:
         name, owner = getattr(then, "__name__", ""), getattr(then, "__self__", None)
         if then is None or (getattr(owner, self.part, None) is self and hasattr(owner, name)):
             return name

@@ -54,15 +54,15 @@ class BudgetedClient(SessionClient):
     @on_timer(HedgeDue)
     def send_hedged_request(self, ctx: Context, t: HedgeDue) -> None:
         """Send a hedged request if there is a token for it."""
-        if self._has_token():
+        if self._has_retry_token():
             before = self.attempts
             super().send_hedged_request(ctx, t)
             self.budget_spent += (self.attempts - before) * _TOKEN
 
-    def _has_token(self) -> bool:
+    def _has_retry_token(self) -> bool:
         return self.budget_spent <= (self.options.retry_budget.burst - 1) * _TOKEN
 
     def is_out_of_attempts(self) -> bool:
         """Return whether the attempt limit or the budget forbids another request."""
-        exhausted = not self._has_token()
+        exhausted = not self._has_retry_token()
         return super().is_out_of_attempts() or (exhausted and self.reason in (TIMEOUT, OVERLOADED))

@@ -110,7 +110,9 @@ class Rpc(Component):
             then: A method of the calling process, called once as ``then(ctx, request, outcome)``
                 with ``ok(response)`` or ``info("timeout")``.
         """
-        self._start_call(ctx, PendingRpc(request, (node,), None, self._callback_name(then)))
+        self._start_call(
+            ctx, PendingRpc(request, (node,), None, self._validated_callback_name(then))
+        )
 
     def quorum(
         self,
@@ -133,13 +135,17 @@ class Rpc(Component):
         need = len(distinct) // 2 + 1 if need is None else need
         if not 1 <= need <= len(distinct):
             raise ProtocolError(f"need={need}: expected from 1 to the {len(distinct)} nodes given")
-        self._start_call(ctx, PendingRpc(request, distinct, need, self._callback_name(then)))
+        self._start_call(
+            ctx, PendingRpc(request, distinct, need, self._validated_callback_name(then))
+        )
 
     def _start_call(self, outer_ctx: Context, call: PendingRpc) -> None:
         if not self.issued:  # not in on_start, because the outer on_start runs first and may call
             self.incarnation += 1
         self.issued += 1
-        self._send_attempt(self._inner_context(outer_ctx), (self.incarnation, self.issued), call)
+        self._send_attempt(
+            self._build_inner_context(outer_ctx), (self.incarnation, self.issued), call
+        )
 
     def _send_attempt(self, ctx: Context, id: CallId, call: PendingRpc) -> None:
         self.pending = self.pending.set(id, call)

@@ -43,11 +43,13 @@ class ServiceClient(Component, SessionClient):
             then: A method of the calling process, called later as ``then(ctx, command, outcome)``.
                 The outcome is ``ok(result)``, ``fail`` (no effect) or ``info`` (indeterminate).
         """
-        own = self._inner_context(ctx)
+        own = self._build_inner_context(ctx)
         if not self.issued:
             self.session += 1
         self.issued += 1
-        self.callbacks = self.callbacks.set(self.issued, (self._callback_name(then), command))
+        self.callbacks = self.callbacks.set(
+            self.issued, (self._validated_callback_name(then), command)
+        )
         self.invoke(own, self.issued, command)
 
     def send(self, ctx: Context, server: NodeId, request: Request) -> None:

@@ -79,7 +79,7 @@ class SessionClient:
     """A client that retries within a session. It starts from ``servers`` and follows leader hints.
 
     For operations other than those of :mod:`splitbrain.protocols.machines`, subclass it, add an
-    ``@on_operation`` handler that calls :meth:`invoke`, and override :meth:`is_read_only`.
+    ``@on_operation`` handler that calls :meth:`invoke`, and override :meth:`is_command_read_only`.
 
     Invariant: ``asked`` is empty exactly when the client is idle or backing off.
     """
@@ -140,7 +140,7 @@ class SessionClient:
             self.sequence += 1
             self.silent = ()
             self.attempts = self.unrefused = self.misses = self.pauses = 0
-            self.start_attempt(ctx, self.leader or self.next_server(ctx))
+            self.start_attempt(ctx, self.leader or self.pick_next_server(ctx))
 
     def complete_call(self, ctx: Context, outcome: Outcome) -> None:
         """Complete the current call and start the next."""
@@ -178,7 +178,7 @@ class SessionClient:
         """The command of the current call."""
         return self.calls.open[self.ticket].command
 
-    def is_read_only(self, command: Any) -> bool:
+    def is_command_read_only(self, command: Any) -> bool:
         """Return whether ``command`` is read-only, and so safe to abandon or repeat."""
         return is_read_only(command)
 
@@ -188,7 +188,7 @@ class SessionClient:
         That holds for a read, and for a write that no server has accepted or can still accept.
         """
         refused = not self.unrefused and not self.options.network_duplicates
-        return refused or self.is_read_only(self.current_command)
+        return refused or self.is_command_read_only(self.current_command)
 
     # -- requests -------------------------------------------------------------------------
 
@@ -225,7 +225,7 @@ class SessionClient:
         """Send a hedged request to a second server. The first response wins."""
         unasked = any(server not in self.asked for server in self.servers)
         if unasked and not self.is_out_of_attempts():
-            self.send_request(ctx, self.next_server(ctx))
+            self.send_request(ctx, self.pick_next_server(ctx))
 
     @on_timer(RequestTimeout)
     def on_request_timeout(self, ctx: Context, t: RequestTimeout) -> None:
@@ -256,7 +256,7 @@ class SessionClient:
         if self.is_out_of_attempts() or self.misses >= len(self.servers):
             self.back_off(ctx)
         else:
-            self.start_attempt(ctx, hint or self.next_server(ctx))
+            self.start_attempt(ctx, hint or self.pick_next_server(ctx))
 
     def back_off(self, ctx: Context) -> None:
         """Back off, or abandon the call if no attempts remain."""
@@ -273,9 +273,9 @@ class SessionClient:
         """Start a new round of attempts after backing off."""
         self.misses = 0
         self.silent = ()
-        self.start_attempt(ctx, self.leader or self.next_server(ctx))
+        self.start_attempt(ctx, self.leader or self.pick_next_server(ctx))
 
-    def next_server(self, ctx: Context) -> NodeId:
+    def pick_next_server(self, ctx: Context) -> NodeId:
         """Return the next server to try as leader: round-robin from a random start.
 
         See the Raft dissertation, §6.2.
@@ -305,7 +305,7 @@ class SessionClient:
         if m.outcome.kind == "fail" and self.unrefused:
             self.unrefused -= 1
         if self.reason == SESSION_EXPIRED:
-            self.renew_session(ctx, src)
+            self.reopen_session_and_retry(ctx, src)
         elif self.reason not in TRY_AGAIN:
             self.abandon_call(ctx)
         elif src in self.asked:
@@ -332,7 +332,7 @@ class SessionClient:
         else:
             self.cancel_attempt_timers(ctx)
 
-    def renew_session(self, ctx: Context, src: NodeId) -> None:
+    def reopen_session_and_retry(self, ctx: Context, src: NodeId) -> None:
         """Open a new session, and retry the current call if it definitely had no effect."""
         again = self.call_surely_had_no_effect()
         self.session += 1

@@ -82,7 +82,7 @@ class Coordinator(CommitNode):
         self.table = self.table.set(tx, Pending(names, frozenset(names), id))
         ctx.observe(Began(tx, names))
         if self.must_log_participants():  # before any participant can be in doubt
-            self.force(ctx, Collecting(tx, names))
+            self.force_record(ctx, Collecting(tx, names))
         ctx.set_timer(VotesDue(tx), after=self.vote_timeout_us)
         for node, work in sorted(parts, key=lambda part: part[0] == self.me):
             # This node comes last: its Prepare is handled at once, and a no vote would send the
@@ -183,7 +183,7 @@ class Coordinator(CommitNode):
         self.table = self.table.delete(m.tx)
         # Every participant has the outcome on disk and will not inquire again. The end record need
         # not be forced: if a crash loses it, recovery only sends the decision once more.
-        self.write(ctx, End(m.tx))
+        self.buffer_record(ctx, End(m.tx))
 
     # -- inquiries and recovery ------------------------------------------------------------
 
@@ -244,9 +244,9 @@ class Coordinator(CommitNode):
         only buffered, because recovery aborts any logged transaction that has no decision record.
         """
         if record.commit or self.presume == "nothing":
-            self.force(ctx, record)
+            self.force_record(ctx, record)
         elif self.presume == "commit":
-            self.write(ctx, record)
+            self.buffer_record(ctx, record)
 
     def must_await_acks(self, pending: Pending) -> bool:
         """Return whether the decision must be kept until the participants acknowledge it."""

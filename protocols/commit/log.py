@@ -91,7 +91,7 @@ class WriteAheadLog:
     stable: Log[Record] = durable(Log())
     buffered: tuple[Record, ...] = volatile(())
 
-    def force(self, ctx: Context, record: Record) -> None:
+    def force_record(self, ctx: Context, record: Record) -> None:
         """Flush the buffered records and ``record`` to disk before this step's messages are sent.
 
         ``record`` may already be in the buffer.
@@ -100,7 +100,7 @@ class WriteAheadLog:
         self.buffered = ()
         ctx.observe(Forced(_record_type_name(record), record.tx))
 
-    def write(self, ctx: Context, record: Record) -> None:
+    def buffer_record(self, ctx: Context, record: Record) -> None:
         """Append ``record`` to the log buffer without flushing it."""
         self.buffered = (*self.buffered, record)
         ctx.observe(Wrote(_record_type_name(record), record.tx))

@@ -47,7 +47,7 @@ class Participant(CommitNode):
         # A duplicate Prepare must not change the vote: the coordinator may have counted it.
         if m.tx in self.prepared:
             self.send_vote(
-                ctx, src, m.participants, Vote(m.tx, True, m.work.read_values(self.data))
+                ctx, src, m.participants, Vote(m.tx, True, m.work.read_set_values(self.data))
             )
             return
         if m.tx in self.outcomes:
@@ -59,7 +59,7 @@ class Participant(CommitNode):
             self.vote_no(ctx, src, m)
         else:
             record = Prepared(m.tx, src, m.participants, m.work.read, writes)
-            self.vote_yes(ctx, record, m.work.read_values(self.data))
+            self.vote_yes(ctx, record, m.work.read_set_values(self.data))
 
     def vote_yes(self, ctx: Context, record: Prepared, found: Pairs) -> None:
         """Prepare and vote yes. From now on the participant cannot decide unilaterally."""
@@ -81,11 +81,11 @@ class Participant(CommitNode):
         disk before another node relies on the abort.
         """
         ctx.observe(Voted(m.tx, False))
-        if self.must_force_decision(False):
-            self.decide_locally(ctx, m.tx, False)
+        if self.must_force_decision_record(False):
+            self.log_and_apply_outcome(ctx, m.tx, False)
         else:
             self.apply_outcome(m.tx, False)
-            self.write(ctx, Outcome(m.tx, False))
+            self.buffer_record(ctx, Outcome(m.tx, False))
         self.send_vote(ctx, coordinator, m.participants, Vote(m.tx, False))
 
     def acquire_locks(self, record: Prepared) -> None:
@@ -94,7 +94,7 @@ class Participant(CommitNode):
 
     def force_prepare_record(self, ctx: Context, record: Prepared) -> None:
         """Force the prepare record to disk before the yes vote is sent."""
-        self.force(ctx, record)
+        self.force_record(ctx, record)
 
     def send_vote(
         self, ctx: Context, coordinator: NodeId, participants: tuple[NodeId, ...], vote: Vote
@@ -108,20 +108,20 @@ class Participant(CommitNode):
     def receive_decide(self, ctx: Context, src: NodeId, m: Decide) -> None:
         """Apply the coordinator's decision, and acknowledge it if the protocol variant requires."""
         if m.tx not in self.outcomes:
-            self.decide_locally(ctx, m.tx, m.commit)
+            self.log_and_apply_outcome(ctx, m.tx, m.commit)
         if self.decision_needs_ack(m.commit):
             self.send_or_handle_locally(
                 ctx, m.tx[0], Ack(m.tx)
             )  # to the coordinator, whoever sent the decision
 
-    def decide_locally(self, ctx: Context, tx: Tx, commit: bool) -> None:
+    def log_and_apply_outcome(self, ctx: Context, tx: Tx, commit: bool) -> None:
         """Commit or abort locally, and log the outcome."""
         if tx in self.prepared:
             ctx.cancel_timer(StillInDoubt(tx))
         self.apply_outcome(tx, commit)
         # Once acknowledged, the decision may be forgotten by the coordinator, so it must be on disk
         # here. The presumed outcome can stay in the buffer: after a crash, an inquiry restores it.
-        log = self.force if self.must_force_decision(commit) else self.write
+        log = self.force_record if self.must_force_decision_record(commit) else self.buffer_record
         log(ctx, Outcome(tx, commit))
         ctx.observe(Decided(tx, commit))
 
@@ -190,7 +190,7 @@ class Participant(CommitNode):
         The abort record is forced to disk, so that the node cannot vote yes after a crash.
         """
         self.apply_outcome(tx, False)
-        self.force(ctx, Outcome(tx, False))
+        self.force_record(ctx, Outcome(tx, False))
         ctx.observe(Decided(tx, False))
 
     def force_abort_record(self, ctx: Context, tx: Tx) -> None:
@@ -201,5 +201,5 @@ class Participant(CommitNode):
         """
         no = Outcome(tx, False)
         if no in self.buffered:
-            self.force(ctx, no)
+            self.force_record(ctx, no)
             ctx.observe(Decided(tx, False))

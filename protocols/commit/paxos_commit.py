@@ -9,7 +9,7 @@ Algorithm
      all of them are yes (`decide_from_chosen_votes`).
   4. A node that times out runs both phases of Paxos in a higher ballot (`start_ballot`). For each
      participant it proposes the vote of the highest ballot that any acceptor of a majority reports,
-     or no if none reports one (`choose_vote`).
+     or no if none reports one (`choose_vote_to_propose`).
 
   The outcome depends only on the chosen votes, so all leaders compute the same one.
 Claim
@@ -222,7 +222,7 @@ class PaxosCommit(TwoPhaseCommit):
     def force_acceptor_state(self, ctx: Context, state: Accepted) -> None:
         """Update the acceptor's state and force it to the log."""
         self.accepted = self.accepted.set(state.tx, state)
-        self.force(ctx, state)
+        self.force_record(ctx, state)
 
     # -- learning the outcome (§4.2) -------------------------------------------------------
 
@@ -252,11 +252,11 @@ class PaxosCommit(TwoPhaseCommit):
         if pending is None:
             self.send_decision(ctx, Decide(tx, commit), tuple(votes))
         else:
-            self.table = self.table.set(tx, self.pending_with_chosen_votes(ctx, pending, votes))
+            self.table = self.table.set(tx, self.tx_record_with_chosen_votes(ctx, pending, votes))
             self.decide(ctx, tx, commit, "a participant voted no, or not in time")
         self.discard_ballots(tx)
 
-    def pending_with_chosen_votes(self, ctx: Context, pending: Pending, votes: Votes) -> Pending:
+    def tx_record_with_chosen_votes(self, ctx: Context, pending: Pending, votes: Votes) -> Pending:
         """Return the coordinator's transaction record with the chosen yes votes added.
 
         Each yes vote also contributes the values that its participant read.
@@ -295,14 +295,14 @@ class PaxosCommit(TwoPhaseCommit):
     @on_timer(VotesDue)
     def on_vote_timeout(self, ctx: Context, t: VotesDue) -> None:
         """Start a new ballot when the coordinator times out."""
-        ctx.set_timer(t, after=self.next_ballot_timeout(t.tx, self.vote_timeout_us))
+        ctx.set_timer(t, after=self.ballot_timeout_with_backoff(t.tx, self.vote_timeout_us))
         self.start_ballot(ctx, t.tx)
 
     @on_timer(StillInDoubt)
     def on_decision_timeout(self, ctx: Context, t: StillInDoubt) -> None:
         """Start a new ballot when an in-doubt participant times out."""
         if t.tx in self.prepared:
-            ctx.set_timer(t, after=self.next_ballot_timeout(t.tx, self.inquire_us))
+            ctx.set_timer(t, after=self.ballot_timeout_with_backoff(t.tx, self.inquire_us))
             self.start_ballot(ctx, t.tx)
 
     def start_ballot(self, ctx: Context, tx: Tx) -> None:
@@ -328,11 +328,11 @@ class PaxosCommit(TwoPhaseCommit):
         self.leads = self.leads.set(m.tx, leading)
         if len(leading.promises) == majority:
             voters = self.participants_of(m.tx)
-            votes = Map({node: self.choose_vote(leading, m.tx, node) for node in voters})
+            votes = Map({node: self.choose_vote_to_propose(leading, m.tx, node) for node in voters})
             for node in nodes:
                 self.send_or_handle_locally(ctx, node, Phase2a(m.tx, m.ballot, voters, votes))
 
-    def choose_vote(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
+    def choose_vote_to_propose(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
         """Return the vote to propose for ``participant`` in phase 2a.
 
         This is the highest-ballot vote that the acceptors reported, or a no vote if they reported
@@ -345,7 +345,7 @@ class PaxosCommit(TwoPhaseCommit):
         ]
         return max(reported, key=lambda accepted: accepted[0])[1] if reported else Vote(tx, False)
 
-    def next_ballot_timeout(self, tx: Tx, timeout_us: int) -> Delay:
+    def ballot_timeout_with_backoff(self, tx: Tx, timeout_us: int) -> Delay:
         """Return the timeout for the transaction's next ballot, with randomized backoff.
 
         The timeout grows only if a majority of acceptors has responded, which shows that the
@@ -365,7 +365,7 @@ class PaxosCommit(TwoPhaseCommit):
         """Return False: acks are unnecessary because the acceptors retain the outcome."""
         return False
 
-    def must_force_decision(self, commit: bool) -> bool:
+    def must_force_decision_record(self, commit: bool) -> bool:
         """Return whether the outcome must be forced to the log, which is true only for an abort.
 
         Otherwise a participant could forget its no vote and propose a second vote in ballot 0.

@@ -52,7 +52,7 @@ class CommitNode(WriteAheadLog):
         """Return whether participants must acknowledge the given decision (commit or abort)."""
         return self.presume == "nothing" or commit != self.presumes_commit()
 
-    def must_force_decision(self, commit: bool) -> bool:
+    def must_force_decision_record(self, commit: bool) -> bool:
         """Return whether participants must force the given decision to their logs.
 
         A decision must be forced before it is acknowledged.

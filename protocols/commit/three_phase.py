@@ -220,9 +220,9 @@ class ThreePhaseCommit(TwoPhaseCommit):
         If this node has itself recovered from a crash, it asks all nodes for the outcome instead,
         because it may have missed the decision and cannot infer a crash from silence.
         """
-        if self.is_recovered_in_doubt(t.tx):
+        if self.is_in_doubt_after_recovery(t.tx):
             ctx.set_timer(t, after=self.inquire_us)
-            self.collect_states(ctx, Inquire(t.tx))
+            self.request_peer_states(ctx, Inquire(t.tx))
         elif self.is_awaiting_outcome(t.tx):
             order, turn = self.participants_of(t.tx), self.tried.get(t.tx, 0)
             self.tried = self.tried.set(t.tx, turn + 1)
@@ -235,17 +235,19 @@ class ThreePhaseCommit(TwoPhaseCommit):
         state = self.transaction_state(ctx, m.tx)
         if state in (State.COMMITTED, State.ABORTED):
             self.send_or_handle_locally(ctx, src, Decide(m.tx, state is State.COMMITTED))
-        elif not (self.is_recovered_in_doubt(m.tx) or m.tx in self.states or m.tx in self.awaited):
-            self.collect_states(ctx, StateRequest(m.tx))
+        elif not (
+            self.is_in_doubt_after_recovery(m.tx) or m.tx in self.states or m.tx in self.awaited
+        ):
+            self.request_peer_states(ctx, StateRequest(m.tx))
 
-    def is_recovered_in_doubt(self, tx: Tx) -> bool:
+    def is_in_doubt_after_recovery(self, tx: Tx) -> bool:
         """Return whether this node must leave the termination protocol to other nodes.
 
         That is the case if it recovered from a crash without knowing the transaction's outcome.
         """
         return tx in self.back and self.is_awaiting_outcome(tx)
 
-    def collect_states(self, ctx: Context, request: StateRequest | Inquire) -> None:
+    def request_peer_states(self, ctx: Context, request: StateRequest | Inquire) -> None:
         """Send ``request`` to the transaction's other nodes and wait for their states."""
         tx = request.tx
         self.states = self.states.set(tx, Map({self.me: self.transaction_state(ctx, tx)}))
@@ -285,7 +287,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
             return State.BACK
         if tx in self.committable and self.is_awaiting_outcome(tx):
             return State.COMMITTABLE
-        if self.is_undecided(tx):
+        if self.is_undecided_as_coordinator(tx):
             self.decide(ctx, tx, False, "somebody has taken over")
         if tx in self.prepared:
             return State.UNCERTAIN
@@ -319,7 +321,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
             self.decide_and_broadcast(ctx, t.tx, False)
         elif State.COMMITTED in found:  # TR2
             self.decide_and_broadcast(ctx, t.tx, True)
-        elif self.is_recovered_in_doubt(t.tx) and found != {State.BACK}:
+        elif self.is_in_doubt_after_recovery(t.tx) and found != {State.BACK}:
             return  # the operational nodes will decide
         elif State.COMMITTABLE in found:
             # TR4: all voted yes, and the old coordinator may have committed. Repeat the pre-commit
@@ -347,7 +349,7 @@ class ThreePhaseCommit(TwoPhaseCommit):
     @on(Decide)
     def receive_decide(self, ctx: Context, src: NodeId, m: Decide) -> None:
         """Apply the decision. An undecided coordinator also relays it to all participants."""
-        if self.is_undecided(m.tx):
+        if self.is_undecided_as_coordinator(m.tx):
             self.decide(ctx, m.tx, m.commit, "the participants have aborted")
         elif self.me in (self.shards or self.members):
             super().receive_decide(ctx, src, m)
@@ -360,7 +362,9 @@ class ThreePhaseCommit(TwoPhaseCommit):
         This node cannot know how far the other nodes have taken those transactions.
         """
         super().on_start(ctx)
-        self.back = frozenset((*self.prepared, *filter(self.is_undecided, self.table)))
+        self.back = frozenset(
+            (*self.prepared, *filter(self.is_undecided_as_coordinator, self.table))
+        )
 
     def replay_coordinator_record(self, record: object) -> None:
         """Replay a log record, leaving a transaction without a decision record undecided."""

@@ -56,7 +56,7 @@ class Work:
             after[key] = held + amount
         return tuple(sorted(after.items()))
 
-    def read_values(self, data: Map[str, Any]) -> Pairs:
+    def read_set_values(self, data: Map[str, Any]) -> Pairs:
         """Return the current values of the keys in the read set."""
         return tuple((key, data.get(key)) for key in self.read)
 

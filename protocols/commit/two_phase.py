@@ -91,9 +91,9 @@ class TwoPhaseCommit(Participant, Coordinator):
 
     def is_awaiting_outcome(self, tx: Tx) -> bool:
         """Return whether this node is still waiting for the outcome of ``tx``."""
-        return tx in self.prepared or self.is_undecided(tx)
+        return tx in self.prepared or self.is_undecided_as_coordinator(tx)
 
-    def is_undecided(self, tx: Tx) -> bool:
+    def is_undecided_as_coordinator(self, tx: Tx) -> bool:
         """Return whether this node coordinates the transaction and has not decided."""
         pending = self.table.get(tx)
         return pending is not None and pending.commit is None

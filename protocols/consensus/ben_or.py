@@ -129,7 +129,7 @@ class BenOr:
         Raises ValueError if ``tolerates``, the number of crashes to tolerate, is so large that a
         server would wait for no messages from other servers.
         """
-        _check_quorum_needs_peer(self)
+        _reject_single_node_quorum(self)
         if self.round:
             self.recover(ctx)
             return
@@ -171,7 +171,7 @@ class BenOr:
         self.round += 1
         self.proposed = False
         self.broadcast(ctx, Report(self.round, self.value))
-        self.reports = with_round_message(self.reports, self.round, self.me, self.value)
+        self.reports = add_round_message(self.reports, self.round, self.me, self.value)
 
     def broadcast(self, ctx: Context, message: Report | Proposal | Back) -> None:
         """Send ``message`` to all other servers."""
@@ -182,18 +182,18 @@ class BenOr:
     @on(Report)
     def receive_report(self, ctx: Context, src: NodeId, m: Report) -> None:
         """Record another server's report and advance if possible."""
-        self.reports = with_round_message(self.reports, m.round, src, m.value)
+        self.reports = add_round_message(self.reports, m.round, src, m.value)
         self.advance_rounds(ctx)
 
     @on(Proposal)
     def receive_proposal(self, ctx: Context, src: NodeId, m: Proposal) -> None:
         """Record another server's proposal and advance if possible."""
-        self.proposals = with_round_message(self.proposals, m.round, src, m.value)
+        self.proposals = add_round_message(self.proposals, m.round, src, m.value)
         self.advance_rounds(ctx)
 
     def advance_rounds(self, ctx: Context) -> None:
         """Advance through the algorithm's rounds until a step lacks the n - f messages it needs."""
-        while not self.is_done:
+        while not self.has_finished_last_round:
             heard = (self.proposals if self.proposed else self.reports).get(self.round, Map())
             if len(heard) < self.quorum_size:
                 return
@@ -208,7 +208,7 @@ class BenOr:
         majority = [value for value in (0, 1) if self.is_majority(held.count(value), len(held))]
         proposal = Proposal(self.round, majority[0] if majority else None)
         self.broadcast(ctx, proposal)
-        self.proposals = with_round_message(self.proposals, self.round, self.me, proposal.value)
+        self.proposals = add_round_message(self.proposals, self.round, self.me, proposal.value)
 
     def is_majority(self, count: int, heard: int) -> bool:
         """Return whether ``count`` reports are a majority of the whole cluster.
@@ -239,7 +239,7 @@ class BenOr:
         self.begin_round(ctx)
 
     @property
-    def is_done(self) -> bool:
+    def has_finished_last_round(self) -> bool:
         """Whether this server can stop, having finished the round after its decision.
 
         All other servers decide by that round.
@@ -258,7 +258,7 @@ def check_parameters(process: BenOr) -> None:
     Raise ValueError if a server would wait for no other server and so could loop forever. Warn if
     the servers may never decide.
     """
-    _check_quorum_needs_peer(process)
+    _reject_single_node_quorum(process)
     max_crashes = (len(process.nodes) - 1) // 2
     if not 0 <= process.bears <= max_crashes:
         text = (
@@ -270,7 +270,7 @@ def check_parameters(process: BenOr) -> None:
         warnings.warn(text, stacklevel=2)
 
 
-def _check_quorum_needs_peer(process: BenOr) -> None:
+def _reject_single_node_quorum(process: BenOr) -> None:
     """Raise ValueError if ``tolerates`` is so large that a server waits only for its own messages.
 
     Such a server could run rounds forever without returning from its handler.
@@ -284,7 +284,7 @@ def _check_quorum_needs_peer(process: BenOr) -> None:
         )
 
 
-def with_round_message(
+def add_round_message(
     messages: Map[int, ValuesByNode], round: int, src: NodeId, value: int | None
 ) -> Map[int, ValuesByNode]:
     """Return ``messages`` with the value from ``src`` in ``round`` added, ignoring duplicates."""

@@ -189,7 +189,7 @@ class MultiPaxos:
     def on_start(self, ctx: Context) -> None:
         """Apply the chosen log entries and start the election timer."""
         self.machine = self.initial
-        self.apply_chosen(ctx)
+        self.apply_chosen_commands(ctx)
         self.reset_election_timer(ctx)
 
     @property
@@ -307,7 +307,7 @@ class MultiPaxos:
         self.accepts = self.accepts.set(place, frozenset((self.me,)))
         for node in self.other_servers:
             ctx.send(node, Accept(self.ballot, place, value))
-        self.learn_quorum_accepted(ctx)
+        self.learn_values_accepted_by_quorum(ctx)
 
     @on(Accept)
     def receive_accept(self, ctx: Context, src: NodeId, m: Accept) -> None:
@@ -335,9 +335,9 @@ class MultiPaxos:
         self.heard = self.heard | {src}
         if m.place in self.accepts:
             self.accepts = self.accepts.set(m.place, self.accepts[m.place] | {src})
-            self.learn_quorum_accepted(ctx)
+            self.learn_values_accepted_by_quorum(ctx)
 
-    def learn_quorum_accepted(self, ctx: Context) -> None:
+    def learn_values_accepted_by_quorum(self, ctx: Context) -> None:
         """Learn, in log order, the values that a phase 2 quorum has accepted."""
         chosen, slot = [], self.chosen.last_index + 1
         while self.is_quorum(len(self.accepts.get(slot, ())), self.phase_2):
@@ -357,13 +357,13 @@ class MultiPaxos:
             if slot > self.chosen.last_index:
                 break
             self.accepted = self.accepted.delete(slot)
-        self.apply_chosen(ctx)
+        self.apply_chosen_commands(ctx)
         for slot in self.accepts:
             if slot > self.chosen.last_index:
                 break
             self.accepts = self.accepts.delete(slot)
 
-    def apply_chosen(self, ctx: Context) -> None:
+    def apply_chosen_commands(self, ctx: Context) -> None:
         """Apply newly chosen commands and, as leader, respond to their clients."""
         while self.last_applied < self.chosen.last_index:
             self.last_applied += 1

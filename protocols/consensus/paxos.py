@@ -190,13 +190,13 @@ class PaxosServer:
             ctx.reply(id, ok(self.accepted[1].value))
             return
         self.operations = (*self.operations, id)
-        self.start_proposal(ctx, Proposal(id, "", op.value))
+        self.begin_ballot_unless_proposing(ctx, Proposal(id, "", op.value))
 
     @on(Put)
     def receive_put(self, ctx: Context, src: NodeId, m: Put) -> None:
         """Propose a register client's value. Each server makes at most one proposal."""
         if not self.is_decided:
-            self.start_proposal(ctx, Proposal(m.request, src, m.value))
+            self.begin_ballot_unless_proposing(ctx, Proposal(m.request, src, m.value))
 
     @on(Get)
     def receive_get(self, ctx: Context, src: NodeId, m: Get) -> None:
@@ -207,7 +207,7 @@ class PaxosServer:
         if self.is_decided and self.accepted is not None:
             ctx.send(src, GetOk(m.request, self.accepted[1].value))
 
-    def start_proposal(self, ctx: Context, proposal: Proposal) -> None:
+    def begin_ballot_unless_proposing(self, ctx: Context, proposal: Proposal) -> None:
         """Start a ballot for ``proposal``, unless this server already has a proposal."""
         if self.proposal is None:
             ctx.observe(Proposed(proposal.value))
@@ -275,7 +275,7 @@ class PaxosServer:
         if not self.is_decided and self.proposal is not None:
             self.begin_ballot(ctx)
 
-    def abandon_ballot(self, ctx: Context) -> None:
+    def back_off_after_preemption(self, ctx: Context) -> None:
         """Schedule a retry after a random backoff when a higher ballot preempts this one.
 
         See "Paxos Made Simple", §2.2.
@@ -292,7 +292,7 @@ class PaxosServer:
         if self.is_decided:
             self.send_chosen_value(ctx, src)
         elif self.ballot < m.ballot:
-            self.abandon_ballot(ctx)
+            self.back_off_after_preemption(ctx)
             self.ballot = m.ballot
             ctx.send(src, Prepared(m.ballot, self.accepted))
 
@@ -303,7 +303,7 @@ class PaxosServer:
             self.send_chosen_value(ctx, src)
         elif self.ballot <= m.ballot:
             if self.ballot < m.ballot:
-                self.abandon_ballot(ctx)
+                self.back_off_after_preemption(ctx)
             self.ballot = m.ballot
             self.accepted = (m.ballot, m.proposal)
             ctx.send(src, Accepted(m.ballot))

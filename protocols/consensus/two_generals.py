@@ -80,9 +80,9 @@ class General:
         """Set the decision timer and, as the first general, propose the attack."""
         ctx.set_timer(Dawn(), after=self.dawn_us)
         if self.me == self.nodes[0]:
-            self.send(ctx, 1)
+            self.send_messenger(ctx, 1)
 
-    def send(self, ctx: Context, number: int) -> None:
+    def send_messenger(self, ctx: Context, number: int) -> None:
         """Send message ``number`` to the other general, unless the exchange is complete."""
         other = next(node for node in self.nodes if node != self.me)
         for _ in range(self.copies if number <= self.messages else 0):
@@ -93,7 +93,7 @@ class General:
         """Acknowledge a message unless it is a duplicate."""
         if m.number > self.heard:
             self.heard = m.number
-            self.send(ctx, m.number + 1)
+            self.send_messenger(ctx, m.number + 1)
 
     @on_timer(Dawn)
     def decide(self, ctx: Context, t: Dawn) -> None:

@@ -70,7 +70,7 @@ class Bertier(Estimator):
         if sequence <= self.highest or (self.last_us is not None and now_us < self.last_us):
             return self
         delay, variation = self._updated_delay_and_variation(sequence, now_us)
-        window = self.window.append(now_us - self.eta_us * sequence)
+        window = self.window.with_sample(now_us - self.eta_us * sequence)
         fixed = (self.eta_us, self.gamma, self.beta, self.phi, self.first_margin_us)
         return self.__class__(*fixed, window, delay, variation, sequence, now_us)
 

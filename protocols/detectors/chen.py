@@ -97,7 +97,7 @@ class NfdE(Estimator):
         """Return the estimator updated with a heartbeat. Out-of-order heartbeats are ignored."""
         if sequence <= self.highest or (self.last_us is not None and now_us < self.last_us):
             return self
-        window = self.window.append(now_us - self.eta_us * sequence)
+        window = self.window.with_sample(now_us - self.eta_us * sequence)
         return self.__class__(self.eta_us, self.alpha_us, window, sequence, now_us)
 
     def deadline_us(self) -> int | None:

@@ -37,7 +37,7 @@ class Qos:
     mistake: float
 
 
-def qos_nfd_s(eta: float, delta: float, loss: float, delay_cdf: Cdf) -> Qos:
+def compute_nfd_s_qos(eta: float, delta: float, loss: float, delay_cdf: Cdf) -> Qos:
     """Compute the exact quality of service of Chen's NFD-S failure detector.
 
     ``eta`` (η) is the heartbeat interval, and a heartbeat counts as late ``delta`` (δ) after it was
@@ -84,7 +84,7 @@ class Choice:
     delta: float
 
 
-def configure_known_distribution(
+def tune_for_delay_distribution(
     detection_max: float, recurrence_min: float, duration_max: float, loss: float, delay_cdf: Cdf
 ) -> Choice | None:
     """Find the longest heartbeat interval η that meets the QoS targets, or return None.
@@ -107,13 +107,13 @@ def configure_known_distribution(
 
     if not arrives:
         return None
-    eta = _find_largest_x_reaching(
+    eta = _largest_input_meeting_target(
         mistake_recurrence_time, recurrence_min, min(arrives * duration_max, detection_max)
     )
     return Choice(eta, detection_max - eta)
 
 
-def configure_unknown_distribution(
+def tune_for_delay_moments(
     detection_max: float,
     recurrence_min: float,
     duration_max: float,
@@ -146,7 +146,7 @@ def configure_unknown_distribution(
         return product
 
     arrives = (1 - loss) * slack * slack / (variance + slack * slack)
-    eta = _find_largest_x_reaching(
+    eta = _largest_input_meeting_target(
         mistake_recurrence_bound, recurrence_min, min(arrives * duration_max, slack)
     )
     return Choice(eta, detection_max - eta)
@@ -168,7 +168,7 @@ def _check_qos_targets(*demands: float) -> None:
 _STEPS = 400
 
 
-def _find_largest_x_reaching(f: Callable[[float], float], least: float, top: float) -> float:
+def _largest_input_meeting_target(f: Callable[[float], float], least: float, top: float) -> float:
     """Return the largest x ≤ ``top`` with f(x) ≥ ``least``.
 
     f(x) must tend to infinity as x approaches 0. The search lowers x from ``top`` in steps of 0.25

@@ -38,12 +38,12 @@ class Estimator(ABC):
         already suspected.
         """
 
-    def suspects(self, now_us: int) -> bool:
+    def is_peer_suspected(self, now_us: int) -> bool:
         """Whether the peer is suspected at ``now_us`` if nothing arrived since the last beat."""
         deadline = self.deadline_us()
         return deadline is not None and now_us >= deadline
 
-    def level(self, now_us: int) -> float | None:
+    def suspicion_level(self, now_us: int) -> float | None:
         """Return the suspicion level at ``now_us``, or None if there is not enough data.
 
         By default the level rises linearly from 0 at the last heartbeat to 1.0 at the suspicion

@@ -207,7 +207,7 @@ class PushHeartbeat:
         now, deadline = ctx.now(), estimator.deadline_us()
         if deadline is not None and deadline <= now:
             ctx.cancel_timer(Expire(name, peer))
-            self.suspect(ctx, name, peer)
+            self.suspect_peer_or_postpone(ctx, name, peer)
             return
         if self.suspected and (name, peer) in self.suspected:
             self.suspected = self.suspected - {(name, peer)}
@@ -227,9 +227,9 @@ class PushHeartbeat:
         deadline = self.watched[t.peer].estimators[t.detector].deadline_us()
         if deadline is not None:
             self.detect_local_pause(ctx.now(), max(deadline, self.lenient_until_us or deadline))
-        self.suspect(ctx, t.detector, t.peer)
+        self.suspect_peer_or_postpone(ctx, t.detector, t.peer)
 
-    def suspect(self, ctx: Context, name: str, peer: NodeId) -> None:
+    def suspect_peer_or_postpone(self, ctx: Context, name: str, peer: NodeId) -> None:
         """Suspect ``peer``, or postpone the suspicion if this node was itself recently paused."""
         if (name, peer) in self.suspected:
             return
@@ -272,7 +272,7 @@ class PushHeartbeat:
         now = ctx.now()
         for peer in self.monitored_peers:
             for name, estimator in self.watched[peer].estimators.items():
-                level = estimator.level(now)
+                level = estimator.suspicion_level(now)
                 if level is not None:
                     ctx.observe(SuspicionLevel(name, peer, round(level * 1000)))
         ctx.set_timer(t, after=self.sample_every_us)

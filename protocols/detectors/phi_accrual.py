@@ -54,9 +54,9 @@ __all__ = [
     "PhiOptions",
     "clamped_z_score",
     "exponential_phi",
-    "inverse_phi",
     "logistic_phi",
     "normal_phi",
+    "normalized_time_at_phi",
     "phi",
     "ratio_phi",
 ]
@@ -131,7 +131,7 @@ class PhiAccrual(Estimator):
         location, scale = self.options.location_and_scale(self.window)
         return phi(self.options.form, now_us - self.last_us, location, scale)
 
-    def suspects(self, now_us: int) -> bool:
+    def is_peer_suspected(self, now_us: int) -> bool:
         """Return whether φ ≥ threshold at ``now_us``."""
         return self.phi(now_us) >= self.options.threshold
 
@@ -150,7 +150,7 @@ class PhiAccrual(Estimator):
             return self.window if options.suspected_gap == "skip" else Window(options.window)
         if options.max_interval_us is not None and interval_us > options.max_interval_us:
             return self.window
-        return self.window.append(interval_us)
+        return self.window.with_sample(interval_us)
 
     # -- the deadline: one timer replaces polling φ ----------------------------------------
 
@@ -164,7 +164,7 @@ class PhiAccrual(Estimator):
         options = self.options
         location, scale = options.location_and_scale(window)
         # φ only grows between heartbeats, so it crosses the threshold once.
-        reach = inverse_phi(options.form, options.threshold) * scale
+        reach = normalized_time_at_phi(options.form, options.threshold) * scale
         silence = location + reach
         if abs(silence - round(silence)) > 1e-9 + 1e-12 * (location + abs(reach)):
             return last_us + ceil(silence)
@@ -185,7 +185,7 @@ class PhiAccrual(Estimator):
             return self.due_us
         return _LONG_PAST if self.last_us is None else self.last_us
 
-    def level(self, now_us: int) -> float | None:
+    def suspicion_level(self, now_us: int) -> float | None:
         """Return the suspicion level φ, or None if too few heartbeats have arrived."""
         return self.phi(now_us) if self.due_us is not None else None
 
@@ -262,8 +262,8 @@ class PhiOptions:
         if deviation is None:
             deviation = estimate // 4
         if not deviation:
-            return window.append(estimate)
-        return window.append(estimate - deviation).append(estimate + deviation)
+            return window.with_sample(estimate)
+        return window.with_sample(estimate - deviation).with_sample(estimate + deviation)
 
     def __post_init__(self) -> None:
         if not 0.0 < self.threshold <= 1e6:
@@ -338,7 +338,7 @@ def _asymptotic_normal_phi(y: float) -> float:
 
 
 @lru_cache(maxsize=256)
-def inverse_phi(form: Form, threshold: float) -> float:
+def normalized_time_at_phi(form: Form, threshold: float) -> float:
     """Invert a φ formula: return the smallest ``y`` at which φ reaches ``threshold``.
 
     ``y`` is the standardized time since the last heartbeat. ``threshold`` must be positive.

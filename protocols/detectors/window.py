@@ -27,7 +27,7 @@ class Window:
     tail: tuple[int, ...] = ()
     evicted: int = 0
 
-    def append(self, sample: int) -> Window:
+    def with_sample(self, sample: int) -> Window:
         """Return the window with ``sample`` appended, evicting the oldest sample if it is full."""
         chunks, tail, evicted = self.chunks, (*self.tail, sample), self.evicted
         count, total = self.count + 1, self.total + sample

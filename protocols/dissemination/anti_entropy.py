@@ -68,8 +68,8 @@ from splitbrain.protocols.dissemination.entries import (
     Death,
     Entry,
     Stamp,
-    digest_of,
     newer_entries,
+    version_stamps_by_key,
 )
 from splitbrain.protocols.dissemination.partners import choose_partners
 
@@ -123,14 +123,14 @@ class AntiEntropy:
             for k, entry in self.store.items()
             if self.death_certificate_status(ctx, entry) is Age.EXPIRED
         ]
-        self.store = self.store_without_keys(expired)
+        self.store = self.copy_store_without_keys(expired)
         for partner in choose_partners(ctx, self.me, self.neighbours or self.members, 1):
             ctx.send(partner, self.build_opening_message(ctx))
 
     def build_opening_message(self, ctx: Context) -> Entries | Offer | Ask | Digest:
         """Build the first message of an exchange, according to ``mode`` and ``exchange``."""
         if self.exchange == "digest":
-            versions = digest_of(self.entries_to_spread(ctx))
+            versions = version_stamps_by_key(self.entries_to_spread(ctx))
             return Digest(versions, push=self.mode != "pull", pull=self.mode != "push")
         if self.mode == "pull":
             return Ask()
@@ -144,7 +144,7 @@ class AntiEntropy:
     def receive_push_pull(self, ctx: Context, src: NodeId, m: Offer) -> None:
         self.merge_entries(ctx, m.entries)
         self.send_entries(
-            ctx, src, newer_entries(self.entries_to_spread(ctx), digest_of(m.entries))
+            ctx, src, newer_entries(self.entries_to_spread(ctx), version_stamps_by_key(m.entries))
         )
 
     @on(Ask)
@@ -164,12 +164,12 @@ class AntiEntropy:
             if held is None:
                 if self.death_certificate_status(ctx, entry) is Age.ACTIVE:
                     self.store_entry(ctx, key, entry)
-            elif self.supersedes(entry, held):
+            elif self.is_newer_entry(entry, held):
                 self.store_entry(ctx, key, entry)
             else:
                 self.reactivate_death_certificate(ctx, key, entry.ordering_key)
 
-    def supersedes(self, new: Entry, held: Entry) -> bool:
+    def is_newer_entry(self, new: Entry, held: Entry) -> bool:
         """Return whether ``new`` supersedes ``held``, by version and then writer.
 
         See Demers et al. 1987, §1.1.
@@ -223,7 +223,9 @@ class AntiEntropy:
             self.send_entries(ctx, src, newer_entries(self.entries_to_spread(ctx), m.versions))
         if m.push:
             keys = tuple(
-                key for key, stamp in m.versions.items() if self.is_missing_or_older(key, stamp)
+                key
+                for key, stamp in m.versions.items()
+                if self.is_local_entry_missing_or_older(key, stamp)
             )
             if keys:
                 ctx.send(src, Request(keys))
@@ -233,7 +235,7 @@ class AntiEntropy:
         offered = self.entries_to_spread(ctx)
         self.send_entries(ctx, src, Map({k: offered[k] for k in m.keys if k in offered}))
 
-    def is_missing_or_older(self, key: str, stamp: Stamp) -> bool:
+    def is_local_entry_missing_or_older(self, key: str, stamp: Stamp) -> bool:
         entry = self.store.get(key)
         return entry is None or entry.ordering_key < stamp
 
@@ -270,9 +272,9 @@ class AntiEntropy:
             for k, entry in self.store.items()
             if self.death_certificate_status(ctx, entry) is not Age.ACTIVE
         ]
-        return self.store_without_keys(hidden)
+        return self.copy_store_without_keys(hidden)
 
-    def store_without_keys(self, keys: Iterable[str]) -> Map[str, Entry]:
+    def copy_store_without_keys(self, keys: Iterable[str]) -> Map[str, Entry]:
         store = self.store
         for key in keys:
             store = store.delete(key)

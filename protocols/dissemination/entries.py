@@ -68,6 +68,6 @@ def newer_entries(store: Mapping[str, Entry], than: Mapping[str, Stamp]) -> Map[
     return Map(found)
 
 
-def digest_of(store: Mapping[str, Entry]) -> Map[str, Stamp]:
+def version_stamps_by_key(store: Mapping[str, Entry]) -> Map[str, Stamp]:
     """Return a digest of the store: each key's version stamp, without its value."""
     return Map({key: entry.ordering_key for key, entry in store.items()})

@@ -5,10 +5,11 @@ Algorithm
   rumor is "hot") or *removed* (has stopped spreading it).
 
   1. A site that learns a rumor becomes infective (`learn_rumor`).
-  2. In each cycle, it pushes its hot rumors to a random partner (`gossip`).
+  2. In each cycle, it pushes its hot rumors to a random partner (`begin_gossip_cycle`).
   3. The partner learns them, and reports which ones it needed (`learn_and_send_feedback`). The
      contact was *unnecessary* if the partner knew the rumor at the start of its cycle.
-  4. After k unnecessary contacts in a row, the site loses interest and is removed (`end_cycle`).
+  4. After k unnecessary contacts in a row, the site loses interest and is removed
+  (`retire_rumors_at_cycle_end`).
 Claim
   After about log2 n + ln n cycles nearly every site knows the rumor, at a cost of a few messages
   per site. A fraction s of the sites, the residue, never learns it. If each site sends m updates on
@@ -159,7 +160,7 @@ class RumorMongering:
 
     @on_operation(Publish)
     def publish(self, ctx: Context, id: int, op: Publish) -> None:
-        self.advance_cycle(ctx)
+        self.sync_cycle_with_clock(ctx)
         if op.rumor not in self.known:
             self.learn_rumor(ctx, op.rumor)
         ctx.reply(id, ok())
@@ -172,9 +173,9 @@ class RumorMongering:
         self.schedule_next_cycle(ctx)
 
     @on_timer(CycleDue)
-    def gossip(self, ctx: Context, t: CycleDue) -> None:
+    def begin_gossip_cycle(self, ctx: Context, t: CycleDue) -> None:
         """Begin a cycle, and contact ``fanout`` partners."""
-        self.advance_cycle(ctx, t.cycle)
+        self.sync_cycle_with_clock(ctx, t.cycle)
         if self.mode != "push" or self.hot:
             self.contact_partners(ctx, self.fanout)
         self.schedule_next_cycle(ctx)
@@ -226,7 +227,7 @@ class RumorMongering:
 
     @on(Feedback)
     def receive_feedback(self, ctx: Context, src: NodeId, m: Feedback) -> None:
-        self.advance_cycle(ctx)
+        self.sync_cycle_with_clock(ctx)
         if m.cycle == self.cycle:  # else too late: that cycle has been counted
             self.record_contact_outcome(m.needed, needed=True)
             self.record_contact_outcome(m.known, needed=False)
@@ -246,7 +247,7 @@ class RumorMongering:
             if heat is not None:
                 self.hot = self.hot.set(rumor, Heat(heat.counter, bool(heat.needed) or needed))
 
-    def end_cycle(self, ctx: Context) -> None:
+    def retire_rumors_at_cycle_end(self, ctx: Context) -> None:
         """At the end of a gossip cycle, decide for each rumor whether to keep spreading it."""
         for rumor, heat in self.hot.items():
             # Silence is no evidence that others know the rumor. If unanswered contacts counted, a
@@ -257,17 +258,17 @@ class RumorMongering:
                 self.hot = self.hot.delete(rumor)
                 ctx.observe(Removed(rumor))
             else:
-                self.hot = self.hot.set(rumor, Heat(self.next_useless_cycle_count(heat)))
+                self.hot = self.hot.set(rumor, Heat(self.updated_fruitless_cycle_count(heat)))
 
     def should_stop_spreading(self, ctx: Context, heat: Heat) -> bool:
         """Decide whether to stop spreading a rumor, by its counter or by a random coin flip."""
         if self.k is None:
             return False
         if self.counting == "counter":
-            return self.next_useless_cycle_count(heat) >= self.k
+            return self.updated_fruitless_cycle_count(heat) >= self.k
         return not heat.needed and ctx.choose(range(self.k)) == 0
 
-    def next_useless_cycle_count(self, heat: Heat) -> int:
+    def updated_fruitless_cycle_count(self, heat: Heat) -> int:
         """Return the updated count of consecutive cycles in which a rumor reached no new site.
 
         The count is reset if the rumor was new to a site contacted in this cycle, and incremented
@@ -300,7 +301,7 @@ class RumorMongering:
 
     @on(Answer)
     def receive_pull_reply(self, ctx: Context, src: NodeId, m: Answer) -> None:
-        self.advance_cycle(ctx)
+        self.sync_cycle_with_clock(ctx)
         self.learn_and_send_feedback(ctx, src, m)
 
     # -- connection limit and hunting ------------------------------------------------------
@@ -311,7 +312,7 @@ class RumorMongering:
         If the site has reached its connection limit for this gossip cycle, it sends ``src`` a
         refusal.
         """
-        self.advance_cycle(ctx)
+        self.sync_cycle_with_clock(ctx)
         if self.connection_limit is None:
             return True
         if self.accepted >= self.connection_limit:
@@ -322,7 +323,7 @@ class RumorMongering:
 
     @on(Refused)
     def receive_connection_refused(self, ctx: Context, src: NodeId, m: Refused) -> None:
-        self.advance_cycle(ctx)
+        self.sync_cycle_with_clock(ctx)
         if m.cycle == self.cycle and self.hunted < self.hunt_limit:
             self.hunted += 1
             self.contact_partners(ctx, 1)
@@ -345,7 +346,7 @@ class RumorMongering:
         """Align this site's cycles with the random moment at which the timer fired."""
         self.phase_us = ctx.now() % self.period_us
         self.cycle = self.initial_cycle_number(self.cycle)
-        self.advance_cycle(ctx)
+        self.sync_cycle_with_clock(ctx)
         self.schedule_next_cycle(ctx)
 
     def initial_cycle_number(self, shown: int) -> int:
@@ -366,7 +367,7 @@ class RumorMongering:
         # More than a period only if the clock was set back: then don't wait for all of it.
         ctx.set_timer(CycleDue(self.cycle + 1), after=min(due_us, 2 * self.period_us))
 
-    def advance_cycle(self, ctx: Context, due: int | None = None) -> None:
+    def sync_cycle_with_clock(self, ctx: Context, due: int | None = None) -> None:
         """Bring the current gossip cycle number up to date with the local clock.
 
         If ``due`` is given, advance at least to that cycle number. On entering a new cycle, decide
@@ -377,7 +378,7 @@ class RumorMongering:
             cycle = due
         if cycle > self.cycle:
             self.cycle, self.accepted, self.hunted = cycle, 0, 0
-            self.end_cycle(ctx)
+            self.retire_rumors_at_cycle_end(ctx)
 
 
 def check_parameters(site: RumorMongering) -> None:

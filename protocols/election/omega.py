@@ -40,9 +40,9 @@ class Omega(PushHeartbeat, Electing):
         super().update_suspicion(ctx, name, peer, estimator)
         self.elect_leader(ctx)
 
-    def suspect(self, ctx: Context, name: str, peer: NodeId) -> None:
+    def suspect_peer_or_postpone(self, ctx: Context, name: str, peer: NodeId) -> None:
         """Suspect ``peer``, then re-evaluate the leader."""
-        super().suspect(ctx, name, peer)
+        super().suspect_peer_or_postpone(ctx, name, peer)
         self.elect_leader(ctx)
 
     def elect_leader(self, ctx: Context) -> None:

@@ -92,7 +92,7 @@ class Lifeguard(Swim):
 
     # -- LHA-Probe ----------------------------------------------------------------------------
 
-    def period_us(self) -> int:
+    def protocol_period_us(self) -> int:
         return self.interval_us * (self.awareness + 1)
 
     def probe_timeout_us(self) -> int:
@@ -116,10 +116,10 @@ class Lifeguard(Swim):
         self.waiting = 0
         super().on_probe_failure(ctx, member)
 
-    def refute_if_wrong(self, ctx: Context, news: News) -> None:
+    def refute_false_update_about_self(self, ctx: Context, news: News) -> None:
         """Refute a suspicion about this member, and raise the Local Health Multiplier."""
         before = self.incarnation
-        super().refute_if_wrong(ctx, news)
+        super().refute_false_update_about_self(ctx, news)
         if self.incarnation > max(before, news.incarnation):  # not merely relearned
             self.adjust_local_health(1)
 
@@ -186,9 +186,9 @@ class Lifeguard(Swim):
 
     # -- Buddy System -------------------------------------------------------------------------
 
-    def needs_chance_to_refute(self, member: NodeId) -> bool:
+    def should_tell_member_its_status(self, member: NodeId) -> bool:
         suspected = self.latest_update(member).state is State.SUSPECTED
-        return super().needs_chance_to_refute(member) or (self.buddy and suspected)
+        return super().should_tell_member_its_status(member) or (self.buddy and suspected)
 
 
 def remaining_suspicion_us(

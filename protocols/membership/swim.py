@@ -218,7 +218,7 @@ class Swim:
         if self.gone is None:
             self.gone = self.me in self.outside
         elif not self.gone:
-            self.refute_if_wrong(
+            self.refute_false_update_about_self(
                 ctx, self.latest_update(self.me)
             )  # the initial view may predate its Join
         ctx.set_timer(PeriodDue(), after=(0, self.interval_us))
@@ -245,7 +245,7 @@ class Swim:
             self.number += 1
             ctx.send(self.asked, Ping(self.number, self.me, self.updates_to_piggyback(self.asked)))
             ctx.set_timer(AnswerDue(self.number), after=self.probe_timeout_us())
-        ctx.set_timer(t, after=self.period_us())
+        ctx.set_timer(t, after=self.protocol_period_us())
 
     @on_timer(AnswerDue)
     def probe_indirectly(self, ctx: Context, t: AnswerDue) -> None:
@@ -272,8 +272,8 @@ class Swim:
     def receive_ack(self, ctx: Context, src: NodeId, m: Ack) -> None:
         """Complete this member's probe, or relay the ack of an indirect probe."""
         self.apply_piggybacked_updates(ctx, m.news)
-        self.send_refutation(ctx, src, m.news)
-        self.correct_stale_leave(ctx, src, m.news)
+        self.send_refutation_if_accused(ctx, src, m.news)
+        self.correct_leaver_incarnation(ctx, src, m.news)
         if m.asker != self.me:
             ctx.send(m.asker, Ack(m.number, m.asker, self.updates_to_piggyback(m.asker)))
         elif m.number == self.number and self.asked is not None:
@@ -292,7 +292,7 @@ class Swim:
         state = State.SUSPECTED if self.suspicion else State.FAILED
         self.apply_update(ctx, News(member, state, self.latest_update(member).incarnation, self.me))
 
-    def period_us(self) -> int:
+    def protocol_period_us(self) -> int:
         """Return the length of the protocol period."""
         return self.interval_us
 
@@ -355,7 +355,7 @@ class Swim:
     def apply_update(self, ctx: Context, news: News) -> None:
         """Apply a membership update and queue it for gossip, if it supersedes the local record."""
         if news.member == self.me:
-            self.refute_if_wrong(ctx, news)
+            self.refute_false_update_about_self(ctx, news)
             return
         old = self.latest_update(news.member)
         if not news.supersedes(old):
@@ -375,19 +375,21 @@ class Swim:
     def on_stale_update(self, ctx: Context, news: News, old: News) -> None:
         """Handle a duplicate or outdated update. This is a hook for subclasses."""
 
-    def refute_if_wrong(self, ctx: Context, news: News) -> None:
+    def refute_false_update_about_self(self, ctx: Context, news: News) -> None:
         """Handle a gossiped update about this member itself, and refute it if it is wrong.
 
         The member first adopts the update's incarnation number if that is higher than its own.
         """
         self.incarnation = max(self.incarnation, news.incarnation)
         if self.gone and news.state is not State.LEFT:
-            self.gossip_own_state(State.LEFT)
+            self.queue_own_state_for_gossip(State.LEFT)
         elif not self.gone and news.state is not State.ALIVE:
             self.incarnation = max(self.incarnation, news.incarnation + 1)
-            self.gossip_own_state(State.ALIVE)
+            self.queue_own_state_for_gossip(State.ALIVE)
 
-    def send_refutation(self, ctx: Context, src: NodeId, updates: Iterable[News]) -> None:
+    def send_refutation_if_accused(
+        self, ctx: Context, src: NodeId, updates: Iterable[News]
+    ) -> None:
         """Send ``src`` a refutation if its membership updates say that this member is not alive.
 
         The refutation is sent directly because gossip may no longer reach ``src``.
@@ -397,7 +399,9 @@ class Swim:
         ):
             ctx.send(src, Everything((self.known[self.me],), answer=False))
 
-    def correct_stale_leave(self, ctx: Context, src: NodeId, updates: Iterable[News]) -> None:
+    def correct_leaver_incarnation(
+        self, ctx: Context, src: NodeId, updates: Iterable[News]
+    ) -> None:
         """Correct ``src`` if it announced its departure with an outdated incarnation number.
 
         A restarted member has forgotten its number, so this node sends it the latest one known.
@@ -406,7 +410,7 @@ class Swim:
             if news.member == src and news.state is State.LEFT and self.is_here(src):
                 ctx.send(src, Everything((self.latest_update(src),), answer=False))
 
-    def gossip_own_state(self, state: State) -> None:
+    def queue_own_state_for_gossip(self, state: State) -> None:
         """Queue an update about this member's own state for dissemination."""
         self.known = self.known.set(self.me, News(self.me, state, self.incarnation, self.me))
         self.spreading = self.spreading.set(self.me, 0)
@@ -434,7 +438,7 @@ class Swim:
         if self.gone:
             found = [News(self.me, State.LEFT, self.incarnation, self.me)]
         else:
-            found = [self.latest_update(dst)] if self.needs_chance_to_refute(dst) else []
+            found = [self.latest_update(dst)] if self.should_tell_member_its_status(dst) else []
         if self.spreading:
             least = sorted(self.spreading.raw_items(), key=lambda one: (one[1], one[0]))
             enough = retransmit_limit(self.copies, len(self.members))
@@ -445,7 +449,7 @@ class Swim:
                     found.append(self.known[member])
         return tuple(found)
 
-    def needs_chance_to_refute(self, member: NodeId) -> bool:
+    def should_tell_member_its_status(self, member: NodeId) -> bool:
         """Return whether this node believes that ``member`` has failed or has left the group."""
         return self.latest_update(member).state in _GONE
 
@@ -482,7 +486,7 @@ class Swim:
     def leave(self, ctx: Context, id: int, op: Leave) -> None:
         """Leave the group and notify a few members, which gossip the update."""
         self.gone = True
-        self.gossip_own_state(State.LEFT)
+        self.queue_own_state_for_gossip(State.LEFT)
         self.announce_own_state(ctx)
         ctx.reply(id, ok())
 
@@ -491,7 +495,7 @@ class Swim:
         """Join the group with a new incarnation number."""
         self.gone = False
         self.incarnation += 1
-        self.gossip_own_state(State.ALIVE)
+        self.queue_own_state_for_gossip(State.ALIVE)
         self.announce_own_state(ctx)
         ctx.reply(id, ok())
 

@@ -161,7 +161,7 @@ class PrimaryBackup:
             self.machine, self.sessions = self.initial, Map()
         if self.me in (m.primary, m.backup):
             self.served = max(self.served, m.number)
-        self.replicate_next(ctx)
+        self.replicate_state_or_next_request(ctx)
 
     def is_first_primary(self) -> bool:
         """Return whether this is the very first primary, which may start from the initial state."""
@@ -188,13 +188,13 @@ class PrimaryBackup:
                 self.execute_and_reply(ctx, m)
             self.waiting = (*self.waiting, m)
             if len(self.waiting) == 1:
-                self.replicate_next(ctx)
+                self.replicate_state_or_next_request(ctx)
 
     def is_request_queued(self, m: Request) -> bool:
         """Return whether an earlier attempt of this request is in the queue."""
         return any(one.client == m.client and split_timestamp(one)[0] == m for one in self.waiting)
 
-    def replicate_next(self, ctx: Context) -> None:
+    def replicate_state_or_next_request(self, ctx: Context) -> None:
         """Send the backup a state transfer or the next queued request.
 
         If the view has no backup, execute the queued requests directly.
@@ -215,21 +215,21 @@ class PrimaryBackup:
     @on_timer(ResendDue)
     def resend_to_backup(self, ctx: Context, t: ResendDue) -> None:
         """Retransmit the unacknowledged message to the backup."""
-        self.replicate_next(ctx)
+        self.replicate_state_or_next_request(ctx)
 
     @on(DataTaken)
     def receive_state_transfer_ack(self, ctx: Context, src: NodeId, m: DataTaken) -> None:
         """Start forwarding requests once the backup has acknowledged the state transfer."""
         if m.view == self.view.number and not self.copied:
             self.copied = True
-            self.replicate_next(ctx)
+            self.replicate_state_or_next_request(ctx)
 
     @on(Done)
     def receive_forward_ack(self, ctx: Context, src: NodeId, m: Done) -> None:
         """Complete the request that the backup has acknowledged, and forward the next."""
         if m.view == self.view.number and self.waiting[:1] == (m.request,):
             self.complete_oldest_request(ctx)
-            self.replicate_next(ctx)
+            self.replicate_state_or_next_request(ctx)
 
     def complete_oldest_request(self, ctx: Context) -> None:
         """Dequeue the oldest request and, in synchronous mode, execute it and reply."""

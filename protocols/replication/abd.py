@@ -146,13 +146,13 @@ class AbdServer(RegisterServer):
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Start a write, which queries a majority for their version tags and uses a higher tag."""
-        self.start_or_queue(ctx, Operation(asker, key, False, value))
+        self.start_or_queue_operation(ctx, Operation(asker, key, False, value))
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
         """Start a read, which queries a majority and writes the latest value back."""
-        self.start_or_queue(ctx, Operation(asker, key, True))
+        self.start_or_queue_operation(ctx, Operation(asker, key, True))
 
-    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
+    def handle_duplicate_write(self, ctx: Context, asker: Asker) -> None:
         """Acknowledge a retried write if this is the only server.
 
         With more servers, the original write may not have reached a majority yet.
@@ -160,7 +160,7 @@ class AbdServer(RegisterServer):
         if self.majority_size == 1:
             reply_to_client(ctx, asker, read=False)
 
-    def start_or_queue(self, ctx: Context, operation: Operation) -> None:
+    def start_or_queue_operation(self, ctx: Context, operation: Operation) -> None:
         """Start an operation, or queue it behind the current one."""
         if self.current is None:
             self.start_query_phase(ctx, operation)
@@ -284,6 +284,6 @@ class OneAtATime(AbdServer):
         if self.current is None:  # else the request has not been taken, and may come again
             super().write_unless_duplicate(ctx, asker, key, value)
 
-    def start_or_queue(self, ctx: Context, operation: Operation) -> None:
+    def start_or_queue_operation(self, ctx: Context, operation: Operation) -> None:
         if self.current is None:
             self.start_query_phase(ctx, operation)

@@ -144,11 +144,11 @@ class Convergent:
             ctx.reply(id, fail(f"{op.item!r}: a {self.kind} takes {what}"))
             return
         if self.kind == "last-write":
-            self.apply_change(self.data.write(self.me, item, ctx.now()))
+            self.merge_into_local_state(self.data.write(self.me, item, ctx.now()))
         elif self.kind == "siblings":
-            self.apply_change(self.data.write_delta(self.me, item))
+            self.merge_into_local_state(self.data.write_delta(self.me, item))
         else:
-            self.apply_change(self.data.added(self.me, item))
+            self.merge_into_local_state(self.data.added(self.me, item))
         if self.kind == "counter":
             self.added += item
         ctx.reply(id, ok())
@@ -157,7 +157,7 @@ class Convergent:
     def remove_item(self, ctx: Context, id: int, op: Remove) -> None:
         """Remove an item from the set. Reply False if this CRDT is not a set."""
         if self.kind == "set":
-            self.apply_change(self.data.removed(op.item))
+            self.merge_into_local_state(self.data.removed(op.item))
         ctx.reply(id, ok(self.kind == "set"))
 
     @on_operation(Read)
@@ -180,20 +180,20 @@ class Convergent:
     @on(State)
     def receive_state(self, ctx: Context, src: NodeId, m: State) -> None:
         """Merge a peer's full state."""
-        self.apply_change(m.data)
+        self.merge_into_local_state(m.data)
 
-    def apply_change(self, change: Any) -> None:
+    def merge_into_local_state(self, change: Any) -> None:
         """Merge a local or remote change into this replica's state.
 
         In delta mode, a change that adds information is also buffered for sending to peers.
         """
-        before, self.data = self.data, self.merged_with(change)
+        before, self.data = self.data, self.local_state_merged_with(change)
         if self.data != before:
             self.changes += 1  # in either mode, since a restart may switch to deltas
             if self.send == "news":
                 self.news = self.news.append(change)
 
-    def merged_with(self, other: Any) -> Any:
+    def local_state_merged_with(self, other: Any) -> Any:
         """Return the join of the local state and ``other``."""
         return self.data.merge(other)
 
@@ -212,7 +212,7 @@ class Convergent:
     @on(News)
     def receive_deltas(self, ctx: Context, src: NodeId, m: News) -> None:
         """Merge a peer's deltas and acknowledge them."""
-        self.apply_change(m.data)
+        self.merge_into_local_state(m.data)
         ctx.send(src, Merged(m.upto))
 
     @on(Merged)

@@ -138,13 +138,13 @@ class Dynamo(RegisterServer, DynamoCopies):
 
     def read(self, ctx: Context, asker: Asker, key: str) -> None:
         """Start coordinating a get."""
-        self.begin_operation(ctx, asker, key, is_read=True)
+        self.start_version_query(ctx, asker, key, is_read=True)
 
     def write(self, ctx: Context, asker: Asker, key: str, value: Any) -> None:
         """Start coordinating a put."""
-        self.begin_operation(ctx, asker, key, is_read=False, value=value)
+        self.start_version_query(ctx, asker, key, is_read=False, value=value)
 
-    def begin_operation(
+    def start_version_query(
         self, ctx: Context, asker: Asker, key: str, *, is_read: bool, value: Any = None
     ) -> None:
         """Ask the first N nodes of the preference list for all versions that they have."""
@@ -277,7 +277,7 @@ class Dynamo(RegisterServer, DynamoCopies):
     # -- sloppy quorums, §4.6 -------------------------------------------------------------
 
     @on_timer(SilenceDue)
-    def use_fallback_nodes(self, ctx: Context, t: SilenceDue) -> None:
+    def retry_on_fallback_nodes(self, ctx: Context, t: SilenceDue) -> None:
         """Replace unresponsive replicas with the next nodes of the preference list."""
         operation = self.operations.get(t.operation)
         if operation is None or (operation.is_read and operation.answered):

@@ -186,7 +186,7 @@ class DynamoCopies:
             (key, held) for key, held in self.copies.items() if other in self.replicas_of_key(key)
         )
 
-    def merkle_tree_for(self, other: NodeId) -> MerkleTree:
+    def build_shared_keys_merkle_tree(self, other: NodeId) -> MerkleTree:
         """Build the Merkle tree of the keys shared with ``other``."""
         return MerkleTree.of(self.copies_shared_with(other), self.depth)
 
@@ -196,7 +196,7 @@ class DynamoCopies:
         others = tuple(node for node in self.members if node != self.me)
         if others:
             other = ctx.choose(others)
-            ctx.send(other, Compare(self.merkle_tree_for(other).hashes_at((ROOT,))))
+            ctx.send(other, Compare(self.build_shared_keys_merkle_tree(other).hashes_at((ROOT,))))
         if self.compare_us is not None:
             ctx.set_timer(t, after=self.compare_us)
 
@@ -207,7 +207,7 @@ class DynamoCopies:
         For a differing inner node, reply with its children's hashes; for a differing leaf, send the
         leaf's data.
         """
-        tree = self.merkle_tree_for(src)
+        tree = self.build_shared_keys_merkle_tree(src)
         if any(index >= len(tree.hashes) for index, _ in m.hashes):
             return  # the sender's tree is deeper: a restart is changing ``depth``
         indexes = tree.differing_indexes(m.hashes)

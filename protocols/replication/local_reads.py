@@ -87,12 +87,12 @@ class LocalReads(RegisterServer):
     early: tuple[tuple[NodeId, Update], ...] = volatile(())  # updates not yet deliverable
 
     @on_operation(kv.Get)
-    def get(self, ctx: Context, id: int, op: kv.Get) -> None:
+    def handle_local_get(self, ctx: Context, id: int, op: kv.Get) -> None:
         """Serve a locally invoked read from this replica."""
         ctx.reply(id, ok(self.values.get(op.key)))
 
     @on_operation(kv.Put)
-    def put(self, ctx: Context, id: int, op: kv.Put) -> None:
+    def handle_local_put(self, ctx: Context, id: int, op: kv.Put) -> None:
         """Start a locally invoked write."""
         self.write(ctx, Asker(self.me, id), op.key, op.value)
 
@@ -109,7 +109,7 @@ class LocalReads(RegisterServer):
             self.broadcast_write(ctx, self.me, asker, key, value)
 
     @on(Ordered)
-    def receive_write_to_sequence(self, ctx: Context, src: NodeId, m: Ordered) -> None:
+    def receive_write_as_sequencer(self, ctx: Context, src: NodeId, m: Ordered) -> None:
         """As the sequencer, broadcast a write as the next in the total order."""
         self.broadcast_write(ctx, src, m.asker, m.key, m.value)
 

@@ -124,9 +124,9 @@ class RegisterServer:
             self.written = self.written.set(asker.node, asker.request_order_key)
             self.write(ctx, asker, key, value)
         elif asker.request_order_key == last:
-            self.on_write_retry(ctx, asker)
+            self.handle_duplicate_write(ctx, asker)
 
-    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
+    def handle_duplicate_write(self, ctx: Context, asker: Asker) -> None:
         """Handle a retry of a client's latest write. By default, ignore the retry.
 
         A subclass may acknowledge the retry if the original write has taken effect.
@@ -161,9 +161,9 @@ class RegisterClient:
     def on_start(self, ctx: Context) -> None:
         """Send this client's single write."""
         self.awaiting, self.done = self.number, 1
-        ctx.send(self.server_at_offset(), Put(self.number, self.value))
+        ctx.send(self.round_robin_server(), Put(self.number, self.value))
 
-    def server_at_offset(self, further: int = 0) -> NodeId:
+    def round_robin_server(self, further: int = 0) -> NodeId:
         """Return the server at index ``self.number + further``, wrapping around the server list."""
         return self.servers[(self.number + further) % len(self.servers)]
 
@@ -172,7 +172,7 @@ class RegisterClient:
         """Once this client's write is acknowledged, read the register from the next server."""
         if m.request == self.awaiting:
             self.awaiting = (self.done + 1) * self.number
-            ctx.send(self.server_at_offset(self.done), Get(self.awaiting))
+            ctx.send(self.round_robin_server(self.done), Get(self.awaiting))
             self.done += 1
 
     @on(GetOk)

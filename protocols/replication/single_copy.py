@@ -36,7 +36,7 @@ class SingleCopy(RegisterServer):
         self.values = self.values.set(key, value)
         reply_to_client(ctx, asker, read=False)
 
-    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
+    def handle_duplicate_write(self, ctx: Context, asker: Asker) -> None:
         """Acknowledge a retried write, which was stored on its first arrival."""
         reply_to_client(ctx, asker, read=False)
 

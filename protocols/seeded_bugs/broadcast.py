@@ -72,7 +72,7 @@ class TakesWhatComes(FifoBroadcast):
     @on(Data)
     def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
         if m.number > self.received_count(m.sender):
-            self.accept_in_order(ctx, m.sender, m.content)
+            self.accept_next_message(ctx, m.sender, m.content)
 
 
 @process

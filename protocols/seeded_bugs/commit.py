@@ -42,7 +42,7 @@ class VoteNotForced(TwoPhaseCommit):
     """
 
     def force_prepare_record(self, ctx: Context, record: Prepared) -> None:
-        self.write(ctx, record)
+        self.buffer_record(ctx, record)
 
 
 @process
@@ -84,7 +84,7 @@ class AbortsInDoubt(TwoPhaseCommit):
     @on_timer(StillInDoubt)
     def on_decision_timeout(self, ctx: Context, t: StillInDoubt) -> None:
         if t.tx in self.prepared:
-            self.decide_locally(ctx, t.tx, False)
+            self.log_and_apply_outcome(ctx, t.tx, False)
 
 
 @process
@@ -112,7 +112,7 @@ class DecisionNotForced(TwoPhaseCommit):
     """
 
     def log_decision(self, ctx: Context, record: Decision) -> None:
-        self.write(ctx, record)
+        self.buffer_record(ctx, record)
 
 
 @process
@@ -231,7 +231,7 @@ class RetractsItsVote(TwoPhaseCommit):
 
     def answer_inquiry_as_participant(self, ctx: Context, src: NodeId, tx: Tx) -> None:
         if tx in self.prepared:
-            self.decide_locally(ctx, tx, False)
+            self.log_and_apply_outcome(ctx, tx, False)
         super().answer_inquiry_as_participant(ctx, src, tx)
 
 

@@ -86,7 +86,7 @@ class PauseRecorded(PhiAccrual):
     __slots__ = ()
 
     def updated_window(self, interval_us: int, now_us: int) -> Window:
-        return self.window.append(interval_us)
+        return self.window.with_sample(interval_us)
 
 
 class SkipsSuspectedGaps(PhiAccrual):
@@ -99,7 +99,7 @@ class SkipsSuspectedGaps(PhiAccrual):
     __slots__ = ()
 
     def updated_window(self, interval_us: int, now_us: int) -> Window:
-        if self.suspects(now_us):
+        if self.is_peer_suspected(now_us):
             return self.window
         return PhiAccrual.updated_window(self, interval_us, now_us)
 
@@ -212,7 +212,7 @@ class PauseForgives(PushHeartbeat):
     @on_timer(Expire)
     def on_suspicion_deadline(self, ctx: Context, t: Expire) -> None:
         estimator = self.watched[t.peer].estimators[t.detector]
-        if estimator.suspects(ctx.now()) or estimator.last_us is None:
+        if estimator.is_peer_suspected(ctx.now()) or estimator.last_us is None:
             PushHeartbeat.on_suspicion_deadline(self, ctx, t)
         else:
             self.update_suspicion(ctx, t.detector, t.peer, estimator)

@@ -16,7 +16,7 @@ class NeverSetsBack(RumorMongering):
     traffic and, for k ≥ 2, about 1.3 to 1.5 times the published residue.
     """
 
-    def next_useless_cycle_count(self, heat: Heat) -> int:
+    def updated_fruitless_cycle_count(self, heat: Heat) -> int:
         return heat.counter + (not heat.needed)
 
 
@@ -27,7 +27,7 @@ class CountsNeeded(RumorMongering):
     Sites stop spreading a rumor while it is still new, and spread it forever once all know it.
     """
 
-    def next_useless_cycle_count(self, heat: Heat) -> int:
+    def updated_fruitless_cycle_count(self, heat: Heat) -> int:
         return heat.counter + 1 if heat.needed else 0
 
 
@@ -98,7 +98,7 @@ class ArrivalWins(AntiEntropy):
     A stale copy overwrites a newer value, and two sites may swap their values forever.
     """
 
-    def supersedes(self, new: Entry, held: Entry) -> bool:
+    def is_newer_entry(self, new: Entry, held: Entry) -> bool:
         return new != held
 
 
@@ -109,5 +109,5 @@ class KeepsOwnOnTie(AntiEntropy):
     After concurrent writes, the sites never converge.
     """
 
-    def supersedes(self, new: Entry, held: Entry) -> bool:
+    def is_newer_entry(self, new: Entry, held: Entry) -> bool:
         return new.version > held.version

@@ -22,7 +22,7 @@ class KeepsAccusationsSecret(Swim):
     311).
     """
 
-    def needs_chance_to_refute(self, member: NodeId) -> bool:
+    def should_tell_member_its_status(self, member: NodeId) -> bool:
         return False
 
 
@@ -33,9 +33,9 @@ class RefutesInTheSameIncarnation(Swim):
     The refutation is ignored as stale, and a healthy member is removed.
     """
 
-    def refute_if_wrong(self, ctx: Context, news: News) -> None:
+    def refute_false_update_about_self(self, ctx: Context, news: News) -> None:
         if not self.gone and news.state is not State.ALIVE:
-            self.gossip_own_state(State.ALIVE)
+            self.queue_own_state_for_gossip(State.ALIVE)
 
 
 @process(clock=True)

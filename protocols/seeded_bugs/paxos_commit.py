@@ -25,7 +25,7 @@ class AbortsAtTakeover(PaxosCommit):
     has accepted a vote.
     """
 
-    def choose_vote(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
+    def choose_vote_to_propose(self, leading: Leading, tx: Tx, participant: NodeId) -> Vote:
         return Vote(tx, False)
 
 
@@ -64,7 +64,7 @@ class PromisesNotForced(PaxosCommit):
 
     def force_acceptor_state(self, ctx: Context, state: Accepted) -> None:
         self.accepted = self.accepted.set(state.tx, state)
-        self.write(ctx, state)
+        self.buffer_record(ctx, state)
 
 
 @process
@@ -76,5 +76,5 @@ class FixedBallotPeriods(PaxosCommit):
     once failures are repaired.
     """
 
-    def next_ballot_timeout(self, tx: Tx, timeout_us: int) -> Delay:
+    def ballot_timeout_with_backoff(self, tx: Tx, timeout_us: int) -> Delay:
         return timeout_us

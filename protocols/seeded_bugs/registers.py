@@ -91,7 +91,7 @@ class AnswersOnce(AbdServer):
     If the first response was lost, the client never gets one. Deduplication must resend it.
     """
 
-    def on_write_retry(self, ctx: Context, asker: Asker) -> None:
+    def handle_duplicate_write(self, ctx: Context, asker: Asker) -> None:
         pass
 
 

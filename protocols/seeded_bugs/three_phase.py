@@ -54,7 +54,7 @@ class TerminatesOnStaleStates(ThreePhaseCommit):
     is a termination rule of three-phase commit (Bernstein et al. 1987, §7.5).
     """
 
-    def is_recovered_in_doubt(self, tx: Tx) -> bool:
+    def is_in_doubt_after_recovery(self, tx: Tx) -> bool:
         return False
 
     @on(PreCommit)

@@ -119,14 +119,14 @@ class TrainingCluster:
         self.schedule_failure(ctx, FailureDue(rack=False))
         self.schedule_failure(ctx, FailureDue(rack=True))
 
-    def failure_domain_starts(self, t: FailureDue) -> range:
+    def first_machine_of_each_domain(self, t: FailureDue) -> range:
         """Return the first machine of each failure domain."""
         return range(0, self.machine_count, self.machines_per_rack if t.rack else 1)
 
     def schedule_failure(self, ctx: Context, t: FailureDue) -> None:
         """Draw the next failure among all domains; one that hits a down machine has no effect."""
         rate = (self.rack_failure_rate if t.rack else self.failure_rate) * len(
-            self.failure_domain_starts(t)
+            self.first_machine_of_each_domain(t)
         )
         if rate:
             ctx.set_timer(t, after=ceil(-log(_draw_uniform(ctx)) * _THOUSAND_DAYS / rate))
@@ -134,7 +134,7 @@ class TrainingCluster:
     @on_timer(FailureDue)
     def fail_random_domain(self, ctx: Context, t: FailureDue) -> None:
         """Fail all machines of a random failure domain."""
-        domains = self.failure_domain_starts(t)
+        domains = self.first_machine_of_each_domain(t)
         first = domains[int(_draw_uniform(ctx) * len(domains))]
         self.take_machines_down(ctx, tuple(range(first, min(first + domains.step, domains.stop))))
         self.schedule_failure(ctx, t)

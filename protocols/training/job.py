@@ -182,7 +182,7 @@ class TrainingScheduler:
 
     def on_start(self, ctx: Context) -> None:
         """Stop any earlier attempt and wait for workers."""
-        self.abort_attempt(ctx, CollectiveTimeout())
+        self.abort_job_attempt(ctx, CollectiveTimeout())
 
     @on(WorkerAlive)
     def receive_worker_alive(self, ctx: Context, src: NodeId, m: WorkerAlive) -> None:
@@ -192,26 +192,26 @@ class TrainingScheduler:
             self.evict_worker(ctx, HeartbeatTimeout(src))
         self.healthy = self.healthy.set(src, max(known, m.incarnation))
         ctx.set_timer(HeartbeatTimeout(src), after=self.heartbeat_timeout_us)
-        self.restart_if_possible(ctx)
+        self.assign_ranks_if_enough_workers(ctx)
 
     @on_timer(HeartbeatTimeout)
     def evict_worker(self, ctx: Context, t: HeartbeatTimeout) -> None:
         """Exclude a failed worker from the next attempt."""
         self.healthy = self.healthy.delete(t.worker)
         if self.detection == "heartbeat" and t.worker in self.ring:
-            self.abort_attempt(ctx, CollectiveTimeout())
+            self.abort_job_attempt(ctx, CollectiveTimeout())
 
     @on_timer(CollectiveTimeout)
-    def abort_attempt(self, ctx: Context, t: CollectiveTimeout) -> None:
+    def abort_job_attempt(self, ctx: Context, t: CollectiveTimeout) -> None:
         """Stop all ranks, losing the work since the last checkpoint."""
-        self.begin_attempt(ctx, ())
+        self.begin_job_attempt(ctx, ())
         self.ring, self.shards = (), Map()
         ctx.cancel_timer(t)
         ctx.cancel_timer(RestartDone())
         ctx.observe(JobPhase("waiting"))
-        self.restart_if_possible(ctx)
+        self.assign_ranks_if_enough_workers(ctx)
 
-    def restart_if_possible(self, ctx: Context) -> None:
+    def assign_ranks_if_enough_workers(self, ctx: Context) -> None:
         """Choose the ranks of a stopped job once enough workers are healthy."""
         if not self.ring and len(self.healthy) >= self.ranks:
             self.ring = tuple(self.healthy)[: self.ranks]
@@ -221,11 +221,11 @@ class TrainingScheduler:
     @on_timer(RestartDone)
     def launch_from_checkpoint(self, ctx: Context, t: RestartDone) -> None:
         """Resume training from the last checkpoint."""
-        self.begin_attempt(ctx, self.ring)
+        self.begin_job_attempt(ctx, self.ring)
         ctx.observe(JobPhase("training", self.ring))
         ctx.set_timer(CollectiveTimeout(), after=self.collective_timeout_us)
 
-    def begin_attempt(self, ctx: Context, ring: tuple[NodeId, ...]) -> None:
+    def begin_job_attempt(self, ctx: Context, ring: tuple[NodeId, ...]) -> None:
         """Begin a new attempt, which fences all messages of earlier ones."""
         self.attempt += 1
         for worker in self.ring:

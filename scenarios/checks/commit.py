@@ -16,7 +16,7 @@ from splitbrain.sim.check.commit import (
     collect_transactions,
     in_doubt_periods,
 )
-from splitbrain.sim.check.commit_evidence import find_missing_evidence
+from splitbrain.sim.check.commit_evidence import find_inconclusive_reasons
 from splitbrain.sim.check.linearizable import Budget, Call, Model, analyse_history
 from splitbrain.sim.check.result import Result, Skipped, Unknown
 from splitbrain.sim.history.from_simulation import history_from_records
@@ -61,7 +61,7 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     skipped = [] if failure_free else [Skipped("AC4", "a run without faults or lost messages")]
     skipped += [] if bound_us else [Skipped("AC5", "a deadline, such as bound: 3s")]
     if not is_bundled(run.scenario):
-        for why, gap in find_missing_evidence(run.honest(run.settled), found, failure_free):
+        for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
             text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
             return Unknown(text, skipped=(gap, *skipped))
     return replace(result, skipped=tuple(skipped))
@@ -73,7 +73,7 @@ def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:
     after = work.values_to_write(state)
     if after is None:  # it could not have committed
         return state, None
-    return state.update(after), work.read_values(state)
+    return state.update(after), work.read_set_values(state)
 
 
 TRANSACTIONS = Model.machine(

@@ -13,7 +13,7 @@ from math import isfinite
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.scenarios.checks.checker_inputs import DETECTOR_NEEDS, detector_names, is_bundled
-from splitbrain.sim.check.commit import parse_vote
+from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.check.result import Result, Skipped, Unknown
 from splitbrain.sim.check.snapshots import is_numeric_amount
 from splitbrain.sim.check.training import PHASES
@@ -55,7 +55,9 @@ _NODES = _Field(
     "a tuple or frozenset of node ids",
     lambda v, nodes: isinstance(v, (tuple, frozenset, Mapping)) and all(n in nodes for n in v),
 )
-_ANSWER = _Field("a bool, or yes, no, commit or abort", lambda v, _: parse_vote(v) is not None)
+_ANSWER = _Field(
+    "a bool, or yes, no, commit or abort", lambda v, _: parse_vote_or_decision(v) is not None
+)
 _TX = _ANY._replace(required=_has_other_fields)
 _STAMP = {
     "event": _ANY,

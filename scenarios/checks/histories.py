@@ -21,10 +21,10 @@ from splitbrain.sim.check.linearizable import (
     ModelError,
     analyse_history,
     guess_model,
-    model_named,
+    lookup_builtin_model,
 )
 from splitbrain.sim.check.result import Result, Unknown
-from splitbrain.sim.history.from_simulation import history_from_records, split_call
+from splitbrain.sim.history.from_simulation import call_to_op_key_value, history_from_records
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.validation import FieldError
 
@@ -95,7 +95,7 @@ def _history(run: RunResult, model: str) -> tuple[History, Model]:
     """Return the run's client history and its sequential model, cached across checks."""
     if ("history", model) not in run.known:
         records = operations_of(run)
-        names = tuple(dict.fromkeys(split_call(record.call)[0] for record in records))
+        names = tuple(dict.fromkeys(call_to_op_key_value(record.call)[0] for record in records))
         chosen = model_of(run.scenario.traffic, model, names)
         run.known["history", model] = history_from_records(records, model=chosen.name), chosen
     found: tuple[History, Model] = run.known["history", model]
@@ -138,7 +138,7 @@ def model_of(traffic: Traffic | None, name: str, operations: tuple[str, ...]) ->
             return SEQUENTIAL_MODELS[name]
         # A user's subclass supplies the accounts, but must not serve as its own model.
         return bank_model(Bank.from_parts(Bank.parts(machine, 1)))
-    return model_named(name) if name else guess_model(operations)
+    return lookup_builtin_model(name) if name else guess_model(operations)
 
 
 def _default_model(traffic: Traffic) -> str:

@@ -11,7 +11,13 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.checker_inputs import stable_from
-from splitbrain.sim.check.elections import BECAME, STEPPED, LeaderEvent, leader_events, term_of
+from splitbrain.sim.check.elections import (
+    BECAME,
+    STEPPED,
+    LeaderEvent,
+    extract_leader_events,
+    term_or_ballot_of,
+)
 from splitbrain.sim.check.invariants import ClusterState, EventuallyAlways
 from splitbrain.sim.check.result import Result, Skipped, Unknown
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -79,7 +85,7 @@ class RoleMonitor:
     def _after_step(self, node: Node) -> None:
         process, before = node.process, self._leading.pop(node.id, None)
         if role_of(process) == "leader":
-            term = term_of(process)
+            term = term_or_ballot_of(process)
             self._leading[node.id] = process, term
             if before is None or before[0] is not process or before[1] != term:
                 self.events.append((node.cluster.now, node.id, BECAME, term))
@@ -89,7 +95,7 @@ class RoleMonitor:
 
 def leadership_changes(run: RunResult) -> list[LeaderEvent]:
     """Return a run's leader events: the emitted ones if both kinds occur, else those by role."""
-    emitted = leader_events(run.honest(run.observations))
+    emitted = extract_leader_events(run.honest(run.observations))
     monitor: RoleMonitor | None = run.attached.get(ROLE_MONITOR)
     if monitor is None or {kind for _, _, kind, _ in emitted} == {BECAME, STEPPED}:
         return emitted

@@ -24,7 +24,7 @@ from splitbrain.sim.check.workloads.sets_and_queues import check_unique_ids
 from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.history.operations import TRANSACTION, History, Operation
 from splitbrain.sim.programs.maelstrom.client import MALFORMED
-from splitbrain.sim.programs.maelstrom.messages import to_json
+from splitbrain.sim.programs.maelstrom.messages import to_json_text
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
 from splitbrain.sim.validation import unknown_name_error
 
@@ -121,9 +121,9 @@ def _check_echoes(run: RunResult, history: Sequence[Operation]) -> Result:
     for o in history:
         if o.kind != "ok" and o.end is not None:
             return build_violation(f"no echo: {failure_reason(run, o)}", o)
-        if o.kind == "ok" and to_json(o.result) != to_json(o.value):
+        if o.kind == "ok" and to_json_text(o.result) != to_json_text(o.value):
             return build_violation(
-                f"wrong echo: expected {to_json(o.value)}, got {to_json(o.result)}", o
+                f"wrong echo: expected {to_json_text(o.value)}, got {to_json_text(o.result)}", o
             )
     if not history or any(o.end is None for o in history):
         return Unknown("the run ended before an echo was due")

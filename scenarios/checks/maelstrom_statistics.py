@@ -18,7 +18,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.traffic.maelstrom.spec import SETS
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.check.result import Violated
-from splitbrain.sim.check.workloads.final_reads import stable_latencies
+from splitbrain.sim.check.workloads.final_reads import stable_latencies_and_lost
 from splitbrain.sim.check.workloads.reporting import end_time_or_start
 from splitbrain.sim.history.operations import KINDS, History, Operation
 from splitbrain.sim.programs.external.guest import runtime_used_by_run
@@ -51,7 +51,7 @@ def maelstrom_statistics(run: RunResult) -> dict[str, Any]:
         "notes": [],
     }
     if workload in SETS:
-        latencies, lost = stable_latencies(history)
+        latencies, lost = stable_latencies_and_lost(history)
         size = len(latencies)
         ranks = {name: min(size - 1, int(size * q)) for name, q in QUANTILES.items() if size}
         found["stable_latencies_ms"] = {name: latencies[at] // MS for name, at in ranks.items()}
@@ -72,7 +72,7 @@ def count_outcomes(history: Sequence[Operation]) -> dict[str, int]:
 def count_messages(run: RunResult, history: Sequence[Operation]) -> dict[str, Any]:
     """Return Maelstrom's ``net`` statistics, in which a poll and its commit are one operation."""
     operations = sum(o.op != "commit_offsets" for o in history)
-    counts = run.cluster.get_or_create_shared(MessageCounts)
+    counts = run.cluster.get_or_create_shared_state(MessageCounts)
     groups = {"all": (counts.sent.total(), counts.received.total())}
     groups |= {name: (counts.sent[name], counts.received[name]) for name in ("clients", "servers")}
     return {

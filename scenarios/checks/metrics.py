@@ -25,7 +25,11 @@ from splitbrain.scenarios.checks.training import collectives, training
 from splitbrain.scenarios.checks.user_functions import load_metric
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.agreement import LEARNED
-from splitbrain.sim.check.availability import client_operations, find_outages, summarize_operations
+from splitbrain.sim.check.availability import (
+    find_outages,
+    summarize_operations,
+    to_client_operations,
+)
 from splitbrain.sim.check.elections import summarize_elections
 from splitbrain.sim.check.gossip import measure_spread
 from splitbrain.sim.check.qos import summarise_pooled_qos
@@ -150,9 +154,12 @@ def _operations(run: RunResult) -> dict[str, Any]:
     Administrative operations are counted but do not affect availability.
     """
     lifecycle = run.cluster.lifecycle
-    served = client_operations(operations_of(run), lifecycle)
+    served = to_client_operations(operations_of(run), lifecycle)
     gaps = find_outages(served, run.end_us, run.scenario.unavailable_after_us).to_json()
-    return {**summarize_operations(client_operations(run.history, lifecycle)), "unavailable": gaps}
+    return {
+        **summarize_operations(to_client_operations(run.history, lifecycle)),
+        "unavailable": gaps,
+    }
 
 
 def _freshness(run: RunResult) -> dict[str, Any]:

@@ -53,12 +53,12 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
         read = _reader(check, name, default)
         if name == "that":
             what = f"a function, such as {check.id}: {{{key}: mychecks:one_leader}}"
-            chosen[name] = fields.require(key, _function, what)
+            chosen[name] = fields.read_required(key, _function, what)
         elif default is None:
             what = f'a duration, such as {check.id}: {{{key}: "10s"}}'
-            chosen[name] = fields.require(key, read, what)
+            chosen[name] = fields.read_required(key, read, what)
         elif key in fields.value:
-            chosen[name] = fields.try_read(key, read)
+            chosen[name] = fields.read_or_record_error(key, read)
     fields.raise_errors()
     return CheckSpec(check.id, chosen)
 

@@ -41,7 +41,7 @@ from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check import broadcast, detectors, gossip
-from splitbrain.sim.check.agreement import AcceptorMonitor, agreement
+from splitbrain.sim.check.agreement import AcceptorMonitor, check_agreement_and_validity
 from splitbrain.sim.check.clocks import check_clock_condition
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
@@ -121,7 +121,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     results: list[tuple[str, Result]] = []
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
-        with run.cluster.converting_to_run_errors():
+        with run.cluster.wrap_timeout_and_exit_errors():
             outcome = check_under_contract(
                 run, spec.id, partial(check.evaluate, run, _parameters(spec))
             )
@@ -136,7 +136,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
 
 
 def _read_no_app(run: RunResult) -> bool:
-    usage = run.cluster.get_or_create_shared(AppUsage)
+    usage = run.cluster.get_or_create_shared_state(AppUsage)
     return usage.read and not usage.assigned
 
 
@@ -372,7 +372,9 @@ _BUNDLED: dict[str, Check] = {
             "agreement",
             "all servers decide the same value, which was proposed and accepted by a majority",
             {},
-            lambda run, p: agreement(run.settled, run.attached["agreement"], run.cluster.byzantine),
+            lambda run, p: check_agreement_and_validity(
+                run.settled, run.attached["agreement"], run.cluster.byzantine
+            ),
             lambda cluster, p: AcceptorMonitor(cluster),
         ),
         Check(

@@ -40,7 +40,7 @@ def parse_coverage_conditions(value: object) -> dict[str, CoverageCondition]:
         raise FieldError(value, f"a mapping from names to conditions, each {_FORMS}")
     names = tuple(map(str, value))
     fields = Fields(dict(zip(names, value.values(), strict=True)), names, KEY)
-    found = {name: fields.try_read(name, _parse) for name in names}
+    found = {name: fields.read_or_record_error(name, _parse) for name in names}
     fields.raise_errors()
     return found
 
@@ -49,10 +49,10 @@ def _parse(condition: object) -> CoverageCondition:
     if isinstance(condition, Mapping):
         fields = Fields(condition, ("operation", "during", "outcome"), "a coverage condition")
         call = {
-            "operation": fields.require(
+            "operation": fields.read_required(
                 "operation", _text, "the class of an operation, such as Put"
             ),
-            "during": fields.require("during", _fault, "a kind of fault, such as partition"),
+            "during": fields.read_required("during", _fault, "a kind of fault, such as partition"),
             "outcome": fields.read_optional("outcome", _outcome, ""),
         }
         fields.raise_errors()
@@ -116,7 +116,7 @@ def activate_coverage_conditions(
             )
     for name, situation in watched.items():
         try:
-            holds_initially = situation.next_predicate_holds() and situation.steps == 1
+            holds_initially = situation.is_next_predicate_true() and situation.steps == 1
         except Exception as error:  # user code may raise anything
             allowed = "predicates that do not raise in the initial state"
             raised = f"{type(error).__name__}: {error}, at {error_location(error)}"
@@ -154,7 +154,10 @@ def _called_during(run: RunResult, condition: Mapping[str, Any]) -> int | None:
     If the condition sets an ``outcome``, the operation must also complete during the fault.
     """
     spans = [
-        (usage.start_time_us, run.end_us if (end := usage.timed_fault.until_us) is None else end)
+        (
+            usage.start_time_us,
+            run.end_us if (end := usage.fault_with_actual_times.until_us) is None else end,
+        )
         for usage in run.usage
         if usage.touched and f.NAMES[type(usage.fault)] == condition["during"]
     ]

@@ -11,7 +11,7 @@ from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.scenarios.process.machines import load_machine
 from splitbrain.scenarios.traffic.generators import by_name
 from splitbrain.sim.check.linearizable import Call, Model, ModelError
-from splitbrain.sim.history.from_simulation import split_traced_call
+from splitbrain.sim.history.from_simulation import traced_call_to_op_key_value
 from splitbrain.sim.validation import FieldError
 
 
@@ -53,7 +53,9 @@ def _machine_model(name: str, machine: Machine) -> Model:
 
 def _command(cls: type, call: Call) -> object:
     """Rebuild the command that a history has split into a key and a value."""
-    _, key, rest = split_traced_call({"$": "", **{field.name: field.name for field in fields(cls)}})
+    _, key, rest = traced_call_to_op_key_value(
+        {"$": "", **{field.name: field.name for field in fields(cls)}}
+    )
     arguments = {} if key is None else {key: call.key}
     if isinstance(rest, tuple):
         arguments.update(zip(rest, call.value, strict=True))

@@ -8,7 +8,7 @@ from splitbrain.protocols.api import Context, NodeId, on, process
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
 from splitbrain.protocols.clients.session_client import SessionClient
-from splitbrain.sim.programs.aio.handle import NodeHandle, await_outcome
+from splitbrain.sim.programs.aio.handle import NodeHandle, await_call_as_outcome
 from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.aio.process import AsyncioProcess
 
@@ -22,7 +22,7 @@ class ProgramClient(SessionClient):
 
     def call_surely_had_no_effect(self) -> bool:
         """Return whether the call is a read, or every attempt was refused."""
-        return not self.unrefused or self.is_read_only(self.current_command)
+        return not self.unrefused or self.is_command_read_only(self.current_command)
 
     def send_request(self, ctx: Context, server: NodeId) -> None:
         """Number each attempt, so that servers can tell it from a duplicate."""
@@ -74,7 +74,7 @@ class Program(AsyncioProcess):
         latest[m.client] = m.session, m.sequence
 
         async def respond() -> None:
-            outcome = await await_outcome(
+            outcome = await await_call_as_outcome(
                 self.call(host.get_or_create_component(NodeHandle), m.command)
             )
             host.send(src, Response(m.session, m.sequence, outcome))
@@ -82,4 +82,4 @@ class Program(AsyncioProcess):
         if host.app is None:
             ctx.send(src, Response(m.session, m.sequence, fail(NOT_LEADER)))
         else:
-            host.step(ctx, lambda: host.spawn_supervised_task(respond()))
+            host.run_event_step(ctx, lambda: host.spawn_supervised_task(respond()))

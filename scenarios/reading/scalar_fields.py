@@ -178,7 +178,7 @@ def parse_inbox(value: object) -> InboxLimit | None:
             raise FieldError(value, "unbounded, a number of messages, or {limit: 10, shed: oldest}")
         return InboxLimit(value)
     fields = Fields(value, ("limit", "shed"), "inbox")
-    limit = fields.require("limit", parse_integer, "a number of messages")
+    limit = fields.read_required("limit", parse_integer, "a number of messages")
     fields.raise_errors()
     shed = value.get("shed", "newest")
     if shed not in ("newest", "oldest"):
@@ -190,6 +190,6 @@ def parse_inbox(value: object) -> InboxLimit | None:
 def parse_disk(value: object) -> Any:
     """Parse the ``disk`` section and return its fsync latency distribution."""
     fields = Fields(value, ("sync",), "disk")
-    sync = fields.require("sync", parse_latency, 'a latency such as "2ms"')
+    sync = fields.read_required("sync", parse_latency, 'a latency such as "2ms"')
     fields.raise_errors()
     return sync

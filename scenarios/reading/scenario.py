@@ -93,8 +93,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
     fields = Fields(raw, KEYS, "a scenario")
     values: dict[str, Any] = {
-        "name": fields.require("name", parse_name, "a name such as my-scenario"),
-        "title": fields.require("title", parse_title, "a one-line title"),
+        "name": fields.read_required("name", parse_name, "a name such as my-scenario"),
+        "title": fields.read_required("title", parse_title, "a one-line title"),
         "text": fields.read_optional("text", parse_text, ""),
         "random_ties": fields.read_optional("random_ties", parse_flag, False),
         "seeds": fields.read_optional("seeds", parse_seeds, (1,)),
@@ -143,20 +143,26 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
 
 
 def _read_context(fields: Fields) -> _ParseContext:
-    kinds: Kinds | None = fields.require("protocol", parse_kinds, f"one of {', '.join(PROTOCOLS)}")
+    kinds: Kinds | None = fields.read_required(
+        "protocol", parse_kinds, f"one of {', '.join(PROTOCOLS)}"
+    )
     kinds, nodes = _read_nodes(fields, kinds)
     parameters: Any = fields.value.get("parameters") or {}
     traffic = fields.read_optional(
         "traffic", lambda raw: parse_traffic(raw, servers_machine(kinds, parameters)), None
     )
-    duration_us = fields.require("duration", parse_positive_duration, 'a duration such as "60s"')
+    duration_us = fields.read_required(
+        "duration", parse_positive_duration, 'a duration such as "60s"'
+    )
     fields.errors += _client_id_errors(fields.value.get("nodes"), nodes, traffic)
     fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *(traffic.names if traffic else ())))
     if traffic is not None and kinds is not None:
         fields.errors += _traffic_errors(kinds, traffic)
     context = _ParseContext(nodes, duration_us, kinds, _roles(kinds), None, traffic, kinds)
     if kinds is not None and fields.value.get("mistake") is not None:
-        buggy: Kinds | None = fields.try_read("mistake", partial(with_seeded_bug, kinds))
+        buggy: Kinds | None = fields.read_or_record_error(
+            "mistake", partial(with_seeded_bug, kinds)
+        )
         context.kinds = buggy or kinds
     link = (
         fields.read_optional("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
@@ -166,7 +172,9 @@ def _read_context(fields: Fields) -> _ParseContext:
         parse_links = partial(parse_topology, nodes=nodes, link=link, clients=clients)
         has_topology = "topology" in fields.value
         context.topology = (
-            fields.try_read("topology", parse_links) if has_topology else parse_links(None)
+            fields.read_or_record_error("topology", parse_links)
+            if has_topology
+            else parse_links(None)
         )
     return context
 
@@ -183,10 +191,10 @@ def _read_nodes(
     if kinds is None and isinstance(written, Mapping):  # invalid protocol: accept any kind names
         names = tuple(map(str, written))
     if not names:
-        nodes: tuple[NodeId, ...] | None = fields.require("nodes", parse_nodes, allowed)
+        nodes: tuple[NodeId, ...] | None = fields.read_required("nodes", parse_nodes, allowed)
         found = None if nodes is None else {"": nodes}
     else:
-        found = fields.require("nodes", partial(parse_nodes_of, kinds=names), allowed)
+        found = fields.read_required("nodes", partial(parse_nodes_of, kinds=names), allowed)
     if found is None:
         return kinds, None
     return None if kinds is None else kinds.with_nodes(found), tuple(chain(*found.values()))
@@ -337,7 +345,7 @@ def _check_names(fields: Fields, kinds: Kinds | None, checks: tuple[CheckSpec, .
         given = _parse_by_kind(kinds, fields.value.get("parameters") or {})
     except FieldError:  # already reported when the parameters were parsed
         return
-    fields.try_read("checks", lambda _: check_names(checks, given))
+    fields.read_or_record_error("checks", lambda _: check_names(checks, given))
 
 
 def _parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeId, tuple[int, int]]:
@@ -394,7 +402,7 @@ def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | None:
         return None
     spec = fields.read_optional("nemesis", _fault_context(context).parse_nemesis, None)
     if spec is not None and context.nodes is not None and context.topology is not None:
-        fields.try_read("nemesis", lambda _: _check_nemesis(spec, context))
+        fields.read_or_record_error("nemesis", lambda _: _check_nemesis(spec, context))
     return spec
 
 

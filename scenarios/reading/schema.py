@@ -24,7 +24,7 @@ from splitbrain.scenarios.traffic.workload import MAX_CALLS, operations_of
 from splitbrain.sim.check.commit import MAY_BLOCK
 from splitbrain.sim.faults.faults import NAMES
 from splitbrain.sim.faults.nemesis_spec import BUDGET_MAX, FAULT_KEYWORDS, Mode
-from splitbrain.sim.faults.plan import plan_schema
+from splitbrain.sim.faults.plan import plan_entry_schema
 from splitbrain.sim.faults.schema import nemesis_kind_schema
 from splitbrain.sim.links.latency_syntax import LATENCY_FORMS
 from splitbrain.sim.links.links import LINK_KEYS
@@ -36,7 +36,7 @@ Schema = dict[str, Any]
 
 def schema() -> Schema:
     """Return the JSON Schema (draft 2020-12) of a scenario file."""
-    fault = plan_schema()
+    fault = plan_entry_schema()
     definitions = {**fault.pop("$defs"), **_definitions()}
     fault.pop("$schema")
     definitions["fault"] = fault

@@ -15,7 +15,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from splitbrain.sim.programs.program_files import program_trust_scope
+from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
 
 @contextmanager
@@ -45,7 +45,7 @@ def importing_for(
     finder = _Finder(folder, trusted)
     sys.meta_path.insert(_finder_index(), finder)
     try:
-        with program_trust_scope(trusted is not None):
+        with trust_all_commands_scope(trusted is not None):
             yield
     finally:
         sys.meta_path.remove(finder)

@@ -79,7 +79,7 @@ def parse_distribution(value: object) -> KeyDistribution:
     """Parse a key distribution ("uniform", "zipf" or {zipf: exponent}), or raise FieldError."""
     if isinstance(value, Mapping):
         fields = Fields(value, ("zipf",), "a distribution")
-        distribution = fields.require("zipf", _parse_zipf, "an exponent such as 1.2")
+        distribution = fields.read_required("zipf", _parse_zipf, "an exponent such as 1.2")
         fields.raise_errors()
         return distribution
     by_name: Mapping[object, KeyDistribution] = {"uniform": UniformKeys(), "zipf": Zipf()}
@@ -100,7 +100,7 @@ def _mix(value: object) -> tuple[tuple[str, float], ...]:
     if not isinstance(value, Mapping) or not value:
         raise FieldError(value, "a mapping of shares such as {get: 50%, put: 50%}")
     fields = Fields(value, tuple(value), "a mix")
-    shares = [(str(word), fields.try_read(word, parse_probability)) for word in value]
+    shares = [(str(word), fields.read_or_record_error(word, parse_probability)) for word in value]
     fields.raise_errors()
     return tuple(shares)
 
@@ -136,9 +136,9 @@ def _parse_call(commands: _CommandParsers, line: object) -> ScriptedCall:
     if word not in commands:
         raise unknown_name_error(word, commands, "a command", (word,))
     fields = Fields(line, ("at", "client", word), "a call")
-    at_us = fields.require("at", parse_duration, 'a time such as "1s"')
-    client = fields.require("client", _client, "a client such as c1")
-    command = fields.try_read(word, commands[word])
+    at_us = fields.read_required("at", parse_duration, 'a time such as "1s"')
+    client = fields.read_required("client", _client, "a client such as c1")
+    command = fields.read_or_record_error(word, commands[word])
     fields.raise_errors()
     return ScriptedCall(at_us, client, command)
 
@@ -195,7 +195,7 @@ def _options(value: object, keys: Keys, what: str, make: Callable[..., Any]) -> 
 
 def _parse_present(fields: Fields, keys: Keys) -> dict[str, Any]:
     return {
-        name: fields.try_read(key, read)
+        name: fields.read_or_record_error(key, read)
         for key, (name, read) in keys.items()
         if key in fields.value
     }
@@ -307,17 +307,17 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
         keys |= {key: (key, partial(parse_calls, commands=commands)) for key in ("calls", "also")}
     given |= _parse_present(fields, keys)
     fields.errors += _inapplicable_keys({"machine": given.get("machine", "kv"), **fields.value})
-    return fields.build(lambda: Traffic(**given))
+    return fields.build_or_raise_errors(lambda: Traffic(**given))
 
 
 def _parse_maelstrom(value: Mapping[object, object]) -> Traffic:
     fields = Fields(value, MAELSTROM_KEYS, "Maelstrom traffic")
-    workload = fields.try_read(*MAELSTROM_KEYS["maelstrom"])
+    workload = fields.read_or_record_error(*MAELSTROM_KEYS["maelstrom"])
     fields.raise_errors()
     scripted = partial(_parse_calls, request_parsers(workload))
     keys: Keys = {**MAELSTROM_KEYS, "calls": ("calls", scripted), "also": ("also", scripted)}
     given = _parse_present(fields, keys)
-    return fields.build(lambda: MaelstromTraffic(**given))
+    return fields.build_or_raise_errors(lambda: MaelstromTraffic(**given))
 
 
 def _command_source(fields: Fields, own: Machine | None) -> dict[str, Any]:
@@ -326,7 +326,9 @@ def _command_source(fields: Fields, own: Machine | None) -> dict[str, Any]:
     if "machine" in given:
         return given
     if given.get("workload") and (name := COMMAND_GENERATORS[given["workload"]].machine):
-        given["machine"] = fields.try_read("workload", lambda _: INITIAL_MACHINES.parse(name))
+        given["machine"] = fields.read_or_record_error(
+            "workload", lambda _: INITIAL_MACHINES.parse(name)
+        )
     elif own is not None and own.commands and not _extends_kv(own):
         given |= {"machine": machine_name(own), "initial": None if is_bundled(own) else own}
     return given

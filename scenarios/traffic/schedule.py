@@ -178,7 +178,7 @@ class _Loop(ABC):
         self.name = caller.client
         self.pending: dict[int, Any] = {}
         self.remaining = traffic.operations
-        self.think = traffic.think.sampler(rng)
+        self.think = traffic.think.make_sampler(rng)
 
     @abstractmethod
     def pause(self) -> int:

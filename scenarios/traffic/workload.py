@@ -88,10 +88,12 @@ def _parse_item(
     if not isinstance(value, Mapping):
         raise FieldError(value, _ITEM)
     fields = Fields(value, _KEYS, "a workload entry")
-    at_us = fields.require("at", parse_duration, 'a time such as "1s"')
+    at_us = fields.read_required("at", parse_duration, 'a time such as "1s"')
     every_us = fields.read_optional("every", parse_positive_duration, 0)
     times = fields.read_optional("times", partial(parse_integer, minimum=1, maximum=MAX_CALLS), 1)
-    target: WorkloadTarget | None = fields.require("node", parse_node, "a node or {random: 1}")
+    target: WorkloadTarget | None = fields.read_required(
+        "node", parse_node, "a node or {random: 1}"
+    )
     node, role = target or (None, None)
 
     def parse_invoke(value: object) -> type | str:
@@ -101,7 +103,7 @@ def _parse_item(
             raise FieldError(value, "the name of an operation")
         return value
 
-    invoke = fields.require("invoke", parse_invoke, "the name of an operation")
+    invoke = fields.read_required("invoke", parse_invoke, "the name of an operation")
     arguments = _read_arguments(fields, invoke if isinstance(invoke, type) else None, nodes)
     _check_times(fields, at_us, every_us, times, duration_us)
     fields.raise_errors()

@@ -76,7 +76,7 @@ class ChunkScheduler:
         self._ready: SimpleQueue[Any] = SimpleQueue()
 
     @property
-    def next_key(self) -> int:
+    def next_key_to_submit(self) -> int:
         """The next key (such as a seed) that will be submitted to the worker pool.
 
         The ``stop`` callback can read it to decide whether to end the campaign.

@@ -71,7 +71,9 @@ class AcceptorMonitor:
         elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
             self._check_promise_after_restart(node, event, field, crashed)
         node.when_durable(
-            lambda: self._check_stored_state(node, event, field, ballot, accepted, decided)
+            lambda: self._check_promise_and_acceptance(
+                node, event, field, ballot, accepted, decided
+            )
         )
 
     def _check_promise_after_restart(
@@ -92,11 +94,11 @@ class AcceptorMonitor:
         # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
         if promised and isinstance(accepted, tuple) and accepted[:1] == (promised,):
             self._collects[cls] = False
-        elif _is_promise_collection(promised):
+        elif _holds_received_promises(promised):
             self._collects.setdefault(cls, True)
         return "ballot" if self._collects.get(cls) else "promised"
 
-    def _check_stored_state(
+    def _check_promise_and_acceptance(
         self, node: Node, event: int, field: str, ballot: Any, accepted: Any, decided: bool
     ) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""
@@ -111,7 +113,7 @@ class AcceptorMonitor:
         if not self.servers:
             return
         self._last[node.id, field] = (ballot, accepted)
-        if before is not None and _has_decreased(before[0], ballot) and not decided:
+        if before is not None and _has_ballot_decreased(before[0], ballot) and not decided:
             self._record_violation(node, event, f"went back from ballot {before[0]} to {ballot}")
         if accepted is not None and (before is None or accepted is not before[1]):
             self._record_acceptance(node, event, *accepted)
@@ -138,7 +140,7 @@ class AcceptorMonitor:
             self.broken = build_violation(f"{node.id} {what}", (node.id,), at, (event,))
 
 
-def _is_promise_collection(promised: Any) -> bool:
+def _holds_received_promises(promised: Any) -> bool:
     """Distinguish the promises that a proposer has received from a ballot such as (round, node)."""
     if isinstance(promised, tuple) and promised:
         first = promised[0]
@@ -152,7 +154,7 @@ def _is_acceptor_state(ballot: Any, accepted: Any) -> bool:
     )
 
 
-def _has_decreased(old: Any, new: Any) -> bool:
+def _has_ballot_decreased(old: Any, new: Any) -> bool:
     try:
         return bool(new < old)
     except TypeError:  # None stands for no promise
@@ -163,7 +165,7 @@ def _proposed_value(proposal: Any) -> Any:
     return getattr(proposal, "value", proposal)
 
 
-def agreement(
+def check_agreement_and_validity(
     observations: Iterable[ObservationRecord],
     acceptors: AcceptorMonitor | None = None,
     byzantine: Container[str] = (),

@@ -28,7 +28,7 @@ def check_all_reduce_results(
             if error := _describe_wrong_result(node, seen.values, inputs.get(seen.collective, {})):
                 why = f"{node} left collective {seen.collective} {error}"
                 return build_violation(why, (node,), at_us, (event,))
-    if bound_us and (hung := _find_hung_rank(records, lifecycle, bound_us, end_us)):
+    if bound_us and (hung := _find_overdue_contributions(records, lifecycle, bound_us, end_us)):
         nodes = tuple(sorted({node for _, node, _, _ in hung}))
         why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
         return build_violation(why, nodes, hung[0][0] + bound_us, (hung[0][3],))
@@ -63,7 +63,7 @@ def _describe_wrong_result(
     return None
 
 
-def _contributions_with_result_times(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
+def _pair_inputs_with_result_times(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
     """Pair each contribution with the time of its result, or None."""
     waits: list[tuple[Record, int | None]] = []
     pending: dict[tuple[str, Any], list[int]] = {}
@@ -78,13 +78,13 @@ def _contributions_with_result_times(records: Iterable[Record]) -> list[tuple[Re
     return waits
 
 
-def _find_hung_rank(
+def _find_overdue_contributions(
     records: Iterable[Record], lifecycle: Iterable[tuple[int, str, str]], bound_us: int, end_us: int
 ) -> list[Record]:
     crashes = [(at_us, node) for at_us, node, kind in lifecycle if kind in ("crash", "leave")]
     return [
         record
-        for record, left_us in _contributions_with_result_times(records)
+        for record, left_us in _pair_inputs_with_result_times(records)
         if (end_us if left_us is None else left_us) - record[0] > bound_us
         and not any(node == record[1] and 0 <= at - record[0] <= bound_us for at, node in crashes)
     ]
@@ -93,7 +93,7 @@ def _find_hung_rank(
 def mean_time_in_collectives(records: Iterable[Record]) -> dict[str, Any]:
     """Measure each rank's mean time in the collectives that it completed."""
     waits: dict[str, list[int]] = {}
-    for (entered_us, node, _, _), left_us in _contributions_with_result_times(records):
+    for (entered_us, node, _, _), left_us in _pair_inputs_with_result_times(records):
         if left_us is not None:
             waits.setdefault(node, []).append(left_us - entered_us)
     means = {node: sum(times) / len(times) for node, times in sorted(waits.items())}

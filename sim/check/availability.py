@@ -111,7 +111,7 @@ class _Record(Protocol):
     outcome: Outcome | None
 
 
-def client_operations(
+def to_client_operations(
     records: Iterable[_Record], lifecycle: Iterable[tuple[int, str, str]] = ()
 ) -> list[ClientOperation]:
     """Convert a cluster's operation records to ``ClientOperation`` objects.
@@ -216,14 +216,14 @@ def gaps_between_successes(operations: Sequence[ClientOperation], end_us: int) -
     oks = sorted({one.completed_us or 0 for one in operations if one.kind == "ok"})
     silences = []
     for before, after in pairwise([-1, *oks, max(ends)]):
-        start = _next_pending_time(starts, ends, before)
+        start = _next_time_with_pending_op(starts, ends, before)
         if start is not None and start < after:
             over = bisect_right(ends, start) if start == before else bisect_left(ends, start)
             silences.append(Gap(start, after, bisect_left(starts, after) - over))
     return silences
 
 
-def _next_pending_time(starts: Sequence[int], ends: Sequence[int], at: int) -> int | None:
+def _next_time_with_pending_op(starts: Sequence[int], ends: Sequence[int], at: int) -> int | None:
     """Return the first time at or after ``at`` when an operation is pending, or None."""
     so_far = bisect_right(starts, at)
     if so_far > bisect_right(ends, at):

@@ -85,7 +85,7 @@ _ANSWERS = {
 }
 
 
-def parse_vote(value: object) -> bool | None:
+def parse_vote_or_decision(value: object) -> bool | None:
     """Read a vote or decision given as a bool, a word or an enum member; None if it is neither."""
     if type(value) is bool:
         return value
@@ -115,14 +115,18 @@ def collect_transactions(
         elif tx not in found:
             continue
         elif kind in ("Voted", "InDoubt"):
-            votes = found[tx].yes if kind == "InDoubt" or parse_vote(one.yes) else found[tx].no
+            votes = (
+                found[tx].yes
+                if kind == "InDoubt" or parse_vote_or_decision(one.yes)
+                else found[tx].no
+            )
             votes.setdefault(node, at)
             if kind == "InDoubt":
                 found[tx].recovered[node] = len(found[tx].decided)
         elif kind == "Counted":
             found[tx].counted.setdefault(one.participant, at)
         elif kind == "Decided" and node not in byzantine:
-            found[tx].decided.append((at, node, bool(parse_vote(one.commit)), event))
+            found[tx].decided.append((at, node, bool(parse_vote_or_decision(one.commit)), event))
     return found
 
 

@@ -12,7 +12,7 @@ from splitbrain.sim.check.result import Skipped
 NO_COUNTED = Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote")
 
 
-def find_missing_evidence(
+def find_inconclusive_reasons(
     observations: Iterable[ObservationRecord], found: Mapping[Any, Transaction], failure_free: bool
 ) -> Iterator[tuple[str, Skipped]]:
     """Yield the reasons why the absence of a violation does not show that a property held."""

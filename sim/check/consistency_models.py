@@ -45,7 +45,7 @@ class Consistency:
     promise: str = ""
 
 
-def _isolation_model(name: str, title: str, *implies: str) -> Consistency:
+def _define_isolation_level(name: str, title: str, *implies: str) -> Consistency:
     checker = f"{_ISOLATION}:{name.replace('-', '_')}"
     return Consistency(name, title, checker, implies, of=("transactions",))
 
@@ -113,35 +113,37 @@ MODELS: Mapping[str, Consistency] = {
         Consistency(
             "eventual", "eventually consistent", f"{_HERE}.eventual:check_eventual", shown=True
         ),
-        _isolation_model(
+        _define_isolation_level(
             "strict-serializable", "strictly serializable", "strong-session-serializable"
         ),
-        _isolation_model(
+        _define_isolation_level(
             "strong-session-serializable",
             "strong session serializable",
             "serializable",
             "strong-session-snapshot-isolation",
         ),
-        _isolation_model("serializable", "serializable", "snapshot-isolation", "repeatable-read"),
-        _isolation_model("repeatable-read", "repeatable read", "read-committed"),
-        _isolation_model(
+        _define_isolation_level(
+            "serializable", "serializable", "snapshot-isolation", "repeatable-read"
+        ),
+        _define_isolation_level("repeatable-read", "repeatable read", "read-committed"),
+        _define_isolation_level(
             "strong-session-snapshot-isolation",
             "strong session snapshot isolated",
             "snapshot-isolation",
             "strong-session-read-committed",
         ),
-        _isolation_model("snapshot-isolation", "snapshot isolated", "read-committed"),
-        _isolation_model(
+        _define_isolation_level("snapshot-isolation", "snapshot isolated", "read-committed"),
+        _define_isolation_level(
             "strong-session-read-committed",
             "strong session read committed",
             "read-committed",
             "strong-session-read-uncommitted",
         ),
-        _isolation_model("read-committed", "read committed", "read-uncommitted"),
-        _isolation_model(
+        _define_isolation_level("read-committed", "read committed", "read-uncommitted"),
+        _define_isolation_level(
             "strong-session-read-uncommitted", "strong session read uncommitted", "read-uncommitted"
         ),
-        _isolation_model("read-uncommitted", "read uncommitted"),
+        _define_isolation_level("read-uncommitted", "read uncommitted"),
     )
 }
 """The consistency models by name, each before the weaker models that it implies."""

@@ -50,7 +50,7 @@ def extract_qos_samples(record: PairRecord) -> Observations:
     changes = record.suspicion_changes()
     tally = _Tally()
     for stretch in record.both_up_intervals():
-        _tally_interval(tally, record, stretch, changes)
+        _tally_suspicions_in_interval(tally, record, stretch, changes)
     detected, undetected, missed = _measure_detection_times(record, changes)
     return Observations(
         observed_us=sum(length for _, length, _ in tally.pieces),
@@ -68,7 +68,7 @@ def extract_qos_samples(record: PairRecord) -> Observations:
     )
 
 
-def _tally_interval(
+def _tally_suspicions_in_interval(
     tally: _Tally, record: PairRecord, stretch: Stretch, changes: list[Change]
 ) -> None:
     low, high = (

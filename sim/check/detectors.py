@@ -211,7 +211,7 @@ def _make_completeness_check(bound_us: int, stable_from_us: int | None) -> _Pair
             return None
         stable = crash if stable_from_us is None else stable_from_us
         due = _convergence_deadline_us(record, max(crash, stable), bound_us)
-        return _check_suspicion_until_end(
+        return _check_output_after_deadline(
             record,
             True,
             due,
@@ -230,14 +230,14 @@ def _make_eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairCh
         due = _convergence_deadline_us(record, stable_from_us, bound_us)
         if due == record.end_us:  # one moment proves nothing
             return _Pending(record, due)
-        return _check_suspicion_until_end(
+        return _check_output_after_deadline(
             record, False, due, f"is up, {record.monitor} must trust it"
         )
 
     return check_pair
 
 
-def _check_suspicion_until_end(
+def _check_output_after_deadline(
     record: PairRecord, suspected: bool, due_us: int, name: str
 ) -> _PairResult:
     """Check that a monitor's view of its target is right from ``due_us`` to the end of the run.
@@ -246,7 +246,7 @@ def _check_suspicion_until_end(
     """
     if due_us > record.end_us:
         return _Pending(record, due_us)
-    wrong = record.find_first_suspicion_state(not suspected, due_us, record.end_us)
+    wrong = record.find_first_output_equal_to(not suspected, due_us, record.end_us)
     if wrong is None:
         return _PairHeld(record, record.end_us - due_us)
     outcome = "still did not" if wrong.time_us == due_us else "no longer did"
@@ -260,7 +260,7 @@ def _make_accuracy_check(bound_us: int) -> _PairChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
-        watched, downs = 0, record.all_downtimes()
+        watched, downs = 0, record.target_and_monitor_downtimes()
         for start, end, _ in record.both_up_intervals():
             recovery = max((to for _, to in downs if to <= start), default=start - bound_us)
             from_us = max(start, recovery + bound_us)
@@ -268,7 +268,7 @@ def _make_accuracy_check(bound_us: int) -> _PairChecker:
             last = end - 1 if goes_down else end
             if from_us > last:
                 continue
-            wrong = record.find_first_suspicion_state(True, from_us, last)
+            wrong = record.find_first_output_equal_to(True, from_us, last)
             if wrong is not None:
                 what = (
                     f"{record.monitor} suspected {record.target} at {shown(wrong.time_us)} while "
@@ -322,7 +322,7 @@ def _combine_requiring_any(answers: Sequence[_PairResult]) -> _PairResult:
 
     Prefer a pair that satisfied it, then an inconclusive pair, then the latest violation.
     """
-    return max(answers, key=lambda a: (_severity_rank(a), _time_sort_key(a)))
+    return max(answers, key=lambda a: (_severity_rank(a), _pair_result_tiebreak_key(a)))
 
 
 def _combine_requiring_all(answers: Sequence[_PairResult]) -> _PairResult:
@@ -331,14 +331,14 @@ def _combine_requiring_all(answers: Sequence[_PairResult]) -> _PairResult:
     Prefer the first violation, then an inconclusive pair, then the pair observed for the shortest
     time.
     """
-    return min(answers, key=lambda a: (_severity_rank(a), _time_sort_key(a)))
+    return min(answers, key=lambda a: (_severity_rank(a), _pair_result_tiebreak_key(a)))
 
 
 def _severity_rank(answer: _PairResult) -> int:
     return 0 if isinstance(answer, _PairViolation) else 1 if isinstance(answer, _Pending) else 2
 
 
-def _time_sort_key(answer: _PairResult) -> int:
+def _pair_result_tiebreak_key(answer: _PairResult) -> int:
     if isinstance(answer, _PairHeld):
         return answer.watched_us
     return answer.change.time_us if isinstance(answer, _PairViolation) else -answer.due_us
@@ -359,7 +359,7 @@ def _verdict_from_pair_results(
     pending = [answer for answer in answers if isinstance(answer, _Pending)]
     if pending:
         return _run_too_short_verdict(name, pending, len(answers), unit)
-    watched = min(_time_sort_key(answer) for answer in answers)
+    watched = min(_pair_result_tiebreak_key(answer) for answer in answers)
     facts = {f"{unit}s": len(answers), "shortest_watch_us": watched}
     return Ok(f"{name} held for all {len(answers)} {unit}s", facts)
 

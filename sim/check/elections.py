@@ -74,7 +74,7 @@ class Elections:
         terms = {one.term for one in self.leaderships if one.term}  # views begin at 0
         return max(terms, default=0) - len(terms)
 
-    def tenures_overlapping(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
+    def tenures_during(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
         """Return the leader tenures that overlap the interval from ``start_us`` to ``end_us``.
 
         Without ``end_us``, return the tenures that include the instant ``start_us``.
@@ -120,7 +120,7 @@ class Elections:
         ]
 
 
-def term_of(holder: object) -> int:
+def term_or_ballot_of(holder: object) -> int:
     """Return the term, ballot number or view of a process or observation, or 0 if it has none."""
     for name in ("current_term", "term", "ballot", "view"):
         value = getattr(holder, name, None)
@@ -130,10 +130,10 @@ def term_of(holder: object) -> int:
     return 0
 
 
-def leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[LeaderEvent]:
+def extract_leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[LeaderEvent]:
     """Extract the ``BecameLeader`` and ``SteppedDown`` events from a run's observations."""
     return [
-        (at, node, kind, term_of(observation))
+        (at, node, kind, term_or_ballot_of(observation))
         for at, node, observation, _ in observations
         if (kind := type(observation).__name__) in (BECAME, STEPPED)
     ]

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 
-def to_failure_message(answer: Any) -> str | None:
+def failure_message_or_none(answer: Any) -> str | None:
     """Convert a predicate's return value to a failure message, or to None if it holds.
 
     Raises:
@@ -45,9 +45,9 @@ def to_failure_message(answer: Any) -> str | None:
         case (True, str() | None):
             pass
         case tuple((False, why)):
-            return str(why) if why else to_failure_message(False)
+            return str(why) if why else failure_message_or_none(False)
         case tuple((holds, str(why))) if not holds:  # such as `leaders and unique, "message"`
-            return why or to_failure_message(False)
+            return why or failure_message_or_none(False)
         case Coroutine():
             answer.close()
             raise ProtocolError(f"{_describe_bad_return_value(answer)}: define it without async")
@@ -116,7 +116,7 @@ class _PredicateCheck:
     @one_step
     def evaluate_predicate(self) -> str | None:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
-        return to_failure_message(self.predicate(self.present))
+        return failure_message_or_none(self.predicate(self.present))
 
 
 class Always(_PredicateCheck):
@@ -136,9 +136,11 @@ class Always(_PredicateCheck):
     def _after_step(self, node: Node) -> None:
         if self.broken is None and node.cluster.now >= self.from_us:
             self.steps += 1
-            self._evaluate((node.id,), (node.step_cause,))
+            self._record_violation_if_false((node.id,), (node.step_cause,))
 
-    def _evaluate(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
+    def _record_violation_if_false(
+        self, nodes: tuple[NodeId, ...], events: tuple[int, ...]
+    ) -> None:
         why = self.evaluate_predicate()
         if why is not None:
             self.broken = build_violation(why, nodes, self.cluster.now, events)
@@ -151,7 +153,7 @@ class Always(_PredicateCheck):
                 "the invariant applies only from that time on"
             )
         if self.from_us and self.broken is None:
-            self._evaluate((), ())  # there may have been no step since
+            self._record_violation_if_false((), ())  # there may have been no step since
         if self.broken is not None:
             return self.broken
         if not (self.steps or self.from_us):
@@ -186,10 +188,10 @@ class EventuallyAlways(_PredicateCheck):
         self.breaches: list[_ViolationPeriod] = []
         for node in cluster.non_byzantine_nodes.values():
             add_after_step_callback(
-                node, lambda node: self._evaluate((node.id,), (node.step_cause,))
+                node, lambda node: self._update_breaches((node.id,), (node.step_cause,))
             )
 
-    def _evaluate(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
+    def _update_breaches(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
         why, now = self.evaluate_predicate(), self.cluster.now
         lasting = bool(self.breaches) and self.breaches[-1].until_us is None
         if why is None and lasting:
@@ -206,7 +208,7 @@ class EventuallyAlways(_PredicateCheck):
                 f"the run ended before {shown(due_us)}, when the property must start to "
                 "hold; use a longer run or an earlier deadline"
             )
-        self._evaluate((), ())  # a crash changes the state without a step
+        self._update_breaches((), ())  # a crash changes the state without a step
         for one in self.breaches:
             if one.until_us is None or one.until_us > due_us:
                 return _missed_deadline_violation(one, due_us)

@@ -31,7 +31,7 @@ def check_bounded_progress(
         r for r in invoked if r.completed_us is not None or r.invoked_us + bound_us <= end_us
     ]
     for record in checked:
-        if failure := _describe_failure(record, bound_us):
+        if failure := _describe_failed_or_late_op(record, bound_us):
             text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
             at_us = min(record.invoked_us + bound_us, end_us)
             return build_violation(text, (record.node,), at_us)
@@ -48,7 +48,7 @@ def check_bounded_progress(
     return Ok(f"{n_operations} from {stable_time} on succeeded in time", facts)
 
 
-def _describe_failure(record: OperationRecord, bound_us: int) -> str:
+def _describe_failed_or_late_op(record: OperationRecord, bound_us: int) -> str:
     """Describe how an operation failed or missed its deadline; return "" if it did neither."""
     outcome, completed_us = record.outcome, record.completed_us
     bound = format_duration(bound_us)

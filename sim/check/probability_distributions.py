@@ -29,7 +29,7 @@ def normal_quantile(p: float) -> float:
     _validate_probability(p)
     if p > 0.5:
         return -normal_quantile(1 - p)
-    return -_bisect(lambda x: normal_cdf(-x) <= p)
+    return -_bisect_smallest_satisfying(lambda x: normal_cdf(-x) <= p)
 
 
 def student_tail(t: float, df: float) -> float:
@@ -46,7 +46,7 @@ def student_quantile(p: float, df: float) -> float:
         raise ValueError(f"degrees of freedom are {df}; they must be above 0")
     if p < 0.5:
         return -student_quantile(1 - p, df)
-    return _bisect(lambda t: student_tail(t, df) <= 1 - p)
+    return _bisect_smallest_satisfying(lambda t: student_tail(t, df) <= 1 - p)
 
 
 @lru_cache(maxsize=256)
@@ -55,7 +55,7 @@ def gamma_quantile(p: float, shape: float) -> float:
     _validate_probability(p)
     if shape <= 0:
         raise ValueError(f"invalid gamma distribution: the shape is {shape}; it must be above 0")
-    return _bisect(lambda x: gamma_regularised(shape, x) >= p)
+    return _bisect_smallest_satisfying(lambda x: gamma_regularised(shape, x) >= p)
 
 
 def beta_regularised(a: float, b: float, x: float) -> float:
@@ -120,7 +120,7 @@ def _continued_fraction(
     )
 
 
-def _bisect(reached: Callable[[float], bool]) -> float:
+def _bisect_smallest_satisfying(reached: Callable[[float], bool]) -> float:
     """Find by bisection the smallest float x >= 0 for which the monotone ``reached(x)`` is true."""
     low, high = 0.0, 1.0
     if reached(low):

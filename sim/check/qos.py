@@ -146,7 +146,7 @@ def summarise_pooled_qos(
     records of one target in one run (``"target"``, since its monitors see the same crash), or all
     records of one run (``"run"``).
     """
-    units = _group_independent_samples(records, by)
+    units = _samples_by_independent_group(records, by)
     every = [one for unit in units for one in unit]
     estimator = _Estimator(units, level, rng, in_time=by == "pair")
     undetected = sum(len(one.undetected_us) for one in every)
@@ -158,18 +158,20 @@ def summarise_pooled_qos(
         undetected=undetected,
         missed_downs=sum(one.missed_downs for one in every),
         unfinished=open_mistakes,
-        t_d=estimator.mean("t_d_us", undetected),
-        t_mr=estimator.mean("t_mr_us"),
-        t_m=estimator.mean("t_m_us", open_mistakes),
-        t_g=estimator.mean("t_g_us"),
-        t_fg=estimator.forward_good_period(),
-        t_r=estimator.mean("t_r_us"),
-        mistake_rate_per_s=estimator.mistake_rate(),
-        p_a=estimator.query_accuracy(),
+        t_d=estimator.estimate_mean("t_d_us", undetected),
+        t_mr=estimator.estimate_mean("t_mr_us"),
+        t_m=estimator.estimate_mean("t_m_us", open_mistakes),
+        t_g=estimator.estimate_mean("t_g_us"),
+        t_fg=estimator.estimate_forward_good_period(),
+        t_r=estimator.estimate_mean("t_r_us"),
+        mistake_rate_per_s=estimator.estimate_mistake_rate(),
+        p_a=estimator.estimate_query_accuracy(),
     )
 
 
-def _group_independent_samples(records: Iterable[PairRecord], by: By) -> list[list[Observations]]:
+def _samples_by_independent_group(
+    records: Iterable[PairRecord], by: By
+) -> list[list[Observations]]:
     if by not in ("pair", "target", "run"):
         raise ValueError(f"`by` must be 'pair', 'target' or 'run', got {by!r}")
     units: dict[object, list[Observations]] = {}
@@ -198,7 +200,7 @@ class _Estimator:
         self.units, self.level, self.rng = units, level, rng
         self.in_time = in_time  # a unit is one series in time, which may be cut into batches
 
-    def mean(self, name: str, censored: int = 0) -> Metric | None:
+    def estimate_mean(self, name: str, censored: int = 0) -> Metric | None:
         series = [[(v, 1) for one in unit for v in getattr(one, name)] for unit in self.units]
         samples = [value for terms in series for value, _ in terms]
         if not samples:
@@ -207,7 +209,7 @@ class _Estimator:
         interval = self._confidence_interval(self._sum_by_group(series))
         return Metric(len(samples), value, interval, censored, min(samples), max(samples))
 
-    def forward_good_period(self) -> Metric | None:
+    def estimate_forward_good_period(self) -> Metric | None:
         series = [[(g * g, 2 * g) for one in unit for g in one.t_g_us] for unit in self.units]
         n, value = sum(map(len, series)), _pooled_ratio_of_sums(series)
         return (
@@ -216,7 +218,7 @@ class _Estimator:
             else Metric(n, value, self._confidence_interval(self._sum_by_group(series)))
         )
 
-    def query_accuracy(self) -> Metric | None:
+    def estimate_query_accuracy(self) -> Metric | None:
         series = [[p[:2] for one in unit for p in one.pieces] for unit in self.units]
         suspected = _pooled_ratio_of_sums(series)
         if suspected is None:
@@ -226,7 +228,7 @@ class _Estimator:
         )
         return Metric(self._mistake_count(), 1 - suspected, _complement_interval(interval))
 
-    def mistake_rate(self) -> Metric | None:
+    def estimate_mistake_rate(self) -> Metric | None:
         series = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
         rate = _pooled_ratio_of_sums(series)
         if rate is None:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from splitbrain._runtime.watchdog import one_step
-from splitbrain.sim.check.invariants import ClusterState, Predicate, to_failure_message
+from splitbrain.sim.check.invariants import ClusterState, Predicate, failure_message_or_none
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
@@ -40,12 +40,12 @@ class CoverageMonitor:
         return self.steps - self.reached
 
     @one_step
-    def next_predicate_holds(self) -> bool:
+    def is_next_predicate_true(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
-        return to_failure_message(self._steps[self.reached](self._present)) is None
+        return failure_message_or_none(self._steps[self.reached](self._present)) is None
 
     def _after_step(self, node: Node) -> None:
-        if self.waits and self.unsatisfied_count and self.next_predicate_holds():
+        if self.waits and self.unsatisfied_count and self.is_next_predicate_true():
             self.reached += 1
             if not self.unsatisfied_count:
                 self.at_us = node.cluster.now

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from typing import Any
 
-from splitbrain.sim.history.from_simulation import Record, split_call
+from splitbrain.sim.history.from_simulation import Record, call_to_op_key_value
 
 READS = ("get", "read")
 WRITES = ("put", "write", "delete")
@@ -30,7 +30,7 @@ def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> 
     refused = sum(r.outcome is None or r.outcome.kind != "ok" for r in operations)
     keys: dict[Any, list[tuple[str, Any, Record]]] = {}
     for record in operations:
-        name, key, value = split_call(record.call)
+        name, key, value = call_to_op_key_value(record.call)
         if name in (*READS, *WRITES):
             keys.setdefault(key, []).append((name, value, record))
     reads = sum(name in READS and _succeeded(r) for found in keys.values() for name, _, r in found)

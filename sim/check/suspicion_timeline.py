@@ -131,7 +131,7 @@ class PairRecord:
             downs.append((self.crash_us, _FOREVER))
         return [down for down in downs if down[0] <= self.end_us]
 
-    def all_downtimes(self) -> list[Span]:
+    def target_and_monitor_downtimes(self) -> list[Span]:
         """Return the downtimes of the target, followed by those of the monitor."""
         return [*self.target_downtimes(), *self.monitor_downs]
 
@@ -145,7 +145,9 @@ class PairRecord:
 
     def last_recovery_us(self) -> int | None:
         """Return when the monitor or the target last recovered from a crash, or None if never."""
-        return max((to for _, to in self.all_downtimes() if to < self.end_us), default=None)
+        return max(
+            (to for _, to in self.target_and_monitor_downtimes() if to < self.end_us), default=None
+        )
 
     def both_up_intervals(self) -> list[Stretch]:
         """Return the intervals in which monitor and target are both up, in order."""
@@ -161,7 +163,7 @@ class PairRecord:
             parts.append(Stretch(at, self.end_us, after))
         return parts
 
-    def find_first_suspicion_state(
+    def find_first_output_equal_to(
         self, suspected: bool, from_us: int, to_us: int
     ) -> Change | None:
         """Find when the monitor's output first equals the boolean ``suspected``.

@@ -121,7 +121,7 @@ class Cluster:
 
     def start(self) -> None:
         """Boot all nodes, in the order in which they were added."""
-        with self.converting_to_run_errors():
+        with self.wrap_timeout_and_exit_errors():
             for node in list(self.nodes.values()):
                 if not node.up:
                     node.start()
@@ -140,7 +140,7 @@ class Cluster:
         del self.nodes[node]
         self.departed[node] = None
 
-    def get_or_create_shared(self, create: Callable[[Cluster], T]) -> T:
+    def get_or_create_shared_state(self, create: Callable[[Cluster], T]) -> T:
         """Return this run's one result of ``create``, for state that several guests share."""
         if create not in self._shared:
             self._shared[create] = create(self)
@@ -159,7 +159,7 @@ class Cluster:
 
     def run_until(self, until_us: int) -> None:
         """Process all events up to and including ``until_us``, and advance the clock to it."""
-        with self.converting_to_run_errors():
+        with self.wrap_timeout_and_exit_errors():
             self.engine.run_until_us(until_us)
 
     def validate_final_states(self) -> None:
@@ -176,7 +176,7 @@ class Cluster:
                 node.raise_run_error(pending, None)
 
     @contextmanager
-    def converting_to_run_errors(self) -> Iterator[None]:
+    def wrap_timeout_and_exit_errors(self) -> Iterator[None]:
         """Within this context, convert a timeout or SystemExit to RunError.
 
         This covers user code that runs outside a protocol handler, such as a custom check.
@@ -204,7 +204,7 @@ class Cluster:
     # -- node faults ----------------------------------------------------------------------
 
     def _require_node(self, node: NodeId) -> Node:
-        target = self.nodes.get(node) or self.twins.find(node)
+        target = self.nodes.get(node) or self.twins.find_twin_by_id(node)
         if target is None:
             known = ", ".join(list(self.nodes)[:8])
             raise ValueError(f"there is no node {node!r}; the nodes are {known}")

@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from splitbrain.protocols.api import Context, Delay, ProtocolError
 from splitbrain.protocols.client import Outcome
-from splitbrain.protocols.step import check_delay, check_outcome, validate_message
+from splitbrain.protocols.step import check_delay, require_outcome_type, validate_message
 from splitbrain.protocols.values import NodeId, Signed, make_signed
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
@@ -81,7 +81,7 @@ class DirectContext(SimContext):
         wire = network.uniform
         if wire is None or dst == me:
             wires = self.node.wires
-            wire = (wires and wires.get(dst)) or network.get_or_create_wire(self.node, dst)
+            wire = (wires and wires.get(dst)) or network.get_or_create_link(self.node, dst)
         if wire is None or network.rules or not wire.plain:
             return self._send_over_faulty_link(wire, target, message)
         network.sent += 1
@@ -119,7 +119,7 @@ class DirectContext(SimContext):
             network.engine.call_later(delay + copy_after, _deliver, sent)
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
-        check_outcome(outcome)
+        require_outcome_type(outcome)
         self.node.cluster.complete_operation(operation, outcome)
 
     def set_timer(self, timer: object, /, after: Delay) -> None:

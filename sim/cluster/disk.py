@@ -31,7 +31,7 @@ class Disk:
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""
 
-    def add_fault_hits(self, kind: str, count: int = 1) -> None:
+    def increment_fault_hit_counts(self, kind: str, count: int = 1) -> None:
         """Add ``count`` to the hit counter of each active disk fault of this ``kind``.
 
         The counters are used to report planned faults that had no effect.
@@ -44,7 +44,7 @@ class Disk:
         """Draw the latency of the next fsync."""
         base = self.sync_us() if self.sync_us is not None else 0
         if self.extra_us:
-            self.add_fault_hits("slow")
+            self.increment_fault_hit_counts("slow")
         return base + self.extra_us
 
     def write(self, changes: Changes) -> None:
@@ -63,7 +63,7 @@ class Disk:
         for changes in done:
             self.stored.update(changes)
 
-    def persist_falsely_synced(self) -> None:
+    def persist_falsely_synced_writes(self) -> None:
         """Persist the writes that a faulty disk reported as synced without storing them.
 
         Such writes accumulate during a ``lose-unsynced`` fault.
@@ -79,7 +79,7 @@ class Disk:
         """
         lost = len(self.unsynced) + len(self.acknowledged)
         if self.acknowledged:
-            self.add_fault_hits("lose-unsynced", len(self.acknowledged))
+            self.increment_fault_hit_counts("lose-unsynced", len(self.acknowledged))
         if self.torn and self.unsynced:
             self.tear_last_write()
         self.unsynced.clear()
@@ -90,7 +90,7 @@ class Disk:
         """Simulate a torn write: persist only the first half of the last write's fields."""
         for changes in self.unsynced[:-1]:
             self.stored.update(changes)
-        self.add_fault_hits("torn")
+        self.increment_fault_hit_counts("torn")
         last = self.unsynced[-1]
         names = list(last)
         self.stored.update({name: last[name] for name in names[: len(names) // 2]})

@@ -21,9 +21,9 @@ from splitbrain.protocols.step import (
     Receive,
     Reply,
     check_attributes_declared,
-    check_outcome,
     dispatch,
     durable_state,
+    require_outcome_type,
     validate_message,
 )
 from splitbrain.protocols.values import NodeId
@@ -86,7 +86,7 @@ class InstrumentedContext(SimContext):
         """Discard cached field values and unsent messages after a crash."""
         self._values = self._held = None
         self._callbacks = []
-        self._outbox.discard_pending()
+        self._outbox.discard_unsent_outputs()
 
     def resume_sending(self) -> None:
         """Resume sending after a pause: send the messages whose fsync finished in the meantime."""
@@ -169,7 +169,7 @@ class InstrumentedContext(SimContext):
             return
         timer.due = -1
         del node.timers[value]
-        self._number = node.step_cause = number = recorder.allocate_id()
+        self._number = node.step_cause = number = recorder.allocate_event_id()
         effects: list[Any] = []
         self._effects = effects
         process = node.process
@@ -201,7 +201,7 @@ class InstrumentedContext(SimContext):
         holds = node.disk is not None or bool(self.escapes)
         self._held = [] if holds else None
         self._effects = []
-        number = -1 if recorder is None else recorder.allocate_id()
+        number = -1 if recorder is None else recorder.allocate_event_id()
         self._number = node.step_cause = number
         before = self._values or self._changed(process, None)[0]
         line = None
@@ -288,7 +288,7 @@ class InstrumentedContext(SimContext):
         wire = network.uniform
         if wire is None or dst == me:
             wires = self.node.wires
-            wire = (wires and wires.get(dst)) or network.get_or_create_wire(self.node, dst)
+            wire = (wires and wires.get(dst)) or network.get_or_create_link(self.node, dst)
         if wire is None or network.rules or not wire.plain or number < 0:
             network.transmit(self.node, Envelope(me, dst, message, number, index, value))
             return
@@ -304,10 +304,10 @@ class InstrumentedContext(SimContext):
             return
         engine._key = key = engine._key + 1  # as in `DirectContext.send`
         after = wire.low + int(random() * wire.width)
-        engine.push((engine.now + after, key, due, sent))
+        engine.push_queue_entry((engine.now + after, key, due, sent))
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
-        check_outcome(outcome)
+        require_outcome_type(outcome)
         self._effects.append(
             effect_to_trace_dict(Reply(operation, outcome)) if self._writes else None
         )

@@ -47,7 +47,7 @@ class LivelockDetector:
         self._counted[node.id] = node
         engine, counts, before = self._cluster.engine, self._counts, node.watch
 
-        def after_step(node: Node) -> None:
+        def count_step_and_check_limit(node: Node) -> None:
             if engine.now != self._now:
                 self._now = engine.now
                 counts.clear()
@@ -57,7 +57,7 @@ class LivelockDetector:
             if before is not None:
                 before(node)
 
-        node.watch = after_step
+        node.watch = count_step_and_check_limit
 
     def _livelock_error(self, node: Node) -> RunHung:
         event = event_of(sys._getframe(2), node, node.stepping)

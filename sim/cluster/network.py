@@ -77,19 +77,19 @@ class Network:
         self._samplers: dict[Latency, Callable[[], int]] = {}
         self._shared: dict[LinkSpec, Wire] = {}
         self._placed = frozenset(topology.nodes)
-        everywhere = topology.uniform_link
+        everywhere = topology.common_link_spec
         self.uniform = (
-            self._create_wire(everywhere)
+            self._link_state_for_spec(everywhere)
             if everywhere and everywhere.has_only_latency_and_loss
             else None
         )
 
     def _latency_sampler(self, latency: Latency) -> Callable[[], int]:
         if latency not in self._samplers:
-            self._samplers[latency] = latency.sampler(self.rng)
+            self._samplers[latency] = latency.make_sampler(self.rng)
         return self._samplers[latency]
 
-    def _create_wire(self, spec: LinkSpec) -> Wire:
+    def _link_state_for_spec(self, spec: LinkSpec) -> Wire:
         """Create the run-time link object for the link configuration ``spec``.
 
         Links that keep no state between messages share one object per configuration.
@@ -101,7 +101,7 @@ class Network:
                 self._shared[spec] = wire
         return wire
 
-    def get_or_create_wire(self, src: Node, dst: NodeId) -> Wire | None:
+    def get_or_create_link(self, src: Node, dst: NodeId) -> Wire | None:
         """Return the link from ``src`` to ``dst``, created lazily; None if there is no route."""
         if src.wires is None:
             src.wires = {}
@@ -114,27 +114,31 @@ class Network:
             return self.uniform
         elif src.id not in self._placed or dst not in self._placed:
             # A node that joined later, or a client: linked to everybody.
-            shared = self.topology.uniform_link
+            shared = self.topology.common_link_spec
             default = shared if shared and shared.recording else DEFAULT_LINK
-            wire = src.wires[dst] = self._create_wire(
+            wire = src.wires[dst] = self._link_state_for_spec(
                 self.topology.client_link(src.id, dst) or default
             )
         elif (route := self.topology.links_on_route(src.id, dst)) is not None:
             if len(route) == 1:
-                wire = self._create_wire(route[0])
+                wire = self._link_state_for_spec(route[0])
             else:
                 wire = Wire(route[0], self._latency_sampler(route[0].latency), self.rng)
                 wire.plain, wire.path = False, self.topology.path(src.id, dst) or (src.id, dst)
             src.wires[dst] = wire
         return wire
 
-    def connect(self, node: NodeId, others: Iterable[NodeId], spec: LinkSpec) -> None:
+    def add_bidirectional_links(
+        self, node: NodeId, others: Iterable[NodeId], spec: LinkSpec
+    ) -> None:
         """Link a node outside the topology to each of ``others``, in both directions."""
         self.uniform = None
         for other in others:
             for src, dst in ((self.nodes[node], other), (self.nodes[other], node)):
                 src.wires = src.wires or {}
-                src.wires[dst] = self._create_wire(self.topology.client_link(src.id, dst) or spec)
+                src.wires[dst] = self._link_state_for_spec(
+                    self.topology.client_link(src.id, dst) or spec
+                )
 
     def drop_for_departed_node(
         self, src: Node, dst: NodeId, message: object, cause: int = -1, index: int = 0
@@ -169,7 +173,7 @@ class Network:
         envelope.number = self.sent
         if src.alias:  # a twin sends over the links of its node
             envelope.by_twin, src = True, self.cluster.nodes[src.alias]
-        wire = self.get_or_create_wire(src, envelope.dst)
+        wire = self.get_or_create_link(src, envelope.dst)
         if wire is None:
             return self.drop(envelope, "no link")
         if wire.plain and not self.rules:  # shortcut for the common case
@@ -218,7 +222,7 @@ class Network:
         hop.number, hop.whole = whole.number, whole
         hop.then = (self._arrive_at_hop, (whole, hop, path, at + 1))
         assert relay is not None
-        wire = self.get_or_create_wire(relay, there)
+        wire = self.get_or_create_link(relay, there)
         assert wire is not None
         self._send_over_link(wire, hop, self._arrive_at_hop, (whole, hop, path, at + 1))
 
@@ -243,7 +247,7 @@ class Network:
         delay = 0
         copies: list[int] = []
         for rule in self.rules:
-            verdict = rule.decide(envelope, "sent")
+            verdict = rule.decide_message_action(envelope, "sent")
             if verdict is PASS:
                 continue
             if isinstance(verdict, Duplicate):
@@ -299,7 +303,7 @@ class Network:
             delay += self._latency_sampler(spec.reorder_extra or spec.latency)()
         return delay
 
-    def release_held(self, envelope: Envelope) -> None:
+    def release_held_message(self, envelope: Envelope) -> None:
         """Resume the delivery of a message that a ``hold`` fault had buffered.
 
         On a FIFO link, a message that was buffered when it was sent does not overtake the messages
@@ -308,7 +312,7 @@ class Network:
         arrive, what = envelope.then or (self.try_deliver, envelope)
         src, delay = self.cluster.nodes.get(envelope.src), 0
         if envelope.number and src is not None:  # else it was held when it was due
-            wire = self.get_or_create_wire(src, envelope.dst)
+            wire = self.get_or_create_link(src, envelope.dst)
             if wire is not None and wire.fifo is not None:
                 delay = wire.fifo.extend_delay_for_fifo(self.cluster.engine.now, 0)
         self.cluster.engine.call_later(delay, arrive, what)
@@ -339,7 +343,7 @@ class Network:
     def apply_arrival_rules(self, envelope: Envelope) -> bool:
         """Apply the network fault rules to an arriving message; return whether to deliver it."""
         for rule in self.rules:
-            verdict = rule.decide(envelope, "due")
+            verdict = rule.decide_message_action(envelope, "due")
             if verdict is PASS:
                 continue
             if isinstance(verdict, Drop):

@@ -79,7 +79,7 @@ class Rule:
 
     touched: int = 0
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         """Return the action to take for a message, such as passing or dropping it.
 
         On each hop, this is called at send time and at delivery time.
@@ -93,7 +93,7 @@ class CallableRule(Rule):
     def __init__(self, function: Callable[[Envelope, Stage], Verdict]) -> None:
         self.function = function
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         verdict = self.function(envelope, stage)
         if verdict is not PASS and not isinstance(verdict, Pass):
             self.touched += 1

@@ -449,7 +449,7 @@ class Node:
             events_scheduled = self.cluster.engine._key
             if events_scheduled >= _WARM_UP_EVENTS:
                 self.validation_interval = _VALIDATION_INTERVAL
-        if spec.inner or not spec.has_declared_attribute_count(self.process):
+        if spec.inner or not spec.is_attribute_count_as_declared(self.process):
             check_attributes_declared(self.process)
         check_types(self.process)
 
@@ -513,7 +513,7 @@ class Node:
         if timer is None:
             timer = self.timers[value] = Timer(self, value)
         timer.cause = self.step_cause
-        engine.set_alarm(timer, after_us)
+        engine.schedule_alarm(timer, after_us)
 
     def cancel_timer(self, value: object) -> None:
         """Cancel the timer equal to ``value``, if it is set."""
@@ -538,7 +538,7 @@ class Node:
             timer.due, engine = -1, self.cluster.engine
             again = self.timers[timer.value] = Timer(self, timer.value)
             again.cause = timer.cause
-            engine.set_alarm(again, 0)
+            engine.schedule_alarm(again, 0)
         return bool(timers)
 
     @staticmethod

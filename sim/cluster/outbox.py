@@ -37,7 +37,7 @@ class Outbox:
         self._ends_us = 0  # when it ends
         self._extra_us = 0  # and how much longer it takes than on a healthy disk
 
-    def discard_pending(self) -> None:
+    def discard_unsent_outputs(self) -> None:
         """Discard all pending output after a crash."""
         self._waiting.clear()
         self._written = self._synced = self._syncing = 0
@@ -104,7 +104,7 @@ class Outbox:
     def _write_or_crash_if_full(self, disk: Disk, written: Mapping[str, Any], step: int) -> bool:
         """Start a write. If the disk is full, crash the node and return False."""
         if disk.full:
-            disk.add_fault_hits("full")
+            disk.increment_fault_hit_counts("full")
             self._node.cluster.crash(self._node.id, why="disk full", cause=step)
             return False
         disk.write(written)

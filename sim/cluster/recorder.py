@@ -113,7 +113,7 @@ class Recorder:
         if self._keep:
             self._kept.append_lines(data)
 
-    def allocate_id(self) -> int:
+    def allocate_event_id(self) -> int:
         """Allocate the next event id. The caller appends the event to ``pending``."""
         number = self.next_id
         self.next_id = number + 1
@@ -130,7 +130,7 @@ class Recorder:
 
     def record_event(self, t: int, node: str | None, kind: str, cause: int, **more: Any) -> int:
         """Record an event and return its id. A negative ``cause`` means that it has none."""
-        number = self.allocate_id()
+        number = self.allocate_event_id()
         because = cause if cause >= 0 else None
         line = {"id": number, "t": t, "node": node, "kind": kind, "cause": because, **more}
         self.pending.append(msgspec.Raw(encode_json(line)))

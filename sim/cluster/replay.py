@@ -4,8 +4,8 @@ Processes re-execute each step with its original inputs, random choices and time
 recorder, observers and checks see the steps as if they had been simulated:
 
     replayer = Replayer(cluster)
-    replayer.boot("n1", process, at_us=0)  # with the state read from disk
-    effects = replayer.step("n1", RecordedStep(12, Start()))
+    replayer.boot_node("n1", process, at_us=0)  # with the state read from disk
+    effects = replayer.replay_step("n1", RecordedStep(12, Start()))
     replayer.crash("n1", at_us=500_000)
 
 No message is delivered and no timer fires by itself: the caller supplies all events in time order.
@@ -76,17 +76,17 @@ class Replayer:
             name: _ReplayContext(node, cluster.recorder) for name, node in cluster.nodes.items()
         }
 
-    def advance_to(self, at_us: int) -> None:
+    def advance_clock_to(self, at_us: int) -> None:
         """Advance the clock to ``at_us``, unless it is already later."""
         engine = self.cluster.engine
         engine.now = max(engine.now, at_us)
 
-    def boot(self, node: NodeId, process: Any, at_us: int, cause: int = -1) -> None:
+    def boot_node(self, node: NodeId, process: Any, at_us: int, cause: int = -1) -> None:
         """Boot or restart ``node`` with ``process``.
 
         The next step replayed on this node must be its ``Start`` event.
         """
-        self.advance_to(at_us)
+        self.advance_clock_to(at_us)
         context = self._contexts[node]
         context.node.process, context.node.up = process, True
         context.discard_pending()
@@ -97,13 +97,13 @@ class Replayer:
 
     def crash(self, node: NodeId, at_us: int, cause: int = -1, why: str = "fault") -> None:
         """Mark ``node`` as crashed at ``at_us``."""
-        self.advance_to(at_us)
+        self.advance_clock_to(at_us)
         self.cluster.nodes[node].up = False
         self.cluster.trace_event(node, "crash", cause, why=why)
 
-    def step(self, node: NodeId, recorded: RecordedStep) -> tuple[Effect, ...]:
+    def replay_step(self, node: NodeId, recorded: RecordedStep) -> tuple[Effect, ...]:
         """Re-execute a recorded step on ``node`` and return its effects."""
-        self.advance_to(recorded.at_us)
+        self.advance_clock_to(recorded.at_us)
         return self._contexts[node].replay_step(recorded)
 
 

@@ -42,7 +42,7 @@ def delta_if_changed(old: object, new: object) -> Any:
     return DIFFERS[cls](old, new) if cls is type(old) else to_json_data(new)
 
 
-def _diff_atomic(old: object, new: object) -> Any:
+def _diff_as_whole_value(old: object, new: object) -> Any:
     return to_json_data(new) if old != new else UNSET
 
 
@@ -113,7 +113,7 @@ _DIFF_FIELD = """
 def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
     """Build the diff function of a type. That of a value class is compiled, for speed."""
     if not is_value_class(cls):
-        return _diff_atomic
+        return _diff_as_whole_value
     fields = "".join(_DIFF_FIELD.format(field.name) for field in dataclasses.fields(cls))
     scope: dict[str, Any] = {"UNSET": UNSET, "difference": delta_if_changed}
     exec(_DIFF_FIELDS.format(fields=fields), scope)

@@ -112,7 +112,7 @@ def compile_change_detectors(spec: Spec) -> tuple[Changes, DeltaWriter]:
     event. They are compiled per process class for speed, since one of them runs on every step.
     """
     if spec.inner:
-        return _find_subprocess_changes, _record_subprocess_changes
+        return _find_nested_process_changes, _record_nested_process_changes
     return (
         _compile_detector(spec.fields, _AS_LIST, _TO_LIST),
         _compile_detector(spec.fields, _AS_DELTA, _TO_DELTA),
@@ -163,7 +163,7 @@ def _compile_detector(names: tuple[str, ...], code: str, test: str) -> Any:
     return scope["watch"]
 
 
-def _find_subprocess_changes(
+def _find_nested_process_changes(
     process: Any, before: Values | None
 ) -> tuple[Values, Sequence[Change]]:
     """Find the changed fields of a process that is composed of subprocesses.
@@ -177,7 +177,7 @@ def _find_subprocess_changes(
     return after, [(name, was, now) for name, was, now in rows if was is not now]
 
 
-def _record_subprocess_changes(process: Any, before: Values, line: Step) -> Values:
-    after, changes = _find_subprocess_changes(process, before)
+def _record_nested_process_changes(process: Any, before: Values, line: Step) -> Values:
+    after, changes = _find_nested_process_changes(process, before)
     line.delta = field_deltas(process, changes)
     return after

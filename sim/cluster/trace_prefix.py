@@ -65,7 +65,7 @@ class PrefixRecorder(Recorder):
             )
         for line in map(bytes, written):
             number = msgspec.json.decode(line)["id"]
-            if _without_description(line) != _without_description(lines[number]):
+            if _decode_event_without_text(line) != _decode_event_without_text(lines[number]):
                 raise PrefixMismatchError(
                     f"cannot reuse the trace prefix: event {number} differs from the earlier run"
                 )
@@ -76,7 +76,7 @@ class PrefixRecorder(Recorder):
         cluster.attach_recorder(self)
 
 
-def _without_description(line: bytes) -> dict[str, Any]:
+def _decode_event_without_text(line: bytes) -> dict[str, Any]:
     event: dict[str, Any] = msgspec.json.decode(line)
     event.pop("text", None)
     return event

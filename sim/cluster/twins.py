@@ -55,7 +55,7 @@ class Twins:
         self.copies: dict[NodeId, Node] = {}
         self._sides: dict[NodeId, list[TwinRouting]] = {}  # the last one is in force
 
-    def find(self, name: NodeId) -> Node | None:
+    def find_twin_by_id(self, name: NodeId) -> Node | None:
         """Look up a twin by its own name, such as ``n1.twin``."""
         return next((twin for twin in self.copies.values() if twin.id == name), None)
 

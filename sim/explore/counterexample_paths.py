@@ -36,7 +36,7 @@ def fingerprints_on_path_to(parents: Mapping[int, int], fingerprint: int) -> lis
     return trail[::-1]
 
 
-def recompute_path(
+def path_from_fingerprints(
     space: StateSpace, fingerprints: Sequence[int], canonical: Canonical | None = None
 ) -> list[tuple[int | None, EncodedState]]:
     """Recompute the step and state for each fingerprint along a path."""
@@ -122,7 +122,7 @@ def _field_values(process: Any) -> tuple[object, ...]:
     return flatten_snapshot(process, snapshot(process))
 
 
-def path_to_counterexample(path: Path, why: str) -> Counterexample:
+def counterexample_from_path(path: Path, why: str) -> Counterexample:
     """Convert a model-checker path to a ``Counterexample``.
 
     The model checker has no clock or trace, so the time is 0 and ``event_ids`` holds step numbers.

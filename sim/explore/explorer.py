@@ -10,10 +10,10 @@ from typing import Literal, get_args
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.explore.counterexample_paths import (
+    counterexample_from_path,
     fingerprints_on_path_to,
     path_from_encoded_states,
-    path_to_counterexample,
-    recompute_path,
+    path_from_fingerprints,
 )
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted, Progress
 from splitbrain.sim.explore.model import Model
@@ -212,12 +212,12 @@ class _Run:
         if one.kind == "eventually":
             return self._check_liveness(one, paths)
         if found is not None:
-            paths[one.name] = self._example_or_violation_path(one.name, found)
+            paths[one.name] = self._reconstruct_path_to_discovery(one.name, found)
             steps = len(paths[one.name].steps)
             if one.kind in ("sometimes", "witness"):
                 return verdict_for_reached_goal(steps)
             why = f"{one.name}: {found.why}, after {steps} steps"
-            return Violated(why, path_to_counterexample(paths[one.name], why))
+            return Violated(why, counterexample_from_path(paths[one.name], why))
         if self.reduction and not one.stable and not self.search.why_not:
             return Unknown(
                 "partial-order reduction checks only stable and per-node properties (a "
@@ -228,13 +228,13 @@ class _Run:
             one, self.checker.counts[one.name], search, self.checker.gaps
         )
 
-    def _example_or_violation_path(self, name: str, found: Discovery) -> Path:
+    def _reconstruct_path_to_discovery(self, name: str, found: Discovery) -> Path:
         if name in self.walks.trails:
             return path_from_encoded_states(self.space, self.walks.trails[name])
         fingerprints = fingerprints_on_path_to(
             self.search.parents, self.search.fingerprint(found.code)
         )
-        states = recompute_path(self.space, fingerprints, self.search.canonical)
+        states = path_from_fingerprints(self.space, fingerprints, self.search.canonical)
         if found.step is not None and found.after is not None:
             states.append((found.step, found.after))
         return path_from_encoded_states(self.space, states)

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from splitbrain.protocols import canonical
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.agreement import LEARNED
-from splitbrain.sim.explore.hashing import hash128
+from splitbrain.sim.explore.hashing import hash_to_int128
 from splitbrain.sim.explore.history_variables import Entry, HistoryTable
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.steps import CRASH, DROP, DUPLICATE, FREE, PARTITION, Step
@@ -73,7 +73,7 @@ class EnvironmentTable:
             recorded = (
                 r.hashes[n] for r, n in zip(self.remembered, world.history_ids, strict=True)
             )
-            self.hashes.append(hash128("world", *world[:3], *recorded))
+            self.hashes.append(hash_to_int128("world", *world[:3], *recorded))
             self.side.append(world.side)
         return found
 
@@ -94,13 +94,15 @@ class EnvironmentTable:
             if not left[cost]:
                 return -1
             world = world._replace(left=(*left[:cost], left[cost] - 1, *left[cost + 1 :]))
-        return self.intern(self._record_step(world, self.steps[step], self.history_entries(step)))
+        return self.intern(
+            self._record_step(world, self.steps[step], self.history_entries_for_step(step))
+        )
 
     # -- histories ----------------------------------------------------------------------------
 
     def record_startup_step(self, world: Environment, step: Step) -> Environment:
         """Record a node's startup step in the history variables, and return the new environment."""
-        return self._record_step(world, step, self._read_history_entries(step))
+        return self._record_step(world, step, self._compute_step_history_entries(step))
 
     def _record_step(self, world: Environment, step: Step, recorded: StepEntries) -> Environment:
         if self.model.record is not None and step.node not in self._byzantine:
@@ -112,27 +114,27 @@ class EnvironmentTable:
             )
         return world
 
-    def _read_history_entries(self, step: Step) -> StepEntries:
+    def _compute_step_history_entries(self, step: Step) -> StepEntries:
         found = tuple(one.entry_ids_for_step(step) for one in self.remembered)
         if step.node in self._byzantine:
             both = zip(self.remembered, found, strict=True)
             found = tuple(
-                tuple(n for n in recorded if not _is_learn_event(one.entries[n]))
+                tuple(n for n in recorded if not _is_learned_value_observation(one.entries[n]))
                 for one, recorded in both
             )
         return found if any(found) else ()
 
     def may_update_history(self, step: int) -> bool:
         """Return whether a step may update a history variable of the model or of a property."""
-        return self.model.record is not None or bool(self.history_entries(step))
+        return self.model.record is not None or bool(self.history_entries_for_step(step))
 
-    def history_entries(self, step: int) -> StepEntries:
+    def history_entries_for_step(self, step: int) -> StepEntries:
         """Return the entries that a step adds to each history variable."""
         if not self.remembered:
             return ()
         found = self._entries.get(step)
         if found is None:
-            found = self._entries[step] = self._read_history_entries(self.steps[step])
+            found = self._entries[step] = self._compute_step_history_entries(self.steps[step])
         return found
 
     def step_order_affects_history(self, a: int, b: int) -> bool:
@@ -140,7 +142,10 @@ class EnvironmentTable:
         return bool(self.remembered) and any(
             one.entry_order_matters(x, y)
             for one, xs, ys in zip(
-                self.remembered, self.history_entries(a), self.history_entries(b), strict=False
+                self.remembered,
+                self.history_entries_for_step(a),
+                self.history_entries_for_step(b),
+                strict=False,
             )
             for x in xs
             for y in ys
@@ -183,7 +188,7 @@ class EnvironmentTable:
         return len(self.steps) - 1, self.intern(world)
 
 
-def _is_learn_event(entry: Entry) -> bool:
+def _is_learned_value_observation(entry: Entry) -> bool:
     return type(entry.what).__name__ in LEARNED
 
 

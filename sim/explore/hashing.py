@@ -11,14 +11,14 @@ from splitbrain.protocols import canonical
 MASK = (1 << 128) - 1
 
 
-def digest128(value: Any) -> bytes:
+def hash_to_16_bytes(value: Any) -> bytes:
     """Return the 16-byte BLAKE2b digest of a value's canonical encoding."""
     return hashlib.blake2b(canonical.encode(value), digest_size=16).digest()
 
 
-def hash128(*parts: Any) -> int:
+def hash_to_int128(*parts: Any) -> int:
     """Hash several values to a 128-bit integer."""
-    return int.from_bytes(digest128(parts), "little")
+    return int.from_bytes(hash_to_16_bytes(parts), "little")
 
 
 def collision_odds(states: int) -> float:

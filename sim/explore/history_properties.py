@@ -12,9 +12,13 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.check.agreement import agreement
-from splitbrain.sim.check.commit import check_commit_properties, collect_transactions, parse_vote
-from splitbrain.sim.check.commit_evidence import NO_COUNTED, find_missing_evidence
+from splitbrain.sim.check.agreement import check_agreement_and_validity
+from splitbrain.sim.check.commit import (
+    check_commit_properties,
+    collect_transactions,
+    parse_vote_or_decision,
+)
+from splitbrain.sim.check.commit_evidence import NO_COUNTED, find_inconclusive_reasons
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import check_snapshot_totals
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
@@ -129,7 +133,7 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
         matters = "Began" in names or ("Decided" in names and len(names) > 1)
         return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
 
-    def check(entries: Entries) -> Result:
+    def check_commit_history(entries: Entries) -> Result:
         found = collect_transactions(_observation_records(entries))
         return check_commit_properties(found, end_us=len(entries), failure_free=failure_free)
 
@@ -145,20 +149,22 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
         if bundled:
             return True
         records = _observation_records(entries)
-        lacking = find_missing_evidence(records, collect_transactions(records), failure_free)
-        return not any(lacking) or isinstance(check(entries), Violated)
+        lacking = find_inconclusive_reasons(records, collect_transactions(records), failure_free)
+        return not any(lacking) or isinstance(check_commit_history(entries), Violated)
 
     missing = "no transaction was decided with the observations that docs/contracts.md requires"
-    gaps = None if bundled else partial(_commit_evidence_checklist, failure_free=failure_free)
+    gaps = None if bundled else partial(_required_observation_statuses, failure_free=failure_free)
     memory = HistoryVariable(read_observations, order_matters, has_enough_evidence, missing, gaps)
-    return _history_property("AC1 to AC4" if failure_free else "AC1 to AC3", memory, check)
+    return _history_property(
+        "AC1 to AC4" if failure_free else "AC1 to AC3", memory, check_commit_history
+    )
 
 
 def _is_decision(entry: Entry) -> bool:
     return type(entry.what).__name__ == "Decided"
 
 
-def _commit_evidence_checklist(
+def _required_observation_statuses(
     entries: Entries, *, failure_free: bool
 ) -> Iterator[tuple[str, bool]]:
     """Yield a description of each observation that the check needs, and whether it was emitted.
@@ -173,10 +179,10 @@ def _commit_evidence_checklist(
     for tx in (*found, *(tx for tx, _ in decided)):
         yield f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx", tx in found
     for tx, decision in decided:
-        if tx not in found and parse_vote(decision.commit):
+        if tx not in found and parse_vote_or_decision(decision.commit):
             yield f"tx={tx!r} committed without Began(tx, participants)", False
     has_counted = any(one.counted for one in found.values())
-    missing = (gap for _, gap in find_missing_evidence(records, found, failure_free))
+    missing = (gap for _, gap in find_inconclusive_reasons(records, found, failure_free))
     if has_counted or NO_COUNTED in missing:
         yield f"after an abort without a no vote, AC4 needs {NO_COUNTED.needs}", has_counted
 
@@ -186,7 +192,7 @@ def _validate_vote_or_decision(observation: object) -> None:
     kind = type(observation).__name__
     field = {"Voted": "yes", "Decided": "commit"}.get(kind)
     answer = field and getattr(observation, field, None)
-    if answer and parse_vote(answer) is None:
+    if answer and parse_vote_or_decision(answer) is None:
         allowed = f"{kind}.{field} as a bool, or yes, no, commit or abort (docs/contracts.md)"
         raise FieldError(repr(observation), allowed, path=("protocol",))
 
@@ -206,7 +212,9 @@ def agreement_property() -> Property:
         read_observations, order_matters, _any_observed_predicate("Chosen", "Decided"), missing
     )
     return _history_property(
-        "agreement", memory, lambda entries: agreement(_observation_records(entries))
+        "agreement",
+        memory,
+        lambda entries: check_agreement_and_validity(_observation_records(entries)),
     )
 
 
@@ -216,26 +224,26 @@ def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
     In each snapshot that all ``nodes`` complete, the recorded amounts must add up to ``total``.
     """
 
-    def check(entries: Entries) -> Result:
+    def check_snapshot_consistency(entries: Entries) -> Result:
         return check_snapshot_totals(_observation_records(entries), nodes, total)
 
     def is_complete(entries: Entries) -> bool:
-        return not isinstance(check(entries), Unknown)
+        return not isinstance(check_snapshot_consistency(entries), Unknown)
 
     missing = "no snapshot was completed by all nodes"
     memory = HistoryVariable(
         _observation_reader("Recorded"), lambda a, b: False, is_complete, missing
     )
-    return _history_property("snapshots", memory, check)
+    return _history_property("snapshots", memory, check_snapshot_consistency)
 
 
 def _observation_reader(*kinds: str) -> Read:
-    def read(step: Step) -> Iterator[Entry]:
+    def read_matching_observations(step: Step) -> Iterator[Entry]:
         for entry in step_entries(step):
             if entry.kind == "observation" and type(entry.what).__name__ in kinds:
                 yield entry
 
-    return read
+    return read_matching_observations
 
 
 def _any_observed_predicate(*kinds: str) -> Callable[[Entries], bool]:

@@ -14,7 +14,7 @@ from typing import Any, Literal
 
 from splitbrain.protocols.step import Effect, Invoke, Observe, Reply, Send
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.explore.hashing import digest128, hash128
+from splitbrain.sim.explore.hashing import hash_to_16_bytes, hash_to_int128
 from splitbrain.sim.explore.steps import Step
 
 
@@ -108,7 +108,7 @@ class HistoryTable:
         return tuple(map(self._intern_entry, self.memory.read(step)))
 
     def _intern_entry(self, entry: Entry) -> int:
-        digest = digest128(entry)
+        digest = hash_to_16_bytes(entry)
         found = self._entries.get(digest)
         if found is None:
             found = self._entries[digest] = len(self.entries)
@@ -120,7 +120,7 @@ class HistoryTable:
         """Return the events of the history with the given id, in canonical order."""
         return tuple(self.entries[n] for n in self._histories[number])
 
-    def hash_of(self, entries: Iterable[Entry]) -> int:
+    def hash_of_entries(self, entries: Iterable[Entry]) -> int:
         """Return the hash of the history formed by appending these entries in order."""
         return self.hashes[self.id_after_append(0, tuple(map(self._intern_entry, entries)))]
 
@@ -130,7 +130,7 @@ class HistoryTable:
         if found is None:
             found = self._numbers[history] = len(self._histories)
             self._histories.append(history)
-            self.hashes.append(hash128("told", *(self._digests[n] for n in history)))
+            self.hashes.append(hash_to_int128("told", *(self._digests[n] for n in history)))
         return found
 
     def id_after_append(self, number: int, new: tuple[int, ...]) -> int:

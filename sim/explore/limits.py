@@ -32,7 +32,7 @@ class Budget:
         """Return the seconds since the search started."""
         return time.monotonic() - self.began
 
-    def check(self, unique: int, generated: int, depth: int) -> None:
+    def check_limits_and_report(self, unique: int, generated: int, depth: int) -> None:
         """Raise `BudgetExhausted` at the state or time limit; otherwise report progress."""
         if self.states is not None and unique >= self.states:
             raise BudgetExhausted(f"search budget of {self.states} states exhausted")

@@ -16,12 +16,12 @@ from itertools import pairwise
 from typing import Any
 
 from splitbrain.protocols.step import Fire
-from splitbrain.sim.check.invariants import to_failure_message
+from splitbrain.sim.check.invariants import failure_message_or_none
 from splitbrain.sim.check.result import Ok, Result, Violated
 from splitbrain.sim.explore.counterexample_paths import (
+    counterexample_from_path,
     fingerprints_on_path_to,
     path_from_encoded_states,
-    path_to_counterexample,
 )
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.result import Path
@@ -50,7 +50,7 @@ def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | Non
     if graph.ends is not None:
         path = path_from_encoded_states(space, _path_to(graph, graph.ends))
         why = f"{one.name}: an execution ends after {len(path.steps)} steps without satisfying it"
-        return Violated(why, path_to_counterexample(path, why)), path
+        return Violated(why, counterexample_from_path(path, why)), path
     for component in _strongly_connected_components(graph):
         if _has_cycle(graph, component, fair=one.fair):
             start = min(
@@ -63,7 +63,7 @@ def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | Non
             why = (
                 f"{one.name}: an execution loops forever from step {loop + 1} without satisfying it"
             )
-            return Violated(why, path_to_counterexample(path, why)), path
+            return Violated(why, counterexample_from_path(path, why)), path
     facts = {"states without it": len(graph.codes), "fair": one.fair}
     return Ok("every execution eventually satisfies the property", facts), None
 
@@ -84,7 +84,7 @@ def _graph_of_unsatisfied_states(space: StateSpace, one: Property) -> _Graph:
 
 
 def _is_unsatisfied(space: StateSpace, one: Property, code: EncodedState) -> bool:
-    return to_failure_message(one.predicate(State(space, code))) is not None
+    return failure_message_or_none(one.predicate(State(space, code))) is not None
 
 
 def _expand_state(

@@ -30,7 +30,7 @@ from splitbrain.protocols.step import (
     step,
 )
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.explore.hashing import digest128, hash128
+from splitbrain.sim.explore.hashing import hash_to_16_bytes, hash_to_int128
 from splitbrain.sim.explore.limits import Budget
 from splitbrain.sim.explore.model import Model
 
@@ -120,7 +120,7 @@ class LocalStateTable:
 
     def intern(self, local: LocalState) -> int:
         """Return the id of a local state, assigning one if it is new."""
-        key = digest128(_as_tuples(local))
+        key = hash_to_16_bytes(_local_state_as_tuples(local))
         found = self._numbers.get(key)
         if found is None:
             found = self._numbers[key] = len(self.known)
@@ -132,8 +132,10 @@ class LocalStateTable:
     def _hash(self, local: LocalState, key: bytes) -> int:
         if self.model.view is None or local.state is None:
             return int.from_bytes(key, "little")
-        return hash128(
-            "local", _as_tuples(local._replace(state=None)), self.model.view(self.ghosts[-1])
+        return hash_to_int128(
+            "local",
+            _local_state_as_tuples(local._replace(state=None)),
+            self.model.view(self.ghosts[-1]),
         )
 
     def rebuild_process(self, local: LocalState) -> Any:
@@ -210,7 +212,7 @@ class LocalStateTable:
             return before.images
         return (*before.images, then)[-self.model.lose_unsynced :]
 
-    def state_after_timer_fires(self, local: LocalState, armed: PendingTimer) -> LocalState:
+    def state_before_timer_handler(self, local: LocalState, armed: PendingTimer) -> LocalState:
         """Return the local state just after a timer fires and before its handler runs."""
         return local._replace(
             timers=_cancel_timer(local.timers, armed.timer),
@@ -266,7 +268,7 @@ class _Choices:
         return [*(index for index, _ in taken[:-1]), taken[-1][0] + 1]
 
 
-def _as_tuples(local: LocalState) -> tuple[Any, ...]:
+def _local_state_as_tuples(local: LocalState) -> tuple[Any, ...]:
     """Convert a local state to plain tuples, which have a canonical encoding."""
     return tuple(local._replace(timers=tuple(map(tuple, local.timers))))  # type: ignore[arg-type]
 

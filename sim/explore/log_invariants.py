@@ -26,7 +26,7 @@ from splitbrain.sim.check.replicated_log.adapter import (
     UnreadableStateError,
     needs_adapter,
 )
-from splitbrain.sim.check.replicated_log.slot_rules import is_learner
+from splitbrain.sim.check.replicated_log.slot_rules import has_chosen_log
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property, always, each, witness
@@ -93,7 +93,7 @@ def with_log_invariants(model: Model) -> Model:
     """Return the model with the replicated-log invariants and their history variable added."""
     others = [p for p in model.nodes.values() if not has_replicated_log(p)]
     raft = len(others) < len(model.nodes)
-    if any(is_learner(process, beside_raft=raft) for process in others):
+    if any(has_chosen_log(process, beside_raft=raft) for process in others):
         chosen = (
             always("one value a place", _check_chosen_values_agree),
             _chosen_is_final_property(),

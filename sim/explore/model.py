@@ -193,14 +193,14 @@ def without(*names: str) -> View:
     """
     gone = frozenset(names)
 
-    def view(value: Any) -> Any:
+    def hide_fields(value: Any) -> Any:
         if hasattr(type(value), "__splitbrain__"):
             fields = spec_of(type(value)).fields
             kept = [(n, getattr(value, n)) for n in fields if n not in gone]
-            inner = [(n, view(getattr(value, n))) for n in spec_of(type(value)).inner]
+            inner = [(n, hide_fields(getattr(value, n))) for n in spec_of(type(value)).inner]
             return (*kept, *inner)
         if type(value) is Inner:
-            return ("inner", value.part, view(value.value))
+            return ("inner", value.part, hide_fields(value.value))
         if not dataclasses.is_dataclass(value):
             return value
         fields = tuple(f.name for f in dataclasses.fields(value))
@@ -209,4 +209,4 @@ def without(*names: str) -> View:
         kept = [(n, getattr(value, n)) for n in fields if n not in gone]
         return (type(value).__qualname__, *kept)
 
-    return view
+    return hide_fields

@@ -154,7 +154,9 @@ class _Coordinator:
     def _describe_reached_limit(self, reports: list[Report]) -> str:
         unique = sum(r.unique for r in reports)
         try:
-            self.budget.check(unique, sum(r.generated for r in reports), self.depth)
+            self.budget.check_limits_and_report(
+                unique, sum(r.generated for r in reports), self.depth
+            )
         except BudgetExhausted as spent:
             return str(spent)
         if self.budget.depth is not None and self.depth >= self.budget.depth:

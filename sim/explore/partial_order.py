@@ -126,7 +126,9 @@ class _ReducedSearch:
 
         This is also called while a state is being expanded, because one expansion can take long.
         """
-        self.search.budget.check(len(self.search.parents), self.space.generated, self.search.depth)
+        self.search.budget.check_limits_and_report(
+            len(self.search.parents), self.space.generated, self.search.depth
+        )
 
     def _visit(self, code: EncodedState, asleep: frozenset[int], depth: int) -> None:
         visit = self.visits.get(code[0])
@@ -223,7 +225,9 @@ class _PersistentSets:
         enabled: dict[int, int] = {}
         for slot, _, _ in moves:
             enabled[slot] = enabled.get(slot, 0) + 1
-        visible = [(slot, o[4]) for slot, _, o in moves if self.space.worlds.history_entries(o[4])]
+        visible = [
+            (slot, o[4]) for slot, _, o in moves if self.space.worlds.history_entries_for_step(o[4])
+        ]
         best, least = every, len(moves)
         for slot in enabled:
             nodes = self._interference_closure(

@@ -6,7 +6,7 @@ import warnings
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.invariants import to_failure_message
+from splitbrain.sim.check.invariants import failure_message_or_none
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.explore.history_variables import Entries, HistoryVariable
 from splitbrain.sim.explore.properties import Property
@@ -108,7 +108,7 @@ class PropertyChecker:
             process = self.space.locals.ghosts[number]
             for one in self._each if process is not None else ():
                 self.counts[one.name] += 1
-                why = to_failure_message(one.predicate(process))
+                why = failure_message_or_none(one.predicate(process))
                 if why is not None:
                     node = self.space.names[self.space.locals.known[number].slot]
                     self._record_violation(one, Discovery(code, f"at {node}: {why}"))
@@ -140,7 +140,7 @@ class PropertyChecker:
         if isinstance(answer, Unknown):
             self.gaps.add(Gap(one.name, answer.why, refuted=False))
             return None
-        return to_failure_message(answer)
+        return failure_message_or_none(answer)
 
     def _check_global_invariants(self, code: EncodedState) -> None:
         """Check the cluster-wide invariants in a state.
@@ -158,7 +158,7 @@ class PropertyChecker:
             self.counts[one.name] += 1
             answer = one.predicate(state)
             if answer is not True:
-                why = to_failure_message(answer)
+                why = failure_message_or_none(answer)
                 if why is not None:
                     self._record_violation(one, Discovery(code, why))
         for one in tuple(self._sometimes):
@@ -186,7 +186,7 @@ class PropertyChecker:
             then = State(self.space, after)
             for one in self._steps:
                 self.counts[one.name] += 1
-                why = to_failure_message(one.predicate(before, then, self.space.steps[step]))
+                why = failure_message_or_none(one.predicate(before, then, self.space.steps[step]))
                 if why is not None:
                     self._record_violation(one, Discovery(code, why, step, after))
         return self._broken
@@ -205,4 +205,4 @@ def _satisfies_reachability(one: Property, state: State) -> bool:
             "return a bool, and test a failure message with `is None`",
             stacklevel=1,
         )
-    return bool(answer) and (isinstance(answer, str) or to_failure_message(answer) is None)
+    return bool(answer) and (isinstance(answer, str) or failure_message_or_none(answer) is None)

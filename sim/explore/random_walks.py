@@ -69,7 +69,7 @@ def run_pct_search(search: SearchState, walks: Walks) -> None:
     def new_scheduler() -> Any:
         schedule = _Priorities(rng, walks)
         return lambda moves, place: schedule.choose_transition(
-            [(event_source(space.steps[step]), step, after) for step, after in moves], place
+            [(event_source_key(space.steps[step]), step, after) for step, after in moves], place
         )
 
     _run_walks(search, walks, new_scheduler)
@@ -77,7 +77,9 @@ def run_pct_search(search: SearchState, walks: Walks) -> None:
 
 def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:
     while walks.done < walks.count and not search.checker.has_violation():
-        search.budget.check(len(search.parents), search.space.generated, search.depth)
+        search.budget.check_limits_and_report(
+            len(search.parents), search.space.generated, search.depth
+        )
         _run_one_walk(search, walks, begin())
         walks.done += 1
     if not search.checker.has_violation():
@@ -156,7 +158,7 @@ class _Priorities:
         return step, code
 
 
-def event_source(step: Step) -> tuple[Any, ...]:
+def event_source_key(step: Step) -> tuple[Any, ...]:
     """Return the source of a step's event: a link, a timer, a node or the network.
 
     Probabilistic concurrency testing (PCT) schedules each source as if it were a thread.

@@ -37,7 +37,7 @@ class SearchState:
     parents: dict[int, int] = field(default_factory=dict)
     depth: int = 0
     why_not: str = ""  # why the search is incomplete, or ""
-    may_end: bool = field(init=False)  # whether `must_stop_at` must be called
+    may_end: bool = field(init=False)  # whether `should_skip_successors` must be called
 
     def __post_init__(self) -> None:
         self.may_end = self.checker.whole_steps or self.space.model.prune is not None
@@ -58,7 +58,7 @@ class SearchState:
                 self.checker.check_state(code)
         return initial
 
-    def must_stop_at(self, code: EncodedState) -> bool:
+    def should_skip_successors(self, code: EncodedState) -> bool:
         """Return whether the search must stop at this state instead of visiting its successors.
 
         It stops if the model prunes the state or a transition invariant is violated.
@@ -70,7 +70,7 @@ class SearchState:
 
     def expand(self, code: EncodedState) -> list[EncodedState]:
         """Check and return a state's unvisited successors, stopping early at a violation."""
-        if self.may_end and self.must_stop_at(code):
+        if self.may_end and self.should_skip_successors(code):
             return []
         if self.canonical is not None:
             return self._expand_with_symmetry(code)
@@ -117,7 +117,7 @@ def breadth_first_search(search: SearchState) -> None:
         following: list[EncodedState] = []
         for place, code in enumerate(level):
             if not place % BUDGET_CHECK_INTERVAL:
-                budget.check(len(search.parents), space.generated, search.depth)
+                budget.check_limits_and_report(len(search.parents), space.generated, search.depth)
             following += search.expand(code)
             if checker.has_violation():
                 break
@@ -133,7 +133,7 @@ def depth_first_search(search: SearchState) -> None:
     while stack and not checker.has_violation():
         code, depth = stack.pop()
         if not count % BUDGET_CHECK_INTERVAL:
-            budget.check(len(search.parents), space.generated, search.depth)
+            budget.check_limits_and_report(len(search.parents), space.generated, search.depth)
         count += 1
         fresh = search.expand(code)
         if fresh:
@@ -167,7 +167,7 @@ def depth_limited_search(search: SearchState, bound: int) -> bool:
         if depths[search.fingerprint(code)] < depth:
             continue
         if not count % BUDGET_CHECK_INTERVAL:
-            search.budget.check(len(depths), search.space.generated, bound)
+            search.budget.check_limits_and_report(len(depths), search.space.generated, bound)
         count += 1
         if depth < bound:
             stack += [
@@ -185,7 +185,7 @@ def _new_or_shallower_successors(
     search: SearchState, code: EncodedState, depth: int, depths: dict[int, int]
 ) -> list[EncodedState]:
     """Return the successor states that are new, or are reached by a shorter path than before."""
-    if search.must_stop_at(code):
+    if search.should_skip_successors(code):
         return []
     nearer = []
     here = search.fingerprint(code)

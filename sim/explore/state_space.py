@@ -12,7 +12,7 @@ from collections.abc import Container, Iterator
 
 from splitbrain.protocols.step import Start
 from splitbrain.sim.explore.fault_state import Environment, EnvironmentTable
-from splitbrain.sim.explore.hashing import MASK, hash128
+from splitbrain.sim.explore.hashing import MASK, hash_to_int128
 from splitbrain.sim.explore.local_states import LocalStateTable, LocalTransition
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.steps import Envelope, Step
@@ -101,14 +101,14 @@ class StateSpace:
             return sum(self.outcomes.hashes[e] for e in net)
         queues: dict[tuple[int, int], list[int]] = {}
         for e in net:
-            queues.setdefault(self.outcomes.endpoints(e), []).append(e)
+            queues.setdefault(self.outcomes.src_and_dst_indexes(e), []).append(e)
         return sum(self._queue_hash(tuple(queue)) for queue in queues.values())
 
     def _queue_hash(self, queue: tuple[int, ...]) -> int:
         found = self._queue_hashes.get(queue)
         if found is None:
             parts = tuple(self.outcomes.hashes[e] for e in queue)
-            found = self._queue_hashes[queue] = hash128("queue", parts)
+            found = self._queue_hashes[queue] = hash_to_int128("queue", parts)
         return found
 
     # -- successors ---------------------------------------------------------------------------
@@ -181,7 +181,7 @@ class StateSpace:
         links: set[tuple[int, int]] = set()
         first = []
         for e in net:
-            link = self.outcomes.endpoints(e)
+            link = self.outcomes.src_and_dst_indexes(e)
             first.append(-1 if link in links else e)
             links.add(link)
         return first

@@ -19,7 +19,7 @@ from splitbrain.protocols.canonical import encode
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.explore.fault_state import Environment
-from splitbrain.sim.explore.hashing import MASK, hash128
+from splitbrain.sim.explore.hashing import MASK, hash_to_int128
 from splitbrain.sim.explore.local_states import LocalState
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.validation import FieldError
@@ -73,9 +73,9 @@ class Symmetry:
         self._fixed = [s for s in range(len(space.names)) if s not in self.slots]
         self._signature_cache: dict[Part, tuple[int, ...]] = {}
         self._images: dict[tuple[NodeId, ...], dict[Part, int]] = {}
-        self._validate()
+        self._check_symmetry_applies()
 
-    def _validate(self) -> None:
+    def _check_symmetry_applies(self) -> None:
         if not self.nodes:
             raise FieldError(
                 (),
@@ -126,7 +126,7 @@ class Symmetry:
             return [tuple(group)]
         same = self._permuted_fingerprint(code, self.nodes)
         if all(
-            self._permuted_fingerprint(code, _swap_nodes(self.nodes, a, b)) == same
+            self._permuted_fingerprint(code, _swap_nodes_in_ordering(self.nodes, a, b)) == same
             for a, b in pairwise(group)
         ):
             return [tuple(group)]
@@ -181,17 +181,17 @@ class Symmetry:
         if isinstance(part, tuple):
             world = self.space.worlds.known[part[0]]
             history = rename_nodes(world.history, names)
-            return hash128(
+            return hash_to_int128(
                 "world", world.left, world.side, history, *self._renamed_histories(world, names)
             )
         if part >= 0:
-            return hash128(
+            return hash_to_int128(
                 "node", *self._renamed_local_state(self.space.locals.known[part], part, names)
             )
         src, dst, message = self.space.known_envelopes[-1 - part]
         view = self.space.model.view
         shown = message if view is None else view(message)
-        return hash128("message", *rename_nodes((src, dst, shown), names))
+        return hash_to_int128("message", *rename_nodes((src, dst, shown), names))
 
     def _renamed_histories(self, world: Environment, names: Renaming) -> Iterator[Any]:
         """Yield a comparable form of each recorded history, with its node ids renamed by ``names``.
@@ -201,7 +201,7 @@ class Symmetry:
         exact = len({*names.values()}) == len(names)
         for one, number in zip(self.space.worlds.remembered, world.history_ids, strict=True):
             entries = [rename_nodes(entry, names) for entry in one.entries_of(number)]
-            yield one.hash_of(entries) if exact else tuple(sorted(entries, key=encode))
+            yield one.hash_of_entries(entries) if exact else tuple(sorted(entries, key=encode))
 
     def _renamed_local_state(
         self, local: LocalState, number: int, names: Renaming
@@ -214,7 +214,7 @@ class Symmetry:
         return (rename_nodes(node, names), rename_nodes((state, rest), names), tuple(timers))
 
 
-def _swap_nodes(nodes: tuple[NodeId, ...], a: NodeId, b: NodeId) -> tuple[NodeId, ...]:
+def _swap_nodes_in_ordering(nodes: tuple[NodeId, ...], a: NodeId, b: NodeId) -> tuple[NodeId, ...]:
     names = {a: b, b: a}
     return tuple(names.get(node, node) for node in nodes)
 

@@ -8,7 +8,7 @@ from typing import Any
 from splitbrain.protocols.step import Fire, Invoke, Receive, Send
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.explore.fault_state import EnvironmentTable
-from splitbrain.sim.explore.hashing import digest128, hash128
+from splitbrain.sim.explore.hashing import hash_to_16_bytes, hash_to_int128
 from splitbrain.sim.explore.local_states import LocalState, LocalStateTable, LocalTransition
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.steps import CRASH, DROP, DUPLICATE, FREE, Envelope, Step
@@ -40,7 +40,7 @@ class TransitionCache:
         self.hashes: list[int] = []
         self._numbers: dict[bytes, int] = {}
         self._slots = {node: slot for slot, node in enumerate(locals_.names)}
-        self._calls = _assign_client_call_ids(model, locals_)
+        self._calls = _build_invocations_by_node(model, locals_)
         self._counted = model.network == "multiset"
         self._set = model.network == "set"
         crashable = model.nodes if model.crashable is None else model.crashable
@@ -49,7 +49,7 @@ class TransitionCache:
 
     # -- messages -----------------------------------------------------------------------------
 
-    def recipients(self, src: NodeId, dst: NodeId) -> tuple[NodeId, ...]:
+    def recipients_including_twin(self, src: NodeId, dst: NodeId) -> tuple[NodeId, ...]:
         """Return the recipients of a message: both copies if ``dst`` has a Byzantine twin."""
         if self.model.twins.get(src, src) == dst:
             return (src,)
@@ -61,13 +61,13 @@ class TransitionCache:
             if not self.model.twins:
                 yield self.intern_message(slot, send)
                 continue
-            for dst in self.recipients(self.locals.names[slot], send.dst):
+            for dst in self.recipients_including_twin(self.locals.names[slot], send.dst):
                 yield self.intern_message(slot, Send(dst, send.message))
 
     def intern_message(self, slot: int, send: Send) -> int:
         """Return the id of a message, assigning one if it is new."""
         envelope = Envelope(self.locals.names[slot], send.dst, send.message)
-        key = digest128(tuple(envelope))
+        key = hash_to_16_bytes(tuple(envelope))
         number = self._numbers.get(key)
         if number is None:
             number = self._numbers[key] = len(self.envelopes)
@@ -76,10 +76,10 @@ class TransitionCache:
             self.envelopes.append(envelope)
             self.src.append(self._slots[envelope.src])
             self.dst.append(self._slots[envelope.dst])
-            self.hashes.append(hash128("message", envelope.src, envelope.dst, shown))
+            self.hashes.append(hash_to_int128("message", envelope.src, envelope.dst, shown))
         return number
 
-    def endpoints(self, envelope: int) -> tuple[int, int]:
+    def src_and_dst_indexes(self, envelope: int) -> tuple[int, int]:
         """Return the node indexes of a message's source and destination."""
         return self.src[envelope], self.dst[envelope]
 
@@ -110,7 +110,7 @@ class TransitionCache:
         for armed in local.timers if may_fire else ():
             if not armed.after:
                 event = Fire(armed.timer)
-                before_handler = self.locals.state_after_timer_fires(local, armed)
+                before_handler = self.locals.state_before_timer_handler(local, armed)
                 yield (
                     Step("timeout", name, event),
                     self.locals.handler_transitions(before_handler, event),
@@ -247,7 +247,7 @@ class TransitionCache:
         return (after, sent, delta, goes, number, changes)
 
 
-def _assign_client_call_ids(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:
+def _build_invocations_by_node(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:
     """Return the client calls that each node will make, numbered uniquely from 1."""
     numbered: list[list[Invoke]] = []
     number = 0

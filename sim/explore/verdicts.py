@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Set
 
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
-from splitbrain.sim.explore.counterexample_paths import path_to_counterexample
+from splitbrain.sim.explore.counterexample_paths import counterexample_from_path
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.result import Exploration, Path
@@ -37,7 +37,7 @@ def verdict_when_nothing_found(
         return Unknown(f"{why} tight{more}")
     if one.kind == "sometimes":
         why = f"{one.name}: true in none of the {states} reachable states"
-        return Violated(why, path_to_counterexample(Path(()), why))
+        return Violated(why, counterexample_from_path(Path(()), why))
     reasons = [
         g.why for g in sorted(gaps) if g.name == one.name and g._replace(refuted=True) not in gaps
     ]

@@ -156,7 +156,7 @@ class _Worker:
         following = self._claim_unassigned_states(new_to_us[self.number])
         for arbiter, answers in self._receive_from_all(RESPONSE):
             following += compress(new_to_us[arbiter], answers)
-        self._adopt_states(following)
+        self._check_and_set_frontier(following)
         return self.tally.build_report(len(following))
 
     def _expand_frontier(self) -> list[list[EncodedState]]:
@@ -171,7 +171,7 @@ class _Worker:
         hash_of = search.space.locals.hashes.__getitem__
         new_to_us: list[list[EncodedState]] = [[] for _ in self.inboxes]
         for code in self.frontier:
-            for new in () if search.must_stop_at(code) else successors(code, parents):
+            for new in () if search.should_skip_successors(code) else successors(code, parents):
                 if new[0] not in parents:
                     arbiter = new[0] % count
                     new_to_us[arbiter].append(new)
@@ -196,7 +196,7 @@ class _Worker:
         parents.update(dict.fromkeys([code[0] for code in kept], KEEP))
         return kept
 
-    def _adopt_states(self, states: list[EncodedState]) -> None:
+    def _check_and_set_frontier(self, states: list[EncodedState]) -> None:
         checker = self.search.checker
         self.tally.unique += len(states)
         if not checker.has_nothing_to_check:

@@ -98,7 +98,7 @@ def _format_targets(targets: Targets) -> str:
     return f"{', '.join(first)} and {last}" if first else last
 
 
-def _is_plural(targets: Targets) -> bool:
+def _are_targets_plural(targets: Targets) -> bool:
     return len(targets) > 1 or targets[0].count > 1
 
 
@@ -107,7 +107,7 @@ def _format_targets_with_verb(targets: Targets, verb: str) -> str:
 
     Examples: ``n1 crashes``, ``n1 and n2 crash``.
     """
-    ending = "" if _is_plural(targets) else "es" if verb.endswith("sh") else "s"
+    ending = "" if _are_targets_plural(targets) else "es" if verb.endswith("sh") else "s"
     return f"{_format_targets(targets)} {verb}{ending}"
 
 
@@ -119,7 +119,7 @@ def _format_window(fault: Fault) -> str:
 def _format_fault_end(fault: Fault, targets: Targets, verb: str) -> str:
     if fault.until_us is None:
         return ""
-    return f" and {verb}{'' if _is_plural(targets) else 's'} at {t(fault.until_us)}"
+    return f" and {verb}{'' if _are_targets_plural(targets) else 's'} at {t(fault.until_us)}"
 
 
 def _format_skip_count(skip: int) -> str:
@@ -131,7 +131,7 @@ def _format_skip_count(skip: int) -> str:
 
 def _describe_crash(fault: Crash) -> str:
     if fault.escape is None:
-        return _start_and_end_formatter("crash", "recover")(fault)
+        return _make_start_end_formatter("crash", "recover")(fault)
     back = _format_fault_end(fault, fault.targets, "recover")
     left = "no message has left"
     if fault.escape:
@@ -146,7 +146,7 @@ def _describe_crash_loop(fault: CrashLoop) -> str:
     return f"{_format_window(fault)} {crash} again and again: {rhythm}"
 
 
-def _start_and_end_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
+def _make_start_end_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
     """Return a formatter for descriptions such as ``n1 pauses at 5s and resumes at 8s``."""
 
     def format_fault(fault: Any) -> str:
@@ -164,7 +164,7 @@ def _describe_restart(fault: Restart) -> str:
     if fault.until_us is None:
         restart = _format_targets_with_verb(fault.targets, "restart")
         return f"{restart} at {t(fault.at_us)} {parameters}"
-    return f"{_start_and_end_formatter('stop', 'restart')(fault)} {parameters}"
+    return f"{_make_start_end_formatter('stop', 'restart')(fault)} {parameters}"
 
 
 def _format_parameter(value: object) -> str:
@@ -185,14 +185,15 @@ def _describe_twin(fault: Twin) -> str:
     second = (
         f"{_format_targets_with_verb(fault.talks_to, 'talk')} to the twin" if fault.talks_to else ""
     )
-    have = "each have" if _is_plural(fault.targets) else "has"
+    have = "each have" if _are_targets_plural(fault.targets) else "has"
     sides = ", ".join(filter(None, (second, both)))
     return f"{_format_window(fault)} {_format_targets(fault.targets)} {have} a twin: {sides}"
 
 
 def _describe_early_timer(fault: Fire) -> str:
     kind = f" {fault.type}" if fault.type else ""
-    whose = f"{'each of ' if _is_plural(fault.targets) else ''}{_format_targets(fault.targets)}"
+    each = "each of " if _are_targets_plural(fault.targets) else ""
+    whose = each + _format_targets(fault.targets)
     return (
         f"at {t(fault.at_us)} the next{kind} "
         f"timer{_format_skip_count(fault.skip)} of {whose} goes off early"
@@ -229,7 +230,7 @@ def _describe_clock_step(fault: ClockStep) -> str:
     return f"at {t(fault.at_us)} the clock of {_format_targets(fault.targets)} {jump}"
 
 
-def _describe_disk(fault: Disk) -> str:
+def _describe_disk_fault(fault: Disk) -> str:
     disk = f"the disk of {_format_targets(fault.targets)}"
     if fault.kind == "wipe":
         return f"at {t(fault.at_us)} {disk} loses everything"
@@ -264,7 +265,7 @@ def _describe_partition_groups(groups: Groups) -> str:
 
 
 def _describe_isolation(groups: Groups) -> str:
-    are = "are each" if _is_plural(groups[0]) else "is"
+    are = "are each" if _are_targets_plural(groups[0]) else "is"
     return f"{_format_targets(groups[0])} {are} cut off from all others"
 
 
@@ -273,7 +274,7 @@ def _describe_bridge(groups: Groups) -> str:
     return f"two random halves reach each other only through {through}"
 
 
-def _random_partition_formatter(name: str) -> Callable[[Groups], str]:
+def _make_random_split_formatter(name: str) -> Callable[[Groups], str]:
     return lambda groups: (
         f"{_format_targets(groups[0])} and a random {name} are cut off from the rest"
     )
@@ -285,8 +286,8 @@ _PARTITION_FORMATTERS: Mapping[str, Callable[[Groups], str]] = {
         f"nothing gets from {_format_targets(groups[0])} to {_format_targets(groups[1])}"
     ),
     "isolate": _describe_isolation,
-    "majority": _random_partition_formatter("majority"),
-    "minority": _random_partition_formatter("minority"),
+    "majority": _make_random_split_formatter("majority"),
+    "minority": _make_random_split_formatter("minority"),
     "ring": lambda groups: "each node reaches only its two neighbours",
     "bridge": _describe_bridge,
     "halves": lambda groups: "the network is split into two random halves",
@@ -322,12 +323,12 @@ def _describe_link_effects(fault: Link) -> list[str]:
     return effects or ["nothing changes"]
 
 
-def _describe_link(fault: Link) -> str:
+def _describe_link_fault(fault: Link) -> str:
     effects = ", ".join(_describe_link_effects(fault))
     return f"{_format_window(fault)} {_format_link_endpoints(fault)}: {effects}"
 
 
-def _describe_hold(fault: Hold) -> str:
+def _describe_message_hold(fault: Hold) -> str:
     return f"{_format_window(fault)} {_format_link_endpoints(fault)} are held back"
 
 
@@ -350,27 +351,27 @@ def _describe_message_fault(fault: OneMessage) -> str:
     return f"{_format_window(fault)} {first}{_format_skip_count(fault.skip)} {ends} {does}"
 
 
-def _describe_release(fault: Release) -> str:
+def _describe_message_release(fault: Release) -> str:
     return f"at {t(fault.at_us)} everything held back is delivered"
 
 
 _FORMATTERS: Mapping[type[Fault], Callable[[Any], str]] = {
     Crash: _describe_crash,
-    Recover: _start_and_end_formatter("recover"),
+    Recover: _make_start_end_formatter("recover"),
     CrashLoop: _describe_crash_loop,
     Restart: _describe_restart,
-    Pause: _start_and_end_formatter("pause", "resume"),
-    Resume: _start_and_end_formatter("resume"),
+    Pause: _make_start_end_formatter("pause", "resume"),
+    Resume: _make_start_end_formatter("resume"),
     Fire: _describe_early_timer,
     Slow: _describe_slowdown,
     ClockOffset: _describe_clock_offset,
     ClockDrift: _describe_clock_drift,
     ClockStep: _describe_clock_step,
     Partition: _describe_partition,
-    Link: _describe_link,
-    Hold: _describe_hold,
-    Release: _describe_release,
+    Link: _describe_link_fault,
+    Hold: _describe_message_hold,
+    Release: _describe_message_release,
     OneMessage: _describe_message_fault,
-    Disk: _describe_disk,
+    Disk: _describe_disk_fault,
     Twin: _describe_twin,
 }

@@ -41,7 +41,7 @@ class InFlightMessage:
 
     def deliver(self) -> None:
         """Deliver the message now, ignoring any active ``hold`` fault or network partition."""
-        self.exchange(*self._duplicate_delivery_callback())
+        self.exchange(*self._get_callback_for_duplicate())
         node = self.cluster.nodes.get(self.envelope.dst)
         if node is None:
             self.cluster.network.drop(self.envelope, "destination has left")
@@ -51,7 +51,7 @@ class InFlightMessage:
     def drop(self, reason: str) -> None:
         """Drop the message and record ``reason``."""
         self.cluster.network.drop(self.envelope, reason)
-        self.exchange(*self._duplicate_delivery_callback())
+        self.exchange(*self._get_callback_for_duplicate())
 
     def delay(self, by_us: int) -> None:
         """Postpone delivery by ``by_us``."""
@@ -64,7 +64,7 @@ class InFlightMessage:
         self.cluster.trace_message("duplicate", self.envelope, by=by_us)
         self.exchange(self._deliver_twice, by_us)
 
-    def _duplicate_delivery_callback(self) -> tuple[Arrive, Any]:
+    def _get_callback_for_duplicate(self) -> tuple[Arrive, Any]:
         """Return the callback that delivers this message's duplicate, or a no-op if it has none."""
         if getattr(self.arrive, "__func__", None) is InFlightMessage._deliver_twice:
             return self.arrive.__self__._deliver_later, self.what  # type: ignore[attr-defined]
@@ -103,7 +103,7 @@ def list_in_flight_messages(cluster: Cluster) -> list[InFlightMessage]:
 def _scheduled_messages(cluster: Cluster) -> Iterator[InFlightMessage]:
     for entry in cluster.engine.pending_entries():
         _, _, arrive, what = entry
-        if (envelope := _envelope_of(arrive, what)) is not None:
+        if (envelope := _envelope_from_callback(arrive, what)) is not None:
             yield InFlightMessage(
                 cluster, envelope, arrive, what, partial(cluster.engine.replace_callback, entry)
             )
@@ -113,13 +113,13 @@ def _held_messages(cluster: Cluster) -> Iterator[InFlightMessage]:
     for rule in [rule for rule in cluster.network.rules if isinstance(rule, HoldRule)]:
         for held in sorted(rule.held, key=lambda envelope: envelope.number):
             arrive, what = held.then or (cluster.network.try_deliver, held)
-            if (envelope := _envelope_of(arrive, what)) is not None:
+            if (envelope := _envelope_from_callback(arrive, what)) is not None:
                 yield InFlightMessage(
                     cluster, envelope, arrive, what, partial(_set_release_callback, held)
                 )
 
 
-def _envelope_of(arrive: Any, what: Any) -> Envelope | None:
+def _envelope_from_callback(arrive: Any, what: Any) -> Envelope | None:
     read = _ENVELOPE_GETTERS.get(getattr(arrive, "__func__", arrive))
     return None if read is None else read(getattr(arrive, "__self__", None), what)
 

@@ -50,11 +50,11 @@ class Injector:
         self._network = NetworkEffects(cluster, self._targets, self._record_fault_event)
         node_effects = NodeEffects(cluster, self._targets, restarted)
         self._handlers = (
-            node_effects.start_handlers_by_type() | self._network.start_handlers_by_type()
+            node_effects.fault_starters_by_type() | self._network.fault_starters_by_type()
         )
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
         self.triggers = TriggerMonitor(cluster, self.resolve_targets)
-        self._prepare_cluster(plan)
+        self._prepare_cluster_for_plan(plan)
         for usage in self.usage:
             before_boot = usage.fault.after or isinstance(usage.fault, ENVIRONMENT_FAULTS)
             if usage.fault.at_us == 0 and before_boot:
@@ -64,7 +64,7 @@ class Injector:
                     usage.fault.at_us, usage.index, self._start_fault_or_arm_trigger, usage
                 )
 
-    def _prepare_cluster(self, plan: Sequence[f.Fault]) -> None:
+    def _prepare_cluster_for_plan(self, plan: Sequence[f.Fault]) -> None:
         """Prepare the cluster for the fault plan.
 
         This marks the Byzantine nodes, and enables instrumented execution if the planned faults
@@ -74,7 +74,7 @@ class Injector:
         twinned = [fault.targets for fault in plan if isinstance(fault, f.Twin)]
         names = [target.name for targets in twinned for target in targets]
         self.cluster.byzantine = dict.fromkeys([*names, *(name + SUFFIX for name in names)])
-        for node in self._nodes_to_instrument(plan):
+        for node in self._find_nodes_to_instrument(plan):
             self.cluster.instrument_node(node)
 
     def started_faults(self) -> list[Usage]:
@@ -104,7 +104,7 @@ class Injector:
         self.usage = [*begun, *coming]
         for index, usage in enumerate(self.usage):
             usage.index = index
-        self._prepare_cluster([usage.fault for usage in self.usage])
+        self._prepare_cluster_for_plan([usage.fault for usage in self.usage])
         for rank, usage in enumerate(coming, self._ranks):
             engine.call_at_with_priority(
                 usage.fault.at_us, rank, self._start_fault_or_arm_trigger, usage
@@ -118,7 +118,7 @@ class Injector:
             if entry[2] == self._start_fault_or_arm_trigger
         ]
 
-    def _nodes_to_instrument(self, plan: Sequence[f.Fault]) -> list[NodeId]:
+    def _find_nodes_to_instrument(self, plan: Sequence[f.Fault]) -> list[NodeId]:
         """Return the nodes that need the slower, instrumented execution mode.
 
         All nodes need it if the plan has disk faults or crashes in the middle of a step.
@@ -148,9 +148,9 @@ class Injector:
                 fault, self.resolve_targets(getattr(fault, "targets", ()))
             )
             others = [
-                _with_resolved_targets(one.timed_fault, one.targets)
+                _with_resolved_targets(one.fault_with_actual_times, one.targets)
                 for one in self.usage
-                if one.timed_fault
+                if one.fault_with_actual_times
             ]
             if peak_nodes_down(fault, others, self.resolve_targets) > limit:
                 return False
@@ -169,7 +169,7 @@ class Injector:
         # Reserve a key even if the fault never ends, so that adding an end time to a fault
         # does not reorder earlier events.
         key = self.cluster.engine.reserve_ordering_key()
-        until = usage.timed_fault.until_us
+        until = usage.fault_with_actual_times.until_us
         if until is not None:
             self.cluster.engine.call_at_with_key(until, key, self._end_fault, (usage, undo))
 
@@ -186,7 +186,7 @@ class Injector:
             self.cluster.now, None, kind, -1, fault=usage.index, text=text, **more
         )
 
-    def collect_fault_hit_counts(self) -> list[Usage]:
+    def collect_fault_usage(self) -> list[Usage]:
         """Collect and return how many nodes, messages or writes each fault affected."""
         for index, rules in self._network.rules.items():
             self.usage[index].touched = sum(rule.touched for rule in rules)
@@ -194,7 +194,7 @@ class Injector:
 
     def faults_without_effect(self) -> list[Usage]:
         """Return the faults that had no effect."""
-        return [usage for usage in self.collect_fault_hit_counts() if not usage.touched]
+        return [usage for usage in self.collect_fault_usage() if not usage.touched]
 
     @property
     def targetable_nodes(self) -> list[NodeId]:

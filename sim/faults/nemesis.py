@@ -74,7 +74,7 @@ def draw_plan(
         _new_downtime_tracker(spec, nodes, domains),
     )
     if spec.interval_us is not None:
-        drawn = _draw_on_off_faults(sampler, possible, spec.interval_us)
+        drawn = _draw_alternating_faults(sampler, possible, spec.interval_us)
         admitted = (
             faults
             for faults in drawn
@@ -86,18 +86,20 @@ def draw_plan(
     return Plan(tuple(_draw_faults(sampler, swarm, number, downtimes))).sorted()
 
 
-def _draw_on_off_faults(
+def _draw_alternating_faults(
     sampler: FaultSampler, possible: list[Kind], interval_us: int
 ) -> Iterator[tuple[Fault, ...]]:
     """Start and end each type of fault in turn. Each phase lasts up to twice the interval."""
     phase = (MS, 2 * interval_us)
-    for group in dict.fromkeys(kind.family_key for kind in possible):
+    for group in dict.fromkeys(kind.variant_grouping_key for kind in possible):
         at_us = sampler.start_us
         while at_us < sampler.stop_us:
-            kind = sampler.rng.choice([kind for kind in possible if kind.family_key == group])
+            kind = sampler.rng.choice(
+                [kind for kind in possible if kind.variant_grouping_key == group]
+            )
             for_us = sampler.draw_duration(kind.options.for_us or phase)
             kind = replace(kind, options=replace(kind.options, for_us=(for_us, for_us)))
-            yield kind.sample(replace(sampler, start_us=at_us, stop_us=at_us + 1))
+            yield kind.draw_plan_entries(replace(sampler, start_us=at_us, stop_us=at_us + 1))
             at_us += for_us + sampler.draw_duration(phase)
 
 
@@ -117,7 +119,7 @@ def draw_future_faults(
     """
     plan = draw_plan(spec, nodes, rng, **where)
     drawn = [
-        future for fault in plan if (future := _keep_if_still_upcoming(fault, now_us)) is not None
+        future for fault in plan if (future := _upcoming_fault_or_none(fault, now_us)) is not None
     ]
     domains = {kind.removesuffix("s"): named for kind, named in where.items() if kind != "roles"}
     downtimes = _new_downtime_tracker(spec, nodes, domains)
@@ -136,7 +138,7 @@ def draw_future_faults(
     )
 
 
-def _keep_if_still_upcoming(fault: Fault, now_us: int) -> Fault | None:
+def _upcoming_fault_or_none(fault: Fault, now_us: int) -> Fault | None:
     """Return the fault if it can still start after ``now_us``, and otherwise None.
 
     A fault triggered by a protocol event is adjusted to react only to events after ``now_us``.
@@ -165,7 +167,7 @@ def possible_fault_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> li
     """
     named = [
         kind
-        for name, options in spec.kinds_with_options
+        for name, options in spec.kind_names_and_options
         for kind in find_kinds_by_name(name, options)
     ]
     wanted = [kind for kind in named if spec.kinds or not kind.asked]
@@ -190,10 +192,14 @@ def possible_fault_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> li
 
 def _draw_weighted_kind_subset(possible: list[Kind], rng: Random) -> Swarm:
     """Choose a random subset of fault kinds for one plan, each with a weight (swarm testing)."""
-    groups = _random_subset(list(dict.fromkeys(kind.family_key for kind in possible)), rng)
+    groups = _random_subset(
+        list(dict.fromkeys(kind.variant_grouping_key for kind in possible)), rng
+    )
     swarm: Swarm = []
     for group in groups:
-        variants = _random_subset([kind for kind in possible if kind.family_key == group], rng)
+        variants = _random_subset(
+            [kind for kind in possible if kind.variant_grouping_key == group], rng
+        )
         weighted = [(kind, 1 + rng.randrange(9)) for kind in variants]
         swarm.append((weighted, 1 + rng.randrange(9)))
     return swarm
@@ -216,7 +222,7 @@ def _draw_faults(
     while fitting := _kinds_within_budget(swarm, number - len(faults)):
         kind = weighted_choice(sampler.rng, weighted_choice(sampler.rng, fitting))
         for _ in range(_TRIES):
-            drawn = kind.sample(sampler)
+            drawn = kind.draw_plan_entries(sampler)
             if downtimes is None or downtimes.record_if_within_limits(drawn):
                 faults.extend(drawn)
                 break

@@ -74,7 +74,7 @@ class Kind:
         return self.name.partition(":")[0]
 
     @property
-    def family_key(self) -> tuple[str, KindOptions]:
+    def variant_grouping_key(self) -> tuple[str, KindOptions]:
         """A key shared by related fault kinds, such as all shapes of partition.
 
         For each random plan, the nemesis first selects groups, and then fault kinds within each
@@ -103,7 +103,7 @@ class Kind:
             "escape": self.keyword == "crash",
         }.get(option, self.lines == 1 and not self.needs_named_targets)
 
-    def sample(self, sampler: FaultSampler) -> tuple[Fault, ...]:
+    def draw_plan_entries(self, sampler: FaultSampler) -> tuple[Fault, ...]:
         """Generate one random fault of this kind, and return its entries for the fault plan."""
         sampler = replace(sampler, options=self.options)
         if self.name == _LATE_DUPLICATE:
@@ -114,7 +114,7 @@ class Kind:
         (fault,) = faults
         if self.options.escape and isinstance(fault, Crash):
             fault = replace(fault, escape=sampler.rng.randrange(len(sampler.nodes)))
-        return (sampler.with_trigger(fault, down=self.down),)
+        return (sampler.convert_to_triggered_fault(fault, down=self.down),)
 
 
 # -- nodes and clocks -----------------------------------------------------------------------------
@@ -174,7 +174,7 @@ def _draw_slowdown(sampler: FaultSampler) -> tuple[Fault, ...]:
     return (
         Slow(
             **sampler.draw_timing_fields(),
-            targets=sampler.draw_unlimited_targets(),
+            targets=sampler.draw_any_number_of_targets(),
             factor=1 + sampler.draw_intensity_scaled_int(99),
         ),
     )
@@ -184,7 +184,9 @@ def _draw_clock_offset(sampler: FaultSampler) -> tuple[Fault, ...]:
     by_us = sampler.with_random_sign(MS * sampler.draw_log_scale_int(4))
     return (
         ClockOffset(
-            **sampler.draw_timing_fields(), targets=sampler.draw_unlimited_targets(), by_us=by_us
+            **sampler.draw_timing_fields(),
+            targets=sampler.draw_any_number_of_targets(),
+            by_us=by_us,
         ),
     )
 
@@ -193,7 +195,7 @@ def _draw_clock_drift(sampler: FaultSampler) -> tuple[Fault, ...]:
     ppm = sampler.with_random_sign(10 * sampler.draw_log_scale_int(4))
     return (
         ClockDrift(
-            **sampler.draw_timing_fields(), targets=sampler.draw_unlimited_targets(), ppm=ppm
+            **sampler.draw_timing_fields(), targets=sampler.draw_any_number_of_targets(), ppm=ppm
         ),
     )
 
@@ -202,7 +204,9 @@ def _draw_clock_step(sampler: FaultSampler) -> tuple[Fault, ...]:
     by_us = sampler.with_random_sign(MS * sampler.draw_log_scale_int(4))
     return (
         ClockStep(
-            at_us=sampler.draw_start_time(), targets=sampler.draw_unlimited_targets(), by_us=by_us
+            at_us=sampler.draw_start_time(),
+            targets=sampler.draw_any_number_of_targets(),
+            by_us=by_us,
         ),
     )
 
@@ -227,7 +231,7 @@ def _draw_twin(sampler: FaultSampler) -> tuple[Fault, ...]:
 
 def _draw_partition_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
     nodes = sampler.shuffled_nodes()
-    parts = 3 if len(nodes) > 2 and sampler.draw_one_in(4) else 2
+    parts = 3 if len(nodes) > 2 and sampler.draw_bool_one_in(4) else 2
     cuts = sorted(sampler.rng.sample(range(1, len(nodes)), parts - 1))
     bounds = zip([0, *cuts], [*cuts, len(nodes)], strict=True)
     return tuple(sampler.nodes_to_targets(nodes[low:high]) for low, high in bounds)
@@ -243,14 +247,16 @@ def _draw_one_way_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
 _PARTITION_SHAPES: Mapping[Shape, tuple[int, Callable[[FaultSampler], tuple[Targets, ...]]]] = {
     "groups": (2, _draw_partition_groups),
     "one_way": (2, _draw_one_way_groups),
-    "isolate": (2, lambda sampler: (sampler.draw_unlimited_targets(),)),
+    "isolate": (2, lambda sampler: (sampler.draw_any_number_of_targets(),)),
     "majority": (3, lambda sampler: (sampler.draw_single_target(),)),
     "minority": (3, lambda sampler: (sampler.draw_single_target(),)),
     "ring": (4, lambda sampler: ()),
     "bridge": (
         3,
         lambda sampler: (
-            (sampler.draw_single_target(),) if sampler.target_pool or sampler.draw_one_in(2) else ()
+            (sampler.draw_single_target(),)
+            if sampler.target_pool or sampler.draw_bool_one_in(2)
+            else ()
         ),
     ),
     "halves": (2, lambda sampler: ()),
@@ -260,7 +266,7 @@ _PARTITION_SHAPES: Mapping[Shape, tuple[int, Callable[[FaultSampler], tuple[Targ
 
 def _draw_partition(shape: Shape, sampler: FaultSampler) -> tuple[Fault, ...]:
     groups = _PARTITION_SHAPES[shape][1](sampler)
-    keep = sampler.draw_one_in(4)
+    keep = sampler.draw_bool_one_in(4)
     return (
         Partition(**sampler.draw_timing_fields(), shape=shape, groups=groups, keep_in_flight=keep),
     )
@@ -269,14 +275,14 @@ def _draw_partition(shape: Shape, sampler: FaultSampler) -> tuple[Fault, ...]:
 def _draw_link_endpoints(sampler: FaultSampler) -> dict[str, Any]:
     """Draw the ``src``, ``dst`` and ``both`` fields of a Link or Hold fault."""
     if sampler.target_pool:
-        senders, receivers = sampler.rng.sample([sampler.draw_unlimited_targets(), (ALL,)], 2)
-        return {"src": senders, "dst": receivers, "both": not sampler.draw_one_in(3)}
+        senders, receivers = sampler.rng.sample([sampler.draw_any_number_of_targets(), (ALL,)], 2)
+        return {"src": senders, "dst": receivers, "both": not sampler.draw_bool_one_in(3)}
     where = weighted_choice(sampler.rng, [("everywhere", 1), ("around", 2), ("between", 2)])
     if where == "everywhere":
         return {"src": (ALL,), "dst": (ALL,)}
-    both = not sampler.draw_one_in(3)
+    both = not sampler.draw_bool_one_in(3)
     if where == "around":
-        return {"src": sampler.draw_unlimited_targets(), "dst": (ALL,), "both": both}
+        return {"src": sampler.draw_any_number_of_targets(), "dst": (ALL,), "both": both}
     src, dst = sampler.rng.sample(sampler.nodes, 2)
     return {
         "src": sampler.nodes_to_targets([src]),
@@ -285,14 +291,14 @@ def _draw_link_endpoints(sampler: FaultSampler) -> dict[str, Any]:
     }
 
 
-def _draw_delay(sampler: FaultSampler) -> dict[str, Any]:
+def _draw_delay_and_jitter(sampler: FaultSampler) -> dict[str, Any]:
     delay_us = MS * sampler.draw_log_scale_int(3)
     return {"delay_us": delay_us, "jitter_us": delay_us * sampler.rng.randrange(11) // 10}
 
 
 _EFFECTS: Mapping[str, Callable[[FaultSampler], dict[str, Any]]] = {
     "loss": lambda sampler: {"loss": sampler.draw_probability()},
-    "delay": _draw_delay,
+    "delay": _draw_delay_and_jitter,
     "duplicate": lambda sampler: {"duplicate": sampler.draw_probability()},
     "corrupt": lambda sampler: {"corrupt": sampler.draw_probability()},
     "corrupt-deliver": lambda sampler: {
@@ -344,7 +350,7 @@ def _draw_late_duplicate(sampler: FaultSampler) -> tuple[Fault, ...]:
     )
 
 
-def _draw_hold(sampler: FaultSampler) -> tuple[Fault, ...]:
+def _draw_message_hold(sampler: FaultSampler) -> tuple[Fault, ...]:
     return (Hold(**sampler.draw_timing_fields(), **_draw_link_endpoints(sampler)),)
 
 
@@ -362,7 +368,7 @@ def _draw_disk_fault(kind: DiskKind, sampler: FaultSampler) -> tuple[Fault, ...]
     return (
         Disk(
             **sampler.draw_timing_fields(),
-            targets=sampler.draw_unlimited_targets(),
+            targets=sampler.draw_any_number_of_targets(),
             kind=kind,
             delay_us=delay_us,
         ),
@@ -380,7 +386,7 @@ def _draw_full_disk(sampler: FaultSampler) -> tuple[Fault, ...]:
 
 
 def _draw_disk_corruption(sampler: FaultSampler) -> tuple[Fault, ...]:
-    targets, detected = sampler.draw_targets(sampler.max_down), sampler.draw_one_in(2)
+    targets, detected = sampler.draw_targets(sampler.max_down), sampler.draw_bool_one_in(2)
     return (
         Disk(at_us=sampler.draw_start_time(), targets=targets, kind="corrupt", detected=detected),
     )
@@ -389,7 +395,9 @@ def _draw_disk_corruption(sampler: FaultSampler) -> tuple[Fault, ...]:
 def _draw_disk_wipe(sampler: FaultSampler) -> tuple[Fault, ...]:
     return (
         Disk(
-            at_us=sampler.draw_start_time(), targets=sampler.draw_unlimited_targets(), kind="wipe"
+            at_us=sampler.draw_start_time(),
+            targets=sampler.draw_any_number_of_targets(),
+            kind="wipe",
         ),
     )
 
@@ -438,7 +446,7 @@ _ALL_KINDS = (
         nodes=2,
         harm="a node may keep a corrupted value",
     ),
-    Kind("hold", _draw_hold, nodes=2),
+    Kind("hold", _draw_message_hold, nodes=2),
     Kind("release", _draw_hold_and_release, nodes=2, lines=2, harm=_OPEN_ENDED),
     Kind("disk:slow", partial(_draw_disk_fault, "slow")),
     Kind("disk:lose-unsynced", partial(_draw_disk_fault, "lose-unsynced"), harm=_DATA_LOSS),

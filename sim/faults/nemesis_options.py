@@ -74,7 +74,7 @@ def _parse_kind_entry(value: object, scope: PlanScope) -> tuple[str, KindOptions
         return value, NO_OPTIONS
     fields = Fields(value, _KEYS, "a kind of fault")
     scope = replace(scope, triggered="after" in fields.value)
-    name = fields.require("kind", str, "a kind of fault such as crash")
+    name = fields.read_required("kind", str, "a kind of fault such as crash")
     options = KindOptions(
         targets=fields.read_optional("targets", partial(_parse_target_pool, scope=scope), ()),
         for_us=fields.read_optional("for", _parse_duration_range, None),

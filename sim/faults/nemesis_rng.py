@@ -54,7 +54,7 @@ class FaultSampler:
 
     # -- sizes --------------------------------------------------------------------------------
 
-    def draw_one_in(self, one_in: int) -> bool:
+    def draw_bool_one_in(self, one_in: int) -> bool:
         """Return True with probability 1 / ``one_in``."""
         return self.rng.randrange(one_in) == 0
 
@@ -72,7 +72,7 @@ class FaultSampler:
 
     def with_random_sign(self, size: int) -> int:
         """Return ``size`` with a random sign."""
-        return size if self.draw_one_in(2) else -size
+        return size if self.draw_bool_one_in(2) else -size
 
     # -- time ---------------------------------------------------------------------------------
 
@@ -87,7 +87,7 @@ class FaultSampler:
 
     def draw_start_time(self) -> int:
         """Draw a fault's start time."""
-        if self.options.after and self.draw_one_in(3):  # some events occur only early in a run
+        if self.options.after and self.draw_bool_one_in(3):  # some events occur only early in a run
             return self.start_us
         steps = -(-(self.stop_us - self.start_us) // self.granularity_us)
         return self.start_us + self.granularity_us * self.rng.randrange(steps)
@@ -116,10 +116,10 @@ class FaultSampler:
         If ``endless`` is true, the end time may be None, meaning that the fault never ends.
         """
         at_us, until_us = self.draw_time_window()
-        ends = not self.endless or self.options.for_us is not None or not self.draw_one_in(8)
+        ends = not self.endless or self.options.for_us is not None or not self.draw_bool_one_in(8)
         return {"at_us": at_us, "until_us": until_us if ends else None}
 
-    def with_trigger(self, fault: Fault, *, down: bool) -> Fault:
+    def convert_to_triggered_fault(self, fault: Fault, *, down: bool) -> Fault:
         """Convert a fault with a fixed start time into one triggered by a protocol event.
 
         The fault must still start and end within the period in which the nemesis may inject faults.
@@ -127,7 +127,7 @@ class FaultSampler:
         delay_us, until_us = self.options.delay_us, fault.until_us
         after = replace(
             self.rng.choice(self.options.after),
-            skip=self.rng.randrange(len(self.nodes)) if self.draw_one_in(3) else 0,
+            skip=self.rng.randrange(len(self.nodes)) if self.draw_bool_one_in(3) else 0,
             delay_us=0 if delay_us is None else self.draw_duration(delay_us),
             within_us=self.stop_us - fault.at_us,
             for_us=None if until_us is None else until_us - fault.at_us,
@@ -147,7 +147,7 @@ class FaultSampler:
     def _draw_targets_from_pool(self, max_nodes: int) -> Targets:
         names = [target.name for target in self.target_pool if target.kind == "node"]
         max_nodes = min(max_nodes, len(names))
-        if max_nodes > 1 and self.draw_one_in(5):
+        if max_nodes > 1 and self.draw_bool_one_in(5):
             return self.nodes_to_targets(
                 self.rng.sample(names, 2 + self.rng.randrange(max_nodes - 1))
             )
@@ -169,9 +169,9 @@ class FaultSampler:
         if not fixed:
             options.append(("random", 2))
             options += [("role", 4)] if self._roles_within_limit(max_nodes) else []
-        return self._draw_targets_of_kind(weighted_choice(self.rng, options), max_nodes)
+        return self._draw_targets_by_selector(weighted_choice(self.rng, options), max_nodes)
 
-    def _draw_targets_of_kind(self, kind: str, max_nodes: int) -> Targets:
+    def _draw_targets_by_selector(self, kind: str, max_nodes: int) -> Targets:
         rng = self.rng
         if kind == "node":
             return self.nodes_to_targets([rng.choice(self.nodes)])
@@ -210,9 +210,9 @@ class FaultSampler:
         kind = weighted_choice(self.rng, options)
         if kind == "role":
             return (Target("role", self.rng.choice(self.roles)),)
-        return self._draw_targets_of_kind(kind, 1)
+        return self._draw_targets_by_selector(kind, 1)
 
-    def draw_unlimited_targets(self) -> Targets:
+    def draw_any_number_of_targets(self) -> Targets:
         """Draw fault targets that may select any number of nodes.
 
         Use this for faults that leave their target nodes running.

@@ -77,11 +77,15 @@ class NemesisSpec:
     interval_us: int | None = None
 
     def __post_init__(self) -> None:
-        errors = [*self._limit_errors(), *self._kind_errors(), *self._time_errors()]
+        errors = [
+            *self._find_errors_in_limits(),
+            *self._find_errors_in_kinds(),
+            *self._find_errors_in_times(),
+        ]
         if errors:
             raise FieldErrors(errors)
 
-    def _limit_errors(self) -> Iterable[FieldError]:
+    def _find_errors_in_limits(self) -> Iterable[FieldError]:
         if not 0 < self.intensity <= 1:
             allowed = 'a number above 0 and at most 1, or a percentage such as "50%"'
             yield FieldError(self.intensity, allowed, path=("intensity",))
@@ -98,10 +102,10 @@ class NemesisSpec:
         if self.mode not in get_args(Mode):
             yield unknown_name_error(self.mode, get_args(Mode), "a mode", ("mode",))
 
-    def _kind_errors(self) -> Iterable[FieldError]:
+    def _find_errors_in_kinds(self) -> Iterable[FieldError]:
         if self.kinds == ():
             yield FieldError([], "at least one kind of fault", path=("kinds",))
-        for index, (name, options) in enumerate(self.kinds_with_options if self.kinds else ()):
+        for index, (name, options) in enumerate(self.kind_names_and_options if self.kinds else ()):
             path = ("kinds", index)
             if name not in KINDS and name not in FAULT_KEYWORDS:
                 yield unknown_name_error(
@@ -116,10 +120,10 @@ class NemesisSpec:
             else:
                 yield from (
                     e.with_path_prefix(index).with_path_prefix("kinds")
-                    for e in self._option_errors(name, options)
+                    for e in self._find_errors_in_options(name, options)
                 )
 
-    def _option_errors(self, name: str, options: KindOptions) -> Iterable[FieldError]:
+    def _find_errors_in_options(self, name: str, options: KindOptions) -> Iterable[FieldError]:
         kinds = [
             kind
             for kind in find_kinds_by_name(name)
@@ -137,7 +141,7 @@ class NemesisSpec:
                 hint = f"add sole_roles: [{role}] if that is so, or name the nodes"
                 yield FieldError(role, allowed, path=("targets",), hint=hint)
 
-    def _time_errors(self) -> Iterable[FieldError]:
+    def _find_errors_in_times(self) -> Iterable[FieldError]:
         if self.start_us < 0:
             yield FieldError(format_duration(self.start_us), "at least 0", path=("start",))
         if self.stop_us <= self.start_us:
@@ -162,7 +166,7 @@ class NemesisSpec:
             yield FieldError(given, allowed, path=("heal_at",))
 
     @property
-    def kinds_with_options(self) -> list[tuple[str, KindOptions]]:
+    def kind_names_and_options(self) -> list[tuple[str, KindOptions]]:
         """The names of the fault kinds that the nemesis may generate, each with its options."""
         names = self.kinds or FAULT_KEYWORDS
         return list(zip(names, self.options or [NO_OPTIONS] * len(names), strict=True))
@@ -203,7 +207,7 @@ class NemesisSpec:
         heal_at = None if self.heal_at_us is None else format_duration(self.heal_at_us)
         kinds = [
             name if options == NO_OPTIONS else {"kind": name, **options.to_value()}
-            for name, options in self.kinds_with_options
+            for name, options in self.kind_names_and_options
         ]
         value: dict[str, object] = {
             "intensity": self.intensity,
@@ -251,7 +255,7 @@ def find_kinds_by_name(name: str, options: KindOptions = NO_OPTIONS) -> list[Kin
     return [
         replace(kind, options=options)
         for kind in KINDS.values()
-        if name in (kind.name, kind.family_key[0]) and all(map(kind.accepts_option, keys))
+        if name in (kind.name, kind.variant_grouping_key[0]) and all(map(kind.accepts_option, keys))
     ]
 
 
@@ -300,10 +304,10 @@ def parse_nemesis(
         "interval_us": fields.read_optional("interval", parse_duration, None),
         "start_us": fields.read_optional("start", parse_duration, 0),
         "max_down": fields.read_optional("max_down", parse_integer, None),
-        "sole_roles": fields.read_optional("sole_roles", _parse_names, None) or (),
+        "sole_roles": fields.read_optional("sole_roles", _parse_name_list, None) or (),
         "stop_us": _parse_stop_time(fields, mode, heal_at_us, duration_us),
     }
-    return fields.build(lambda: NemesisSpec(**given))
+    return fields.build_or_raise_errors(lambda: NemesisSpec(**given))
 
 
 def _parse_stop_time(
@@ -313,7 +317,7 @@ def _parse_stop_time(
     if default is None and duration_us is not None:
         default = duration_us // 2 if mode == "liveness" else duration_us
     if default is None:
-        return fields.require("stop", parse_duration, 'a time such as "30s"')
+        return fields.read_required("stop", parse_duration, 'a time such as "30s"')
     return fields.read_optional("stop", parse_duration, default)
 
 
@@ -323,7 +327,7 @@ def _parse_mode(value: object) -> Mode:
     return cast(Mode, value)
 
 
-def _parse_names(value: object) -> tuple[str, ...]:
+def _parse_name_list(value: object) -> tuple[str, ...]:
     names = [value] if isinstance(value, str) else value
     if not isinstance(names, (list, tuple)) or not all(isinstance(one, str) for one in names):
         raise FieldError(value, "a list of names")

@@ -32,12 +32,12 @@ class NetworkEffects:
         self.rng = cluster.streams["nemesis"]
         self.rules: dict[int, Sequence[Rule]] = {}  # by the index of their fault
 
-    def start_handlers_by_type(self) -> dict[type[f.Fault], StartHandler]:
+    def fault_starters_by_type(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
         return {
             f.Partition: self._start_partition,
             f.Link: self._start_link_fault,
-            f.Hold: self._start_hold,
+            f.Hold: self._start_holding_messages,
             f.Release: self._release_all_holds,
             f.OneMessage: self._start_message_fault,
             f.Twin: self._start_twin,
@@ -58,7 +58,7 @@ class NetworkEffects:
         return remove_rule
 
     def _start_partition(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         groups = [self._targets.resolve_endpoints(targets) for targets in fault.groups]
         usage.targets = tuple(n for group in groups for n in group)
         cut = PartitionRule.from_shape(
@@ -72,13 +72,13 @@ class NetworkEffects:
         return self._install_rule(usage, cut)
 
     def _start_link_fault(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         pairs = self._affected_links(fault)
         rule = LinkFaultRule(fault, pairs, self.cluster.streams["faults"], f"fault ({usage.index})")
         return self._install_rule(usage, rule)
 
     def _start_message_fault(self, usage: Usage, cause: int) -> Undo | None:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         pairs, reason = self._affected_links(fault), f"message ({usage.index})"
         if not fault.in_flight:
             return self._install_rule(
@@ -88,13 +88,13 @@ class NetworkEffects:
         usage.touched = apply_fault_to_in_flight(self.cluster, fault, pairs, reason)
         return None
 
-    def _start_hold(self, usage: Usage, cause: int) -> Undo:
-        rule = HoldRule(self._affected_links(usage.timed_fault))
+    def _start_holding_messages(self, usage: Usage, cause: int) -> Undo:
+        rule = HoldRule(self._affected_links(usage.fault_with_actual_times))
         return self._install_rule(usage, rule, lambda: self._release_held_messages(rule))
 
     def _release_held_messages(self, rule: HoldRule) -> None:
         for envelope in sorted(rule.held, key=lambda e: e.number):  # in the order of sending
-            self.cluster.network.release_held(envelope)
+            self.cluster.network.release_held_message(envelope)
         rule.held.clear()
 
     def _release_all_holds(self, usage: Usage, cause: int) -> None:
@@ -113,7 +113,7 @@ class NetworkEffects:
         return frozenset(pairs | {(b, a) for a, b in pairs} if both else pairs)
 
     def _start_twin(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit, reason = self._targets.resolve(fault.targets), f"twin ({usage.index})"
         usage.targets = tuple(hit)
         second, both = (

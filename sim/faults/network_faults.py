@@ -32,7 +32,7 @@ class PartitionRule(Rule):
         self.reason = "partition"
         self.keep_in_flight = False
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "due" and self.keep_in_flight:
             return PASS
         if not self.blocked(envelope.src, envelope.dst):
@@ -65,10 +65,14 @@ class PartitionRule(Rule):
         if shape == "bridge":
             bridge = list(groups[0]) if groups else [rng.choice(list(nodes))]
             nodes = [node for node in nodes if node not in bridge]
-        return cls(_make_separation_predicate(_partition_groups(shape, groups, nodes, rng), nodes))
+        return cls(
+            _make_separation_predicate(_compute_partition_groups(shape, groups, nodes, rng), nodes)
+        )
 
 
-def _partition_groups(shape: str, groups: Groups, nodes: Sequence[NodeId], rng: Random) -> Groups:
+def _compute_partition_groups(
+    shape: str, groups: Groups, nodes: Sequence[NodeId], rng: Random
+) -> Groups:
     """Compute the groups of a partition. Unlisted nodes form an implicit extra group."""
     if shape == "groups":
         return groups
@@ -99,7 +103,7 @@ class LinkFaultRule(Rule):
     def __init__(self, fault: Link, pairs: Pairs, rng: Random, reason: str) -> None:
         self.fault, self.pairs, self.rng, self.reason = fault, pairs, rng, reason
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "due" or (envelope.src, envelope.dst) not in self.pairs:
             return PASS
         verdict = self._draw_verdict(envelope)
@@ -145,7 +149,7 @@ class MessageFaultRule(Rule):
         self.fault, self.pairs, self.reason, self.used_up = fault, pairs, reason, used_up
         self.seen = 0
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         fault = self.fault
         if stage == "due" or (envelope.src, envelope.dst) not in self.pairs:
             return PASS
@@ -173,7 +177,7 @@ class HoldRule(Rule):
         self.pairs = pairs
         self.held: list[Envelope] = []
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if (envelope.src, envelope.dst) not in self.pairs:
             return PASS
         self.touched += 1

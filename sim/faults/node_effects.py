@@ -29,15 +29,15 @@ class NodeEffects:
         self._paused: dict[NodeId, list[Usage]] = {}
         self._stuck: dict[NodeId, None] = {}  # nodes kept down only by a corrupt disk
 
-    def start_handlers_by_type(self) -> dict[type[f.Fault], StartHandler]:
+    def fault_starters_by_type(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
         return {
             f.Crash: self._start_crash,
-            f.Recover: self._recover,
+            f.Recover: self._recover_target_nodes,
             f.CrashLoop: self._start_crash_loop,
-            f.Restart: self._restart,
-            f.Pause: self._pause,
-            f.Resume: self._resume,
+            f.Restart: self._restart_target_nodes,
+            f.Pause: self._pause_target_nodes,
+            f.Resume: self._resume_target_nodes,
             f.Fire: self._fire_timer_early,
             f.Slow: self._start_slowdown,
             f.ClockOffset: self._start_clock_fault,
@@ -83,7 +83,7 @@ class NodeEffects:
         return not holders and node in self.cluster.nodes
 
     def _start_crash(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         if fault.escape is None:
             _record_affected_nodes(
@@ -104,14 +104,14 @@ class NodeEffects:
 
         return recover
 
-    def _recover(self, usage: Usage, cause: int) -> None:
-        hit = self._targets.resolve(usage.timed_fault.targets)
+    def _recover_target_nodes(self, usage: Usage, cause: int) -> None:
+        hit = self._targets.resolve(usage.fault_with_actual_times.targets)
         for node in hit:
             self._down.pop(node, None)
         _record_affected_nodes(usage, [n for n in hit if self._try_recover(n, cause)])
 
     def _start_crash_loop(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         usage.targets = tuple(hit)
         live = [True]
@@ -135,8 +135,8 @@ class NodeEffects:
         crash(cause)
         return stop
 
-    def _restart(self, usage: Usage, cause: int) -> Undo | None:
-        fault = usage.timed_fault
+    def _restart_target_nodes(self, usage: Usage, cause: int) -> Undo | None:
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         _record_affected_nodes(usage, hit)
         assert self._restarted is not None
@@ -153,9 +153,11 @@ class NodeEffects:
         boot_nodes(cause)
         return None
 
-    def _pause(self, usage: Usage, cause: int) -> Undo:
+    def _pause_target_nodes(self, usage: Usage, cause: int) -> Undo:
         hit = [
-            n for n in self._targets.resolve(usage.timed_fault.targets) if self.cluster.nodes[n].up
+            n
+            for n in self._targets.resolve(usage.fault_with_actual_times.targets)
+            if self.cluster.nodes[n].up
         ]
         for node in hit:
             if self.cluster.nodes[node].paused:
@@ -172,14 +174,14 @@ class NodeEffects:
 
         return resume
 
-    def _resume(self, usage: Usage, cause: int) -> None:
-        hit = self._targets.resolve(usage.timed_fault.targets)
+    def _resume_target_nodes(self, usage: Usage, cause: int) -> None:
+        hit = self._targets.resolve(usage.fault_with_actual_times.targets)
         for node in hit:
             self._paused.pop(node, None)
         _record_affected_nodes(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
 
     def _fire_timer_early(self, usage: Usage, cause: int) -> None:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         _record_affected_nodes(
             usage,
@@ -187,7 +189,7 @@ class NodeEffects:
         )
 
     def _start_slowdown(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         slowed = [self.cluster.nodes[node] for node in hit]
         for node in slowed:
@@ -204,7 +206,7 @@ class NodeEffects:
     # -- clocks ---------------------------------------------------------------------------
 
     def _start_clock_fault(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         drift = isinstance(fault, f.ClockDrift)
         amount = fault.ppm if drift else fault.by_us
@@ -227,18 +229,18 @@ class NodeEffects:
     # -- disks ----------------------------------------------------------------------------
 
     def _start_disk_fault(self, usage: Usage, cause: int) -> Undo:
-        fault = usage.timed_fault
+        fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
         usage.targets = tuple(hit)
         for node in hit:
             disk = self.cluster.nodes[node].ensure_disk()
             self.cluster.trace_event(node, "disk", cause, why=fault.kind)
-            self._toggle_disk_fault(disk, usage, on=True)
+            self._set_disk_fault_active(disk, usage, on=True)
 
         def stop(end: int) -> None:
             for node in (n for n in hit if n in self.cluster.nodes):
                 self.cluster.trace_event(node, "disk", end, why=f"{fault.kind} ends")
-                self._toggle_disk_fault(self.cluster.nodes[node].ensure_disk(), usage, on=False)
+                self._set_disk_fault_active(self.cluster.nodes[node].ensure_disk(), usage, on=False)
                 self.cluster.instrument_node(node).shorten_current_fsync()
                 if node in self._stuck and not self._down.get(node):
                     del self._stuck[node]
@@ -246,13 +248,13 @@ class NodeEffects:
 
         return stop
 
-    def _toggle_disk_fault(self, disk: Disk, usage: Usage, *, on: bool) -> None:
-        fault = usage.timed_fault
+    def _set_disk_fault_active(self, disk: Disk, usage: Usage, *, on: bool) -> None:
+        fault = usage.fault_with_actual_times
         by = 1 if on else -1
         if fault.kind == "lose-unsynced":
             disk.lying += by
             if not disk.lying:
-                disk.persist_falsely_synced()
+                disk.persist_falsely_synced_writes()
         elif fault.kind == "torn":
             disk.torn += by
         elif fault.kind == "full":

@@ -19,7 +19,7 @@ from typing import Any, cast
 
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.faults import NAMES, Fault
-from splitbrain.sim.faults.schema import plan_schema
+from splitbrain.sim.faults.schema import plan_entry_schema
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX, FaultSyntax, Option, field_default
 from splitbrain.sim.faults.targets import BARE_SHAPES, KEYED_SHAPES, Parts, PlanScope
 from splitbrain.sim.faults.trigger_syntax import parse_trigger, serialize_trigger
@@ -33,7 +33,7 @@ from splitbrain.sim.validation import (
     unknown_name_error,
 )
 
-__all__ = ["Plan", "describe", "parse_plan", "plan_schema", "serialize_plan"]
+__all__ = ["Plan", "describe", "parse_plan", "plan_entry_schema", "serialize_plan"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -213,12 +213,12 @@ def parse_plan(
         hint = "put - before each fault" if isinstance(values, Mapping) else ""
         raise FieldErrors([FieldError(values, "a list of faults, one per line", hint=hint)])
 
-    def parse(value: object) -> Fault:
+    def parse_and_check_fault(value: object) -> Fault:
         fault = _parse_fault(value, setting)
         check(fault)
         return fault
 
-    return Plan(parse_each(values or (), parse))
+    return Plan(parse_each(values or (), parse_and_check_fault))
 
 
 def _parse_fault(value: object, setting: PlanScope) -> Fault:
@@ -228,16 +228,18 @@ def _parse_fault(value: object, setting: PlanScope) -> Fault:
     if len(words) != 1:
         return _raise_fault_type_errors(value, words, setting)
     form = FAULT_SYNTAX[words[0]]
-    fields = _make_entry_reader(value, words[0], form)
+    fields = _make_fault_field_reader(value, words[0], form)
     setting = replace(setting, triggered="after" in value)
     values = _parse_time_window(fields, setting) | _parse_targets_and_options(
         fields, words[0], form, setting
     )
     form.check(fields)
-    return fields.build(lambda: form.fault(**values))
+    return fields.build_or_raise_errors(lambda: form.fault(**values))
 
 
-def _make_entry_reader(value: Mapping[object, object], word: str, form: FaultSyntax) -> Fields:
+def _make_fault_field_reader(
+    value: Mapping[object, object], word: str, form: FaultSyntax
+) -> Fields:
     """Create a ``Fields`` reader for one entry of a fault plan.
 
     The keys ``until`` and ``for`` are rejected if the fault type has no duration.
@@ -256,7 +258,7 @@ def _parse_targets_and_options(
 ) -> dict[str, Any]:
     """Parse a fault's targets and options into keyword arguments for its class."""
 
-    def parse_subject(value: object) -> Parts:
+    def parse_targets_with_hint(value: object) -> Parts:
         try:
             return form.subject.parse(value, setting)
         except FieldError as error:
@@ -264,13 +266,13 @@ def _parse_targets_and_options(
                 raise
             raise FieldError(value, error.allowed, hint=hint) from None
 
-    parts = fields.try_read(word, parse_subject) or {}
+    parts = fields.read_or_record_error(word, parse_targets_with_hint) or {}
     for option in form.options:
         read = partial(option.parse, setting=setting) if option.names else option.parse
         if option.needed:
-            parts[option.field] = fields.require(option.key, read, option.allowed)
+            parts[option.field] = fields.read_required(option.key, read, option.allowed)
         elif option.key in fields.value:
-            parts[option.field] = fields.try_read(option.key, read)
+            parts[option.field] = fields.read_or_record_error(option.key, read)
     return parts
 
 
@@ -286,7 +288,7 @@ def _misplaced_option_hint(value: object, word: str, form: FaultSyntax) -> str:
 
 def _parse_time_window(fields: Fields, setting: PlanScope) -> dict[str, Any]:
     """Parse a fault's start and end times, recording errors in ``fields``."""
-    at_us = cast("int | None", fields.require("at", parse_duration, _EXPECTED_TIME))
+    at_us = cast("int | None", fields.read_required("at", parse_duration, _EXPECTED_TIME))
     if at_us is not None and setting.duration_us is not None and at_us > setting.duration_us:
         allowed = f"at most the duration of the run, {format_duration(setting.duration_us)}"
         fields.errors.append(FieldError(fields.value["at"], allowed, path=("at",)))

@@ -19,7 +19,7 @@ _ZERO = {"const": 0}
 _COUNT: Schema = {"type": "integer", "minimum": 0}
 
 
-def plan_schema() -> Schema:
+def plan_entry_schema() -> Schema:
     """Return the JSON Schema (draft 2020-12) of a fault, with one ``oneOf`` branch per type."""
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
@@ -109,7 +109,7 @@ def _trigger_schema(**timing: Schema) -> Schema:
 def nemesis_kind_schema() -> Schema:
     """Return the JSON Schema for one entry of a scenario's ``nemesis.kinds`` list.
 
-    It refers to definitions (``$defs``) in the schema that `plan_schema` returns.
+    It refers to definitions (``$defs``) in the schema that `plan_entry_schema` returns.
     """
     span = {
         "anyOf": [_schema_ref("duration"), _string_schema(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]

@@ -271,7 +271,7 @@ def _has_reorder_options(fault: Link) -> bool:
     return fault.reorder_us != field_default(Link, "reorder_us")
 
 
-def _has_delay(fault: OneMessage) -> bool:
+def _action_takes_delay(fault: OneMessage) -> bool:
     return fault.does not in IMMEDIATE_ACTIONS
 
 
@@ -279,7 +279,7 @@ def _is_slow_disk(fault: Disk) -> bool:
     return fault.kind == "slow"
 
 
-def _restrict_key_to_fault_kind(key: str, value: str) -> Schema:
+def _make_key_restriction_schema(key: str, value: str) -> Schema:
     """Build a JSON Schema rule that allows ``key`` only if the key "fault" is set to ``value``."""
     return {"if": {"required": [key]}, "then": {"properties": {"fault": {"const": value}}}}
 
@@ -295,8 +295,8 @@ _ENDLESS: Schema = {"properties": {"until": False, "for": False}}
 _DISK_RULES: Schema = {
     "allOf": [
         {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},
-        _restrict_key_to_fault_kind("delay", "slow"),
-        _restrict_key_to_fault_kind("detected", "corrupt"),
+        _make_key_restriction_schema("delay", "slow"),
+        _make_key_restriction_schema("detected", "corrupt"),
         {"if": {"properties": {"fault": {"const": "wipe"}}}, "then": _ENDLESS},
         {
             "if": {"properties": {"detected": {"const": False}}, "required": ["detected"]},
@@ -347,7 +347,7 @@ def _parse_named_nodes(value: object, setting: PlanScope) -> Parts:
 
 def _peers_option(key: str) -> Option:
     def parse(value: object, setting: PlanScope) -> object:
-        return parse_targets(value, replace(setting.including_clients(), triggered=False))
+        return parse_targets(value, replace(setting.with_clients_allowed(), triggered=False))
 
     allowed = "nodes such as [n3, n4]"
     return Option(key, key, parse, serialize_targets, _schema_ref("targets"), allowed, names=True)
@@ -408,7 +408,7 @@ _PPM = _integer_option(
 _MESSAGE_OPTIONS = (
     _choice_option("does", "does", ("drop", "delay", "duplicate", "deliver"), needed=True),
     _identifier_option("type", "a message class name such as RequestVote"),
-    _duration_option("by", "by_us", shown=_has_delay),
+    _duration_option("by", "by_us", shown=_action_takes_delay),
     _integer_option("skip", 0, "a whole number of messages, at least 0"),
     _integer_option("times", 1, "a whole number of messages, at least 1"),
     _flag_option("in_flight"),

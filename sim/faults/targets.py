@@ -50,7 +50,7 @@ class PlanScope:
     kinds: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     triggered: bool = False
 
-    def including_clients(self) -> PlanScope:
+    def with_clients_allowed(self) -> PlanScope:
         """Return a copy of this scope that accepts client names as well as node names.
 
         It is used to parse the senders and receivers in network faults.
@@ -143,10 +143,10 @@ def _parse_bare_target(word: str, setting: PlanScope) -> Target:
     known = (*setting.nodes, *setting.kinds, *(setting.roles or ()), "all")
     what = "a node, a role or all" if setting.roles or setting.kinds else "a node or all"
     error = unknown_name_error(word, known, what)
-    raise FieldError(word, error.allowed, hint=_syntax_hint(word, setting) or error.hint)
+    raise FieldError(word, error.allowed, hint=_target_syntax_hint(word, setting) or error.hint)
 
 
-def _syntax_hint(word: str, setting: PlanScope) -> str:
+def _target_syntax_hint(word: str, setting: PlanScope) -> str:
     """Suggest the correct syntax for a target that is neither a node nor a role."""
     if word == TRIGGER.name:
         return "trigger is the target of a fault with an event, such as after: {sends: Vote}"
@@ -236,7 +236,7 @@ def _parse_groups(value: list[object] | tuple[object, ...], setting: PlanScope) 
     if not value or not all(isinstance(group, (list, tuple)) for group in value):
         hint = "each group is a list; [[n1, n2]] separates n1 and n2 from all other nodes"
         raise FieldError(value, "groups such as [[n1, n2], [n3, n4, n5]]", hint=hint)
-    ends = setting.including_clients()
+    ends = setting.with_clients_allowed()
     groups = parse_each(value, lambda group: parse_targets(group, ends))
     for index, group in enumerate(groups):
         before = [target for other in groups[:index] for target in other]
@@ -295,18 +295,18 @@ def parse_link_endpoints(value: object, setting: PlanScope) -> Parts:
     The value is either {from: n1, to: n2}, or a single target such as n1, which means all links of
     that node.
     """
-    setting = setting.including_clients()
+    setting = setting.with_clients_allowed()
     if isinstance(value, Mapping) and not {"from", "to", *_KEYS} & value.keys():
         raise FieldError(dict(value), "{from: n1, to: n2}, or n1 for all links of a node")
     if not isinstance(value, Mapping) or not ("from" in value or "to" in value):
         return {"src": parse_targets(value, setting), "dst": (ALL,)}
     fields = Fields(value, ("from", "to"), "the endpoints")
 
-    def parse(one: object) -> Targets:
+    def parse_endpoint(one: object) -> Targets:
         return parse_targets(one, setting)
 
-    src = fields.require("from", parse, _TARGET)
-    dst = fields.require("to", parse, _TARGET)
+    src = fields.read_required("from", parse_endpoint, _TARGET)
+    dst = fields.read_required("to", parse_endpoint, _TARGET)
     fields.raise_errors()
     return {"src": src, "dst": dst}
 

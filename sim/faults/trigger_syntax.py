@@ -28,7 +28,7 @@ def parse_trigger(value: object, scope: PlanScope, *, timing: bool = True) -> Tr
         raise FieldError(value, f"exactly one of {', '.join(EVENTS)}, as in {{sends: Vote}}")
     trigger = Trigger(
         events[0],
-        fields.require(events[0], _parse_class_name, "a class name"),
+        fields.read_required(events[0], _parse_class_name, "a class name"),
         nodes=fields.read_optional("node", partial(_parse_nodes, scope=scope), ()),
         skip=fields.read_optional("skip", parse_integer, 0),
         delay_us=fields.read_optional("delay", parse_duration, 0),

@@ -69,7 +69,7 @@ class TriggerMonitor:
     def _on_event(self, node: Node, event: str, value: object) -> None:
         for armed in tuple(self._armed):
             trigger = armed.trigger
-            if trigger.event != event or trigger.type not in _class_names_with_wrapped(value):
+            if trigger.event != event or trigger.type not in _outer_and_inner_class_names(value):
                 continue
             if trigger.nodes and node.id not in self._resolve(trigger.nodes):
                 continue
@@ -93,7 +93,9 @@ class TriggerMonitor:
         if armed not in self._armed:
             return
         now_us = self._cluster.now
-        if armed.has_expired(now_us) or armed.start(_instantiate_fault(armed, node, now_us)):
+        if armed.has_expired(now_us) or armed.start(
+            _bind_fault_times_and_targets(armed, node, now_us)
+        ):
             self._armed.remove(armed)
             self._update_listeners()
 
@@ -105,14 +107,14 @@ def is_mid_step_crash(fault: Fault) -> bool:
     return TRIGGER in fault.targets and not fault.after.delay_us
 
 
-def _class_names_with_wrapped(value: object) -> Iterator[str]:
+def _outer_and_inner_class_names(value: object) -> Iterator[str]:
     """Yield the class name of a message or observation, and of any messages that it wraps."""
     yield type(value).__name__
     if isinstance(value, (Inner, Signed)):
-        yield from _class_names_with_wrapped(value.value)
+        yield from _outer_and_inner_class_names(value.value)
 
 
-def _instantiate_fault(armed: _Armed, node: NodeId, now_us: int) -> Fault:
+def _bind_fault_times_and_targets(armed: _Armed, node: NodeId, now_us: int) -> Fault:
     """Give a fault concrete times and targets once its triggering event occurs at ``node``."""
 
     def bind_trigger_node(targets: Targets) -> Targets:

@@ -29,7 +29,7 @@ class Usage:
     fired: f.Fault | None = None
 
     @property
-    def timed_fault(self) -> Any:
+    def fault_with_actual_times(self) -> Any:
         """The fault with its actual start and end times, or None if it was never triggered."""
         return self.fault if self.fault.after is None else self.fired
 

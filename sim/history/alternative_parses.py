@@ -116,7 +116,7 @@ def rename_operations_to_txn(history: History) -> History:
     )
 
 
-def ignore_nil_reads(history: History) -> History:
+def mark_nil_reads_indeterminate(history: History) -> History:
     """Mark reads that returned nil as indeterminate, so that checkers ignore them."""
     return _map_operations(history, lambda o: replace(o, kind="info") if is_nil_read(o) else o)
 
@@ -126,33 +126,36 @@ def is_nil_read(operation: Operation) -> bool:
     return operation.op in READS and operation.kind == "ok" and operation.result is None
 
 
-def normalize_types(history: History) -> History:
+def normalize_value_types(history: History) -> History:
     """Normalize the history's values, so that for example the string "3" equals the number 3.
 
     Strings become the numbers or booleans they represent, and EDN keywords become their names.
     """
 
-    def normalize(operation: Operation) -> Operation:
+    def normalize_operation(operation: Operation) -> Operation:
         key, value, result = map(
-            _normalize_value, (operation.key, operation.value, operation.result)
+            _normalize_value_type, (operation.key, operation.value, operation.result)
         )
         return replace(operation, key=key, value=value, result=result)
 
     first, initial = history.initial
-    return replace(_map_operations(history, normalize), initial=(first, _normalize_value(initial)))
+    return replace(
+        _map_operations(history, normalize_operation),
+        initial=(first, _normalize_value_type(initial)),
+    )
 
 
-def _normalize_value(value: Any) -> Any:
+def _normalize_value_type(value: Any) -> Any:
     if isinstance(value, str):
         parsed = parse_literal(_PADDING.sub("", value.removeprefix(":")))
         return parsed if isinstance(parsed, bool | int | float) else value.removeprefix(":")
     if type(value) is tuple:
-        return tuple(map(_normalize_value, value))
+        return tuple(map(_normalize_value_type, value))
     if isinstance(value, frozenset):
-        return frozenset(map(_normalize_value, value))
+        return frozenset(map(_normalize_value_type, value))
     if isinstance(value, Map):
         return MixedKeyMap(
-            {_normalize_value(key): _normalize_value(item) for key, item in value.items()}
+            {_normalize_value_type(key): _normalize_value_type(item) for key, item in value.items()}
         )
     return value
 

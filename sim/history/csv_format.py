@@ -62,7 +62,7 @@ def _null_to_nil(found: re.Match[str]) -> str:
     return "nil" if found[0] == "null" else found[0]
 
 
-def format_shell_literal(value: Any) -> str:
+def format_shell_quoted_literal(value: Any) -> str:
     """Format a value as a shell-quoted literal that `parse_literal` can parse."""
     if isinstance(value, str) and parse_literal(value) == value:
         return shell.quote(value)

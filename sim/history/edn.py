@@ -76,7 +76,7 @@ class _OpenCollection:
         self.items: list[Any] = []
         self.discard, self.tag = 0, ""
 
-    def add(self, value: Any) -> bool:
+    def add_unless_discarded(self, value: Any) -> bool:
         """Append a parsed value to the collection, and return whether it was kept.
 
         A value that follows EDN's discard marker ``#_`` is not kept.
@@ -173,7 +173,7 @@ def _iter_top_level_values(text: str, opened: bool) -> Iterator[Form]:
                 value = _SCALARS[kind](token)
         except HistoryError as error:
             raise error.with_line(_line_number_at(text, at)) from None
-        if level.add(value) and len(levels) == top + 1:
+        if level.add_unless_discarded(value) and len(levels) == top + 1:
             line += text.count("\n", counted, began)
             counted = began
             yield Form(level.items.pop(), line)

@@ -77,7 +77,7 @@ def event_from_map(entry: Mapping[Any, Any], line: int, colon: str = "") -> Even
     ``colon`` is the prefix of the map's field names, such as ":" for EDN keywords.
     """
     process, kind, op, key, value, index, time = map(entry.get, _NAMES[colon])
-    steps = _pad_micro_operations(value)
+    steps = _pad_txn_reads_with_nil(value)
     if steps is not None and (op in (None, TRANSACTION, ":txn") or (steps and steps == value)):
         value, op = steps, TRANSACTION if op is None else op
         process = _NO_PROCESS if process is None else process
@@ -110,7 +110,7 @@ def event_from_map(entry: Mapping[Any, Any], line: int, colon: str = "") -> Even
     return Event(client, kind, intern(op), key, value, line, number, at, others, has_value)
 
 
-def _pad_micro_operations(value: Any) -> tuple[Any, ...] | None:
+def _pad_txn_reads_with_nil(value: Any) -> tuple[Any, ...] | None:
     """Return a transaction with ``[:r key]`` padded to ``[:r key nil]``; None for other values."""
     if type(value) is not tuple or not all(type(step) is tuple for step in value):
         return None
@@ -173,14 +173,14 @@ def history_from_events(events: Iterable[Event]) -> History:
         notes.append(f"events were sorted by {by}, which differs from their order in the file")
         together = sorted(zip(moments, clients, strict=True), key=lambda pair: pair[0])
         moments, clients = [at for at, _ in together], [event for _, event in together]
-    missing = _find_missing_event_data(clients)
+    missing = _list_missing_history_features(clients)
     notes += [f"the history records no {name}" for name in missing]
     timed: Iterable[tuple[int, Event]] = zip(moments, clients, strict=True)
     pairing = _Pairing()
     for at, event in _synthesize_invocations(timed) if "invocations" in missing else timed:
         pairing.add_event(at, event)
     kv = all(event.op in _KV and event.key is not None for event in clients)
-    initial = (True, _infer_unset_key_value(clients)) if kv else (False, None)
+    initial = (True, _infer_value_of_unwritten_keys(clients)) if kv else (False, None)
     model = "kv" if kv else ""
     operations = pairing.operations()
     _check_values_were_parsed(operations, clients, [*others])
@@ -215,7 +215,7 @@ def _check_values_were_parsed(
     check_values_present(operations, ignored, "value", absent, explicit_nil)
 
 
-def _find_missing_event_data(events: Sequence[Event]) -> tuple[str, ...]:
+def _list_missing_history_features(events: Sequence[Event]) -> tuple[str, ...]:
     """Return which information the history lacks: "invocations", "processes", both or neither.
 
     Raise HistoryError if missing process ids prevent matching invocations with completions.
@@ -265,7 +265,7 @@ def _event_times(moments: Sequence[int], events: Sequence[Event]) -> tuple[float
     return ordered if ordered[0] < ordered[-1] else ()
 
 
-def _infer_unset_key_value(events: Iterable[Event]) -> str | None:
+def _infer_value_of_unwritten_keys(events: Iterable[Event]) -> str | None:
     """Infer which value a get returns for a key that was never set.
 
     The result is None if some get returned nil and no get returned the empty string. Otherwise it
@@ -370,7 +370,7 @@ def _build_operation(
 ) -> Operation:
     if kind != "fail":
         for value in (call.key, call.value, result):
-            if type(value) not in _SCALARS and (text := _find_opaque_value_text(value)):
+            if type(value) not in _SCALARS and (text := _find_unparsed_value_text(value)):
                 allowed = "numbers, strings, keywords and collections of these"
                 problem = f"{short_repr(text)} cannot be compared with other values"
                 raise HistoryError(problem, allowed, line=call.line, field="value")
@@ -379,14 +379,14 @@ def _build_operation(
     )
 
 
-def _find_opaque_value_text(value: Any) -> str:
+def _find_unparsed_value_text(value: Any) -> str:
     """Return the source text of an :class:`OpaqueValue` nested in a value, or ""."""
     if isinstance(value, OpaqueValue):
         return value.text
     if isinstance(value, Map):
         value = tuple(chain.from_iterable(value.raw_items()))
     if isinstance(value, tuple | frozenset) and not _SCALARS.issuperset(map(type, value)):
-        return min(filter(None, map(_find_opaque_value_text, value)), default="")
+        return min(filter(None, map(_find_unparsed_value_text, value)), default="")
     return ""
 
 

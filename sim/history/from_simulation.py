@@ -27,7 +27,7 @@ class Record(Protocol):
     outcome: Outcome | None
 
 
-def split_call(call: object) -> CallDescription:
+def call_to_op_key_value(call: object) -> CallDescription:
     """Split a call into name, key and value: ``Put(key="x", value=3)`` is ``("put", "x", 3)``.
 
     The name is the lower-case class name. The key is the field ``key``, ``name`` or ``account``.
@@ -42,7 +42,7 @@ def split_call(call: object) -> CallDescription:
             field="call",
         )
     fields = {name: getattr(call, name) for name in _field_names(call.__class__)}
-    return _split_call_fields(type(call).__name__, fields)
+    return _fields_to_op_key_value(type(call).__name__, fields)
 
 
 @lru_cache(maxsize=256)
@@ -50,7 +50,7 @@ def _field_names(cls: Any) -> tuple[str, ...]:
     return tuple(field.name for field in dataclasses.fields(cls))
 
 
-def split_traced_call(call: object) -> CallDescription:
+def traced_call_to_op_key_value(call: object) -> CallDescription:
     """Return the name, key and value of a call in trace form, like ``{"$": "Get", "key": "x"}``."""
     if not isinstance(call, Mapping) or "$" not in call:
         raise HistoryError(
@@ -58,10 +58,10 @@ def split_traced_call(call: object) -> CallDescription:
             "an object with its class name under '$'",
         )
     fields = {name: value for name, value in call.items() if name != "$"}
-    return _split_call_fields(str(call["$"]), fields)
+    return _fields_to_op_key_value(str(call["$"]), fields)
 
 
-def _split_call_fields(name: str, fields: dict[str, Any]) -> CallDescription:
+def _fields_to_op_key_value(name: str, fields: dict[str, Any]) -> CallDescription:
     if name == "RecordedCall":  # an asyncio program names its operations at run time
         name = fields.pop("op", name)
     named = next(filter(fields.__contains__, _KEYS), None)
@@ -75,7 +75,7 @@ def history_from_records(
     records: Iterable[Record],
     *,
     model: str = "",
-    describe: Callable[[object], CallDescription] = split_call,
+    describe: Callable[[object], CallDescription] = call_to_op_key_value,
 ) -> History:
     """Build a client history from the operation records in ``cluster.history``.
 
@@ -101,7 +101,8 @@ def as_history(operations: object) -> History:
                 f"expected a History, a list of Operation or run.history, got {short_repr(item)}"
             )
     return History.of(
-        item if isinstance(item, Operation) else _to_operation(item, split_call) for item in items
+        item if isinstance(item, Operation) else _to_operation(item, call_to_op_key_value)
+        for item in items
     )
 
 

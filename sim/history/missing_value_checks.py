@@ -86,7 +86,7 @@ def _first_op_if_field_always_nil(
     first = None
     for o in operations:
         held = getattr(o, field)
-        for name, value in _unpack_operation_values(o, held) if nested else [(o.op, held)]:
+        for name, value in _iter_op_names_and_values(o, held) if nested else [(o.op, held)]:
             if name in names:
                 if value is not None:
                     return None
@@ -94,7 +94,7 @@ def _first_op_if_field_always_nil(
     return first
 
 
-def _unpack_operation_values(operation: Operation, held: Any) -> Iterator[tuple[str, Any]]:
+def _iter_op_names_and_values(operation: Operation, held: Any) -> Iterator[tuple[str, Any]]:
     """Yield the names and values of operations, unpacking transactions and ``[key nil]`` pairs."""
     if type(held) is tuple and held and all(map(is_micro_operation, held)):
         yield from ((name.lstrip(":"), value) for name, _, value in held)

@@ -14,10 +14,10 @@ from typing import Any, Final, Literal, TypeAlias, get_args
 from splitbrain.sim.history import event_pairing as events
 from splitbrain.sim.history.alternative_parses import (
     has_keys_in_values,
-    ignore_nil_reads,
     is_nil_read,
     looks_like_transactions,
-    normalize_types,
+    mark_nil_reads_indeterminate,
+    normalize_value_types,
     rename_operations_to_txn,
     split_keys_from_values,
 )
@@ -119,7 +119,7 @@ def parse_history(
         if text.count(mark) > events.MAX_OPERATIONS:  # fail before minutes of parsing
             raise events.history_too_long_error()
         history = replace(reader(text), source=name)
-        return _apply_options(history, keyed, initial, nil, untyped)
+        return _reinterpret_with_options(history, keyed, initial, nil, untyped)
     except HistoryError as error:
         raise error.with_path(name) from None
 
@@ -188,7 +188,7 @@ _READERS: dict[str, tuple[Callable[[str], History], str]] = {
 """Each format's parser, and a substring that occurs once per operation in that format."""
 
 
-def _apply_options(
+def _reinterpret_with_options(
     history: History, keyed: bool | None, initial: Any, nil: str | None, typeless: bool | None
 ) -> History:
     """Reinterpret a parsed history according to options such as ``keyed`` and ``initial``.
@@ -211,9 +211,9 @@ def _apply_options(
     if nil == "unread":
         unread = sum(map(is_nil_read, history))
         notes += [f"ignored: reads that returned nil ({unread:,})"] if unread else []
-        history = ignore_nil_reads(history)
+        history = mark_nil_reads_indeterminate(history)
     if typeless:
-        history = normalize_types(history)
+        history = normalize_value_types(history)
     if initial is not UNSAID:
         history = replace(history, initial=(True, initial))
         unclear = [name for name in unclear if name != "initial"]

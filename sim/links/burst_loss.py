@@ -126,17 +126,19 @@ def parse_burst_loss(value: object) -> GilbertElliott:
         return value
     if isinstance(value, Mapping) and ("loss" in value or "length" in value):
         fields = Fields(value, ("loss", "length"), "burst (by its loss and length)")
-        loss = fields.require("loss", parse_probability, _EXAMPLE)
-        length = fields.require(
+        loss = fields.read_required("loss", parse_probability, _EXAMPLE)
+        length = fields.read_required(
             "length", _parse_burst_length, "a mean number of messages, at least 1"
         )
-        return fields.build(lambda: GilbertElliott.from_loss(loss, length))
+        return fields.build_or_raise_errors(lambda: GilbertElliott.from_loss(loss, length))
     fields = Fields(value, ("p_good_to_bad", "p_bad_to_good", "loss_good", "loss_bad"), "burst")
-    to_bad = fields.require("p_good_to_bad", parse_probability, _EXAMPLE)
-    to_good = fields.require("p_bad_to_good", parse_probability, _EXAMPLE)
+    to_bad = fields.read_required("p_good_to_bad", parse_probability, _EXAMPLE)
+    to_good = fields.read_required("p_bad_to_good", parse_probability, _EXAMPLE)
     loss_good = fields.read_optional("loss_good", parse_probability, 0.0)
     loss_bad = fields.read_optional("loss_bad", parse_probability, 1.0)
-    return fields.build(lambda: GilbertElliott(to_bad, to_good, loss_good, loss_bad))
+    return fields.build_or_raise_errors(
+        lambda: GilbertElliott(to_bad, to_good, loss_good, loss_bad)
+    )
 
 
 def _parse_burst_length(value: object) -> float:

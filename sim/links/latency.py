@@ -27,7 +27,7 @@ class Latency(ABC):
     __slots__ = ()
 
     @abstractmethod
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         """Return a function that draws one non-negative delay in integer microseconds."""
 
     @property
@@ -57,7 +57,7 @@ class Constant(Latency):
     def __post_init__(self) -> None:
         _check_whole_microseconds("constant", self.us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         us = self.us
         return lambda: us
 
@@ -87,7 +87,7 @@ class Uniform(Latency):
             given = f"{format_duration(self.low_us)}..{format_duration(self.high_us)}"
             raise FieldError(given, "low..high with low <= high", hint="swap the two bounds")
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         low, count, random = self.low_us, self.high_us - self.low_us + 1, rng.random
         # random() <= 1 - 2**-53, so the product stays below count for any count up to 2**53.
         return lambda: low + int(random() * count)
@@ -121,10 +121,10 @@ class Normal(Latency):
         _check_whole_microseconds("sd", self.sd_us)
         _check_whole_microseconds("min", self.min_us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         mean, sd, least, gauss = self.mean_us, self.sd_us, self.min_us, rng.gauss
         if sd == 0:
-            return Constant(max(mean, least)).sampler(rng)
+            return Constant(max(mean, least)).make_sampler(rng)
 
         def draw() -> int:
             x = gauss(mean, sd)
@@ -181,7 +181,7 @@ class Exponential(Latency):
         _check_whole_microseconds("mean", self.mean_us, least=1)
         _check_whole_microseconds("min", self.min_us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         mean, start, random = self.mean_us, self.min_us + 0.5, rng.random
         return lambda: int(start - mean * log(1.0 - random()))
 
@@ -216,7 +216,7 @@ class LogNormal(Latency):
         _check_number_in_range("sigma", self.sigma, 0, 10)
         _check_whole_microseconds("min", self.min_us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         median, sigma, start, gauss = self.median_us, self.sigma, self.min_us + 0.5, rng.gauss
         return lambda: int(start + median * exp(gauss(0.0, sigma)))
 
@@ -251,7 +251,7 @@ class Pareto(Latency):
         if self.cap_us is not None:
             _check_whole_microseconds("cap", self.cap_us, least=self.scale_us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         scale, power, random = self.scale_us, -1 / self.alpha, rng.random
         if self.cap_us is None:
             return lambda: int(scale * (1.0 - random()) ** power + 0.5)
@@ -292,7 +292,7 @@ class Empirical(Latency):
         for index, sample_us in enumerate(self.samples_us):
             _check_whole_microseconds(index, sample_us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
         samples, count, random = self.samples_us, len(self.samples_us), rng.random
         return lambda: samples[int(random() * count)]
 
@@ -323,8 +323,8 @@ class Shifted(Latency):
             raise FieldError(self.base, "a latency", path=("base",))
         _check_whole_microseconds("offset", self.offset_us, least=-self.base.lower_bound_us)
 
-    def sampler(self, rng: Random) -> Callable[[], int]:
-        draw, offset = self.base.sampler(rng), self.offset_us
+    def make_sampler(self, rng: Random) -> Callable[[], int]:
+        draw, offset = self.base.make_sampler(rng), self.offset_us
         return lambda: draw() + offset
 
     @property

@@ -103,7 +103,7 @@ Parser = Callable[[object], Any]
 _DURATION: tuple[Parser, str] = (parse_duration, 'a duration such as "10ms"')
 
 
-def _number_parser(allowed: str) -> tuple[Parser, str]:
+def _make_number_parser(allowed: str) -> tuple[Parser, str]:
     def parse(value: object) -> float:
         if isinstance(value, (int, float)) and not isinstance(value, bool):
             return value
@@ -112,7 +112,7 @@ def _number_parser(allowed: str) -> tuple[Parser, str]:
     return parse, allowed
 
 
-def _distribution_parser(
+def _make_distribution_parser(
     name: str,
     distribution: Callable[..., Latency],
     needed: Mapping[str, tuple[Parser, str]],
@@ -126,32 +126,36 @@ def _distribution_parser(
 
     def parse(value: object) -> Latency:
         fields = Fields(value, (*needed, *durations), name)
-        given = [fields.require(key, *how) for key, how in needed.items()]
+        given = [fields.read_required(key, *how) for key, how in needed.items()]
         given += [
             fields.read_optional(key, parse_duration, default) for key, default in durations.items()
         ]
-        return fields.build(lambda: distribution(*given))
+        return fields.build_or_raise_errors(lambda: distribution(*given))
 
     return parse
 
 
-_SIGMA = _number_parser("a number from 0 to 10 such as 0.5")
-_ALPHA = _number_parser("a number from 0.1 to 1000 such as 2.5")
+_SIGMA = _make_number_parser("a number from 0 to 10 such as 0.5")
+_ALPHA = _make_number_parser("a number from 0.1 to 1000 such as 2.5")
 _OFFSET = (partial(parse_duration, allow_negative=True), 'a duration such as "5ms" or "-5ms"')
 
 LATENCY_FORMS: Mapping[str, Callable[[object], Latency]] = {
     "constant": lambda value: Constant(parse_duration(value)),
     "uniform": _parse_uniform,
-    "normal": _distribution_parser("normal", Normal, {"mean": _DURATION, "sd": _DURATION}, min=0),
-    "exponential": _distribution_parser("exponential", Exponential, {"mean": _DURATION}, min=0),
-    "lognormal": _distribution_parser(
+    "normal": _make_distribution_parser(
+        "normal", Normal, {"mean": _DURATION, "sd": _DURATION}, min=0
+    ),
+    "exponential": _make_distribution_parser(
+        "exponential", Exponential, {"mean": _DURATION}, min=0
+    ),
+    "lognormal": _make_distribution_parser(
         "lognormal", LogNormal, {"median": _DURATION, "sigma": _SIGMA}, min=0
     ),
-    "pareto": _distribution_parser(
+    "pareto": _make_distribution_parser(
         "pareto", Pareto, {"scale": _DURATION, "alpha": _ALPHA}, cap=None
     ),
     "empirical": _parse_empirical,
-    "shifted": _distribution_parser(
+    "shifted": _make_distribution_parser(
         "shifted", Shifted, {"base": (parse_latency, _LATENCY), "offset": _OFFSET}
     ),
 }

@@ -137,7 +137,9 @@ def _parse_reorder(value: object) -> tuple[float, Latency | None]:
     if not isinstance(value, Mapping):
         return parse_probability(value), None
     fields = Fields(value, ("probability", "extra"), "reorder")
-    probability = fields.require("probability", parse_probability, 'a probability such as "1%"')
+    probability = fields.read_required(
+        "probability", parse_probability, 'a probability such as "1%"'
+    )
     extra = fields.read_optional("extra", parse_latency, None)
     fields.raise_errors()
     return probability, extra
@@ -189,18 +191,20 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
     """
     if isinstance(value, LinkSpec):
         return value
-    fields = Fields({"latency": value} if _is_latency(value) else value, LINK_KEYS, "a link")
+    fields = Fields(
+        {"latency": value} if _is_bare_latency_value(value) else value, LINK_KEYS, "a link"
+    )
     if base is None and "latency" not in fields.value and not fields.value.get("recording"):
-        fields.require("latency", parse_latency, 'a latency such as "10ms"')
+        fields.read_required("latency", parse_latency, 'a latency such as "10ms"')
     given: dict[str, Any] = {
-        name: fields.try_read(key, parse)
+        name: fields.read_or_record_error(key, parse)
         for key, (name, parse) in _PARSERS.items()
         if key in fields.value
     }
-    return fields.build(lambda: _build_link(given, base))
+    return fields.build_or_raise_errors(lambda: _build_link(given, base))
 
 
-def _is_latency(value: object) -> bool:
+def _is_bare_latency_value(value: object) -> bool:
     form = isinstance(value, Mapping) and len(value) == 1 and next(iter(value)) in LATENCY_FORMS
     return form or isinstance(value, (str, Latency))
 

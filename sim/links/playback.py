@@ -60,10 +60,12 @@ def _decompress_round_trips(data: str) -> tuple[array[int], int]:
 def parse_playback(value: object) -> Playback:
     """Parse ``{data, interval, start}``, which the scenario loader makes from a file name."""
     fields = Fields(value, ("data", "interval", "start"), "a recording")
-    unpacked = fields.require(
+    unpacked = fields.read_required(
         "data", lambda data: _decompress_round_trips(str(data)), "data, or file: ping.txt"
     )
-    interval_us = fields.require("interval", parse_positive_duration, 'a duration such as "1s"')
+    interval_us = fields.read_required(
+        "interval", parse_positive_duration, 'a duration such as "1s"'
+    )
     start_us = fields.read_optional("start", parse_duration, 0)
     fields.raise_errors()
     return Playback(str(fields.value["data"]), interval_us, start_us, *unpacked)

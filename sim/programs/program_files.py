@@ -18,7 +18,7 @@ TRUST_VARIABLE = "SPLITBRAIN_TRUST"
 
 
 @contextmanager
-def program_trust_scope(trust: bool = True) -> Iterator[None]:
+def trust_all_commands_scope(trust: bool = True) -> Iterator[None]:
     """Allow any command within this context, also in the workers that it starts."""
     before = os.environ.get(TRUST_VARIABLE)
     if trust:
@@ -47,7 +47,7 @@ def mark_command_trusted(command: Sequence[str]) -> None:
         marker.touch()
 
 
-def is_trusted(command: Sequence[str]) -> bool:
+def is_command_trusted(command: Sequence[str]) -> bool:
     """Return whether the command may be started."""
     return os.environ.get(TRUST_VARIABLE) == "1" or os.path.isfile(_trust_marker_path(command))
 

@@ -57,7 +57,7 @@ class RecordingBuilder:
     ) -> None:
         """Add a reply, or a loss that a late reply may still replace."""
         sent = _UNTIMED if sent_us is None else sent_us
-        step = 1 if sequence is None else self._sequence_distance(sequence, rtt_us, sent)
+        step = 1 if sequence is None else self._distance_from_newest_probe(sequence, rtt_us, sent)
         if step <= 0:
             if rtt_us != LOST:
                 self._add_late_reply(step - 1, rtt_us, sent)
@@ -81,7 +81,7 @@ class RecordingBuilder:
         if self.probes > MAX_PROBES:
             raise LineError(self.probes, f"at most {MAX_PROBES:,} probes, lost ones included")
 
-    def _sequence_distance(self, sequence: int, rtt_us: int, sent_us: int) -> int:
+    def _distance_from_newest_probe(self, sequence: int, rtt_us: int, sent_us: int) -> int:
         """Return a probe's distance from the newest one, starting a segment if ping restarted."""
         if self._sequence is None:
             return 1
@@ -127,7 +127,7 @@ class RecordingBuilder:
         for segment in segments:
             pauses = sum(gap > 2 * interval_us + SECOND for gap in _probe_spacings(segment))
             self.counts["pauses of the recorder, which look like missing heartbeats"] += pauses
-            _assign_send_times(segment, start_us, interval_us)
+            _align_probe_send_times(segment, start_us, interval_us)
             start_us = max(start_us, segment.sent_us[-1]) + interval_us
         self.counts["restarts (the time between runs is left out)"] = len(segments) - 1
         counted = (f"{what}: {count:,}" for what, count in self.counts.items() if count)
@@ -169,16 +169,16 @@ def _sorted_by_time(rows: Segment) -> Segment:
     )
 
 
-def _probes_with_send_times(segment: Segment) -> Iterator[tuple[int, int]]:
+def _iter_known_send_times(segment: Segment) -> Iterator[tuple[int, int]]:
     return ((at, sent) for at, sent in enumerate(segment.sent_us) if sent != _UNTIMED)
 
 
 def _probe_spacings(segment: Segment) -> Iterator[int]:
-    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(_probes_with_send_times(segment)))
+    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(_iter_known_send_times(segment)))
 
 
-def _assign_send_times(segment: Segment, start_us: int, interval_us: int) -> None:
-    first, first_us = next(_probes_with_send_times(segment), (0, 0))
+def _align_probe_send_times(segment: Segment, start_us: int, interval_us: int) -> None:
+    first, first_us = next(_iter_known_send_times(segment), (0, 0))
     shift_us = start_us + first * interval_us - first_us
     now_us = start_us - interval_us
     for at, sent_us in enumerate(segment.sent_us):

@@ -29,11 +29,11 @@ class _TargetStrategies:
 
     def __init__(self, nodes: Sequence[NodeId], roles: Sequence[str]) -> None:
         self.nodes = nodes
-        self.node = st.sampled_from([self.as_targets([node]) for node in nodes])
+        self.node = st.sampled_from([self.node_ids_to_targets([node]) for node in nodes])
         held = st.sampled_from([(f.Target("role", role),) for role in roles])
         self.one = self.node | held if roles else self.node
 
-    def as_targets(self, chosen: Sequence[NodeId]) -> f.Targets:
+    def node_ids_to_targets(self, chosen: Sequence[NodeId]) -> f.Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
         return tuple(f.Target("node", node) for node in self.nodes if node in chosen)
 
@@ -41,12 +41,12 @@ class _TargetStrategies:
 Draw = Callable[[_TargetStrategies], AnyStrategy]
 
 
-def _node_fault_strategy(**more: AnyStrategy) -> Draw:
+def _node_fault_strategy_factory(**more: AnyStrategy) -> Draw:
     """Return a function that builds a Hypothesis strategy for a fault on one node or role."""
     return lambda targets: st.fixed_dictionaries({"targets": targets.one, **more})
 
 
-def _link_fault_strategy(**more: AnyStrategy) -> Draw:
+def _link_fault_strategy_factory(**more: AnyStrategy) -> Draw:
     """Return a function that builds a Hypothesis strategy for a network fault.
 
     The fault affects either all links or the links of one node.
@@ -56,7 +56,7 @@ def _link_fault_strategy(**more: AnyStrategy) -> Draw:
 
 
 def _mid_step_crash_strategy(targets: _TargetStrategies) -> AnyStrategy:
-    return _node_fault_strategy(escape=st.integers(0, len(targets.nodes) - 1))(targets)
+    return _node_fault_strategy_factory(escape=st.integers(0, len(targets.nodes) - 1))(targets)
 
 
 def _hold_messages_strategy(targets: _TargetStrategies) -> AnyStrategy:
@@ -70,13 +70,13 @@ def _partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
         return isolated
     some = st.lists(st.sampled_from(targets.nodes), min_size=1, max_size=len(targets.nodes) - 1)
     return isolated | some.map(
-        lambda part: {"shape": "groups", "groups": (targets.as_targets(part),)}
+        lambda part: {"shape": "groups", "groups": (targets.node_ids_to_targets(part),)}
     )
 
 
 def _one_way_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     ends = [
-        (targets.as_targets([a]), targets.as_targets([b]))
+        (targets.node_ids_to_targets([a]), targets.node_ids_to_targets([b]))
         for a, b in permutations(targets.nodes, 2)
     ]
     return st.sampled_from(ends).map(lambda groups: {"shape": "one_way", "groups": groups})
@@ -89,8 +89,13 @@ def _twin_strategy(targets: _TargetStrategies) -> AnyStrategy:
     """
     sides = []
     for node, peer in permutations(targets.nodes, 2):
-        ends = {"targets": targets.as_targets([node]), "talks_to": targets.as_targets([peer])}
-        others = targets.as_targets([one for one in targets.nodes if one not in (node, peer)])
+        ends = {
+            "targets": targets.node_ids_to_targets([node]),
+            "talks_to": targets.node_ids_to_targets([peer]),
+        }
+        others = targets.node_ids_to_targets(
+            [one for one in targets.nodes if one not in (node, peer)]
+        )
         sides += [ends, {**ends, "both_talk_to": others}]
     return st.sampled_from(sides)
 
@@ -99,39 +104,44 @@ def _bridge_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return targets.node.map(lambda one: {"shape": "bridge", "groups": (one,)})
 
 
-def _plus_or_minus_strategy(*sizes: int) -> AnyStrategy:
+def _signed_magnitude_strategy(*sizes: int) -> AnyStrategy:
     return st.sampled_from([sign * size for size in sizes for sign in (1, -1)])
 
 
 _SHARE = st.sampled_from([1.0, 0.5, 0.1])
 _BEHIND = st.sampled_from([10 * MS, 100 * MS, 500 * MS])
-_CLOCK = _node_fault_strategy(by_us=_plus_or_minus_strategy(10 * MS, 100 * MS, 1000 * MS))
+_CLOCK = _node_fault_strategy_factory(
+    by_us=_signed_magnitude_strategy(10 * MS, 100 * MS, 1000 * MS)
+)
 
 _FAULTS: Mapping[str, tuple[type[f.Fault], Draw]] = {
-    "crash": (f.Crash, _node_fault_strategy()),
+    "crash": (f.Crash, _node_fault_strategy_factory()),
     "crash:escape": (f.Crash, _mid_step_crash_strategy),
-    "pause": (f.Pause, _node_fault_strategy()),
+    "pause": (f.Pause, _node_fault_strategy_factory()),
     "partition": (f.Partition, _partition_strategy),
     "partition:one-way": (f.Partition, _one_way_partition_strategy),
     "partition:bridge": (f.Partition, _bridge_partition_strategy),
-    "link:loss": (f.Link, _link_fault_strategy(loss=st.sampled_from([1.0, 0.5, 0.2, 0.1]))),
+    "link:loss": (f.Link, _link_fault_strategy_factory(loss=st.sampled_from([1.0, 0.5, 0.2, 0.1]))),
     "link:delay": (
         f.Link,
-        _link_fault_strategy(delay_us=st.integers(1, 40).map(lambda n: n * 10 * MS)),
+        _link_fault_strategy_factory(delay_us=st.integers(1, 40).map(lambda n: n * 10 * MS)),
     ),
-    "link:duplicate": (f.Link, _link_fault_strategy(duplicate=_SHARE, reorder_us=_BEHIND)),
-    "link:reorder": (f.Link, _link_fault_strategy(reorder=_SHARE, reorder_us=_BEHIND)),
+    "link:duplicate": (f.Link, _link_fault_strategy_factory(duplicate=_SHARE, reorder_us=_BEHIND)),
+    "link:reorder": (f.Link, _link_fault_strategy_factory(reorder=_SHARE, reorder_us=_BEHIND)),
     "hold": (f.Hold, _hold_messages_strategy),
-    "slow": (f.Slow, _node_fault_strategy(factor=st.integers(2, 100))),
+    "slow": (f.Slow, _node_fault_strategy_factory(factor=st.integers(2, 100))),
     "clock_offset": (f.ClockOffset, _CLOCK),
     "clock_drift": (
         f.ClockDrift,
-        _node_fault_strategy(ppm=_plus_or_minus_strategy(100, 1_000, 10_000)),
+        _node_fault_strategy_factory(ppm=_signed_magnitude_strategy(100, 1_000, 10_000)),
     ),
     "clock_step": (f.ClockStep, _CLOCK),
-    "disk:lose-unsynced": (f.Disk, _node_fault_strategy(kind=st.just("lose-unsynced"))),
-    "disk:torn": (f.Disk, _node_fault_strategy(kind=st.just("torn"))),
-    "disk:slow": (f.Disk, _node_fault_strategy(kind=st.just("slow"), delay_us=st.just(20 * MS))),
+    "disk:lose-unsynced": (f.Disk, _node_fault_strategy_factory(kind=st.just("lose-unsynced"))),
+    "disk:torn": (f.Disk, _node_fault_strategy_factory(kind=st.just("torn"))),
+    "disk:slow": (
+        f.Disk,
+        _node_fault_strategy_factory(kind=st.just("slow"), delay_us=st.just(20 * MS)),
+    ),
     "twin": (f.Twin, _twin_strategy),
 }
 FAULT_WORDS = tuple(_FAULTS)
@@ -185,20 +195,24 @@ def fault_plans(
     targets = _TargetStrategies(nodes, roles)
     faults = st.one_of([_fault_strategy(word, targets, first, last, heal) for word in needed])
     plans = st.lists(faults, max_size=max_faults)
-    return with_time_bound(plans.map(_sorted_plan), last * GRAIN_US if heal else first * GRAIN_US)
+    return tag_strategy_with_max_time(
+        plans.map(_sorted_plan), last * GRAIN_US if heal else first * GRAIN_US
+    )
 
 
 def _sorted_plan(faults: Sequence[f.Fault]) -> Plan:
     return Plan(tuple(faults)).sorted()
 
 
-def with_time_bound(strategy: st.SearchStrategy[T], last_us: int) -> st.SearchStrategy[T]:
+def tag_strategy_with_max_time(
+    strategy: st.SearchStrategy[T], last_us: int
+) -> st.SearchStrategy[T]:
     """Tag ``strategy`` with the latest time that it can generate (``last_us``), and return it."""
     _ENDS[strategy] = last_us
     return strategy
 
 
-def time_bound_of(strategy: st.SearchStrategy[Any] | None) -> int:
+def max_time_of_strategy(strategy: st.SearchStrategy[Any] | None) -> int:
     """Return the latest time in µs that a strategy can generate, or 0 if unknown."""
     return 0 if strategy is None else _ENDS.get(strategy, 0)
 

@@ -11,7 +11,11 @@ from hypothesis import strategies as st
 
 from splitbrain.protocols.values import SECOND, NodeId
 from splitbrain.sim.faults.plan import Plan, serialize_plan
-from splitbrain.sim.testing.fault_strategies import fault_plans, time_bound_of, with_time_bound
+from splitbrain.sim.testing.fault_strategies import (
+    fault_plans,
+    max_time_of_strategy,
+    tag_strategy_with_max_time,
+)
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
 
@@ -101,7 +105,7 @@ def workloads(
             raw["client"] = dict(waits)
         return {**raw, "calls": _to_scenario_calls([draw(one), *filter(None, draw(more))])}
 
-    return with_time_bound(draw_workload(), last)
+    return tag_strategy_with_max_time(draw_workload(), last)
 
 
 _POLICIES: Sequence[Mapping[str, Any]] = ({}, {"timeout": "100ms"}, {"timeout": "30ms"})
@@ -200,7 +204,7 @@ def scenarios(
         plans = partial(fault_plans, names, until=end_us // 2)
         faults = st.builds(_merge_plans, plans(), plans(kinds=cuts, max_faults=3))
     for name, strategy in (("faults", faults), ("traffic", traffic)):
-        if (last_us := time_bound_of(strategy)) > end_us:
+        if (last_us := max_time_of_strategy(strategy)) > end_us:
             allowed = f"at most the duration, {duration}"
             raise FieldError(format_duration(last_us), allowed, path=(name, "until"))
     subject = (

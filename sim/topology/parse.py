@@ -55,11 +55,13 @@ def parse_topology(
     racks = fields.read_optional("racks", partial(_parse_node_groups, nodes=nodes), none) or none
     places = _domains_by_node(zones=zones, racks=racks)
     if shape == "full":
-        return fields.build(lambda: Topology.full_mesh(nodes, base, places))
+        return fields.build_or_raise_errors(lambda: Topology.full_mesh(nodes, base, places))
     if shape == "regions":
-        parse = partial(_parse_regions, nodes=nodes, link=base, places=places, clients=clients)
+        parse = partial(
+            _parse_region_topology, nodes=nodes, link=base, places=places, clients=clients
+        )
         return fields.read_or_raise("regions", parse)
-    return _build_graph(fields, shape, nodes, base, places)
+    return _parse_graph_topology(fields, shape, nodes, base, places)
 
 
 def _parse_shape_name(fields: Fields) -> str:
@@ -80,7 +82,7 @@ def _parse_shape_name(fields: Fields) -> str:
     return shape
 
 
-def _build_graph(
+def _parse_graph_topology(
     fields: Fields, shape: str, nodes: tuple[str, ...], base: LinkSpec, places: Places
 ) -> Topology:
     mode = fields.read_optional("mode", _parse_routing_mode, _LINKS)
@@ -92,12 +94,12 @@ def _build_graph(
     )
     links = fields.read_or_raise(shape, parse)
 
-    def build() -> Topology:
+    def build_topology() -> Topology:
         weighed = links if by_latency else ()
         costs = {(a, b): latency_cost(link, (a, b)) for a, b, link in weighed}
         return GraphTopology(nodes, links, mode, costs=costs or None, attributes=places)
 
-    return fields.build(build)
+    return fields.build_or_raise_errors(build_topology)
 
 
 def _links_for_shape(value: object, shape: str, nodes: tuple[str, ...], base: LinkSpec) -> Links:
@@ -195,7 +197,7 @@ def _domains_by_node(zones: Mapping[str, str], racks: Mapping[str, str]) -> Plac
     return places
 
 
-def _parse_regions(
+def _parse_region_topology(
     value: object, nodes: tuple[str, ...], link: LinkSpec, places: Places, clients: Sequence[str]
 ) -> Topology:
     if isinstance(value, (list, tuple)):
@@ -206,7 +208,7 @@ def _parse_regions(
         _PRESET
     )
     jitter = fields.read_optional("jitter", parse_jitter, Jitter())
-    placed = fields.require(
+    placed = fields.read_required(
         "place",
         partial(_parse_node_placement, nodes=nodes, clients=clients),
         "{n1: Dallas, ...} or [Dallas, Frankfurt]",

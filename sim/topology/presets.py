@@ -60,10 +60,10 @@ def parse_rtt_matrix(value: object) -> RttMatrix:
             )
         return _ibm_cloud_2024_rtt_matrix()
     fields = Fields(value, ("names", "rtt", "zone"), "matrix")
-    names = fields.require("names", _parse_region_names, "a list of region names")
-    rtt_us = fields.require("rtt", _parse_rtt_rows, "a list of rows of durations")
+    names = fields.read_required("names", _parse_region_names, "a list of region names")
+    rtt_us = fields.read_required("rtt", _parse_rtt_rows, "a list of rows of durations")
     zone_us = fields.read_optional("zone", parse_duration, None)
-    return fields.build(lambda: RttMatrix(names, rtt_us, zone_us))
+    return fields.build_or_raise_errors(lambda: RttMatrix(names, rtt_us, zone_us))
 
 
 def _require_list(value: object, allowed: str) -> Sequence[object]:

@@ -117,9 +117,9 @@ def parse_jitter(value: object) -> Jitter:
 
 def _parse_lognormal(value: object) -> Jitter:
     fields = Fields(value, ("median", "sigma"), "lognormal")
-    share = fields.require("median", parse_probability, 'a percentage such as "5%"')
+    share = fields.read_required("median", parse_probability, 'a percentage such as "5%"')
     sigma = fields.read_optional("sigma", _parse_sigma, 1.0)
-    return fields.build(lambda: Jitter(share, "lognormal", sigma))
+    return fields.build_or_raise_errors(lambda: Jitter(share, "lognormal", sigma))
 
 
 def _parse_sigma(value: object) -> float:

@@ -73,9 +73,9 @@ def _make_shape_parser(
     def parse(value: object, n: int) -> list[Edge]:
         must, may = needed(n), optional(n)
         fields = Fields({} if value is None and not must else value, (*must, *may), name)
-        given = [fields.require(key, *how) for key, how in must.items()]
+        given = [fields.read_required(key, *how) for key, how in must.items()]
         given += [fields.read_optional(key, *how) for key, how in may.items()]
-        return fields.build(lambda: build_edges(n, *given))
+        return fields.build_or_raise_errors(lambda: build_edges(n, *given))
 
     def build_edges(n: int, *given: Any) -> list[Edge]:
         edges = round(n * degree(n, *given) / 2)
@@ -113,7 +113,7 @@ def _parse_neighbour_count(value: object, n: int) -> int:
     return k
 
 
-def _optional_seed_parameter(n: int) -> Mapping[str, tuple[Parser, int]]:
+def _seed_parameter_spec(n: int) -> Mapping[str, tuple[Parser, int]]:
     return {"seed": (parse_integer, 0)}
 
 
@@ -132,14 +132,14 @@ SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
         "random_regular",
         _random_regular_edges,
         lambda n: {"degree": (partial(parse_integer, maximum=max(n - 1, 0)), "a whole number")},
-        _optional_seed_parameter,
+        _seed_parameter_spec,
         lambda n, degree, seed: degree,
     ),
     "erdos_renyi": _make_shape_parser(
         "erdos_renyi",
         erdos_renyi,
         lambda n: {"p": _P},
-        _optional_seed_parameter,
+        _seed_parameter_spec,
         lambda n, p, seed: n * p,
     ),
     "watts_strogatz": _make_shape_parser(
@@ -152,7 +152,7 @@ SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
             ),
             "p": _P,
         },
-        _optional_seed_parameter,
+        _seed_parameter_spec,
         lambda n, k, p, seed: k,
     ),
     "barabasi_albert": _make_shape_parser(
@@ -164,7 +164,7 @@ SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
                 "a number of edges per new node",
             )
         },
-        _optional_seed_parameter,
+        _seed_parameter_spec,
         lambda n, m, seed: 2 * m,
     ),
 }

@@ -36,7 +36,7 @@ DEFAULT_LINK = LinkSpec(Constant(1_000))
 class Topology(ABC):
     """An ordered set of nodes, their failure domains, and the directed links between them.
 
-    Create one with `full_mesh`, `regions`, `from_graph` or `parse_topology`. Methods raise
+    Create one with `full_mesh`, `from_regions`, `from_graph` or `parse_topology`. Methods raise
     FieldError for an unknown node, domain kind or domain name.
     """
 
@@ -62,7 +62,7 @@ class Topology(ABC):
         return MeshTopology(nodes, link, attributes)
 
     @staticmethod
-    def regions(
+    def from_regions(
         placement: Mapping[str, str],
         matrix: RttMatrix,
         *,
@@ -102,8 +102,9 @@ class Topology(ABC):
                 None counts hops.
         """
         at = {node: str(node) for node in graph.nodes}
-        places = _merge_attributes(
-            {at[n]: _domain_attributes(data) for n, data in graph.nodes(data=True)}, attributes
+        places = _merge_node_attributes(
+            {at[n]: _extract_failure_domains(data) for n, data in graph.nodes(data=True)},
+            attributes,
         )
         edges: dict[tuple[str, str], tuple[LinkSpec, Mapping[str, Any]]] = {}
         for a, b, data in graph.edges(data=True):
@@ -119,7 +120,7 @@ class Topology(ABC):
         return GraphTopology(at.values(), links, mode, costs=costs, attributes=places)
 
     @property
-    def uniform_link(self) -> LinkSpec | None:
+    def common_link_spec(self) -> LinkSpec | None:
         """The one link that every pair of nodes shares; None where links differ or are missing."""
         return None
 
@@ -176,7 +177,7 @@ class Topology(ABC):
         for node in self.nodes if self._attributes else ():
             domains = self._attributes.get(node, {})
             for depth, kind in enumerate(DOMAINS):
-                for name in _domain_aliases(domains, depth) if kind in domains else ():
+                for name in _failure_domain_aliases(domains, depth) if kind in domains else ():
                     groups[kind].setdefault(name, []).append(node)
         return groups
 
@@ -206,7 +207,7 @@ class MeshTopology(Topology):
         self._link = link
 
     @property
-    def uniform_link(self) -> LinkSpec | None:
+    def common_link_spec(self) -> LinkSpec | None:
         return self._link
 
     def link(self, src: str, dst: str) -> LinkSpec | None:
@@ -236,7 +237,7 @@ class RegionTopology(Topology):
             name: _parse_placement(name, at, matrix) for name, at in (clients or {}).items()
         }
         places = {node: _parse_placement(node, place, matrix) for node, place in placement.items()}
-        super().__init__(placement, _merge_attributes(places, attributes))
+        super().__init__(placement, _merge_node_attributes(places, attributes))
         self._matrix, self._jitter, self._base = matrix, jitter, link
         self._links: dict[tuple[str, str, bool], LinkSpec] = {}
 
@@ -318,7 +319,7 @@ class GraphTopology(Topology):
         return None if path is None else tuple(self.nodes[at] for at in path)
 
 
-def _merge_attributes(places: Attributes, more: Attributes | None) -> Attributes:
+def _merge_node_attributes(places: Attributes, more: Attributes | None) -> Attributes:
     """Merge two sets of node attributes, with ``more`` taking precedence."""
     return (
         places
@@ -334,7 +335,7 @@ def _validate_and_order_domains(domains: Mapping[str, str]) -> dict[str, str]:
     return {kind: domains[kind] for kind in DOMAINS if kind in domains}
 
 
-def _domain_aliases(domains: Mapping[str, str], depth: int) -> list[str]:
+def _failure_domain_aliases(domains: Mapping[str, str], depth: int) -> list[str]:
     """List the names by which a node's region, zone or rack (chosen by `depth`) can be referenced.
 
     For example, one rack may be called "r1", "z1/r1" or "Dallas/z1/r1".
@@ -353,7 +354,7 @@ def _parse_placement(node: str, place: str, matrix: RttMatrix) -> dict[str, str]
     return dict(zip(DOMAINS, parts, strict=False))
 
 
-def _domain_attributes(data: Mapping[str, object]) -> dict[str, str]:
+def _extract_failure_domains(data: Mapping[str, object]) -> dict[str, str]:
     return {kind: str(data[kind]) for kind in DOMAINS if data.get(kind) is not None}
 
 

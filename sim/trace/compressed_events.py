@@ -78,7 +78,7 @@ class PackedEvents(Sequence[Event]):
         self._read[number] = lines
         return lines
 
-    def common_prefix_length(self, other: PackedEvents) -> int:
+    def common_prefix_lower_bound(self, other: PackedEvents) -> int:
         """Return a lower bound on how many leading events two traces share.
 
         Only whole compressed blocks are compared.

@@ -77,14 +77,16 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     Values are compared by their JSON encoding, so ``1``, ``1.0`` and ``true`` differ, and key order
     matters. ``context`` is the number of preceding common events to include.
     """
-    header = (*json_differences(a.header, b.header), *_end_time_differences(a, b))
+    header = (*json_differences(a.header, b.header), *_diff_trace_end_times(a, b))
     at = _first_differing_event_id(a.events, b.events)
     if at is None:
         same = not header and a.digest == b.digest
         return (
             None
             if same
-            else Divergence(header, None, None, None, (), (), (), (), _explain_equal_events(header))
+            else Divergence(
+                header, None, None, None, (), (), (), (), _explain_non_event_difference(header)
+            )
         )
     one, other = (trace.events[at] if at < len(trace.events) else None for trace in (a, b))
     fields = json_differences(one, other) if one is not None and other is not None else ()
@@ -97,12 +99,12 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     return Divergence(header, at, one, other, tuple(fields), before, *chains, reason)
 
 
-def _end_time_differences(a: Trace, b: Trace) -> Iterator[Difference]:
+def _diff_trace_end_times(a: Trace, b: Trace) -> Iterator[Difference]:
     if a.end_us != b.end_us:
         yield Difference("end.t", *(MISSING if t.end_us is None else t.end_us for t in (a, b)))
 
 
-def _explain_equal_events(header: Sequence[Difference]) -> str:
+def _explain_non_event_difference(header: Sequence[Difference]) -> str:
     if header:
         return "all events are the same"
     return "the same content in different bytes (spaces, escapes)"
@@ -111,7 +113,7 @@ def _explain_equal_events(header: Sequence[Difference]) -> str:
 def _first_differing_event_id(a: Sequence[Event], b: Sequence[Event]) -> int | None:
     same = 0
     if isinstance(a, PackedEvents) and isinstance(b, PackedEvents):
-        same = a.common_prefix_length(b)
+        same = a.common_prefix_lower_bound(b)
     for number, (one, other) in enumerate(
         zip(iter_events_from(a, same), iter_events_from(b, same), strict=False), same
     ):
@@ -133,7 +135,7 @@ def json_differences(a: Any, b: Any, path: str = "") -> tuple[Difference, ...]:
 
 def _iter_json_differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
     if isinstance(a, Mapping) and isinstance(b, Mapping):
-        yield from _object_differences(a, b, path)
+        yield from _iter_mapping_differences(a, b, path)
     elif isinstance(a, list) and isinstance(b, list):
         for index in range(max(len(a), len(b))):
             one, other = (x[index] if index < len(x) else MISSING for x in (a, b))
@@ -142,7 +144,7 @@ def _iter_json_differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
         yield Difference(path, a, b)
 
 
-def _object_differences(
+def _iter_mapping_differences(
     a: Mapping[str, Any], b: Mapping[str, Any], path: str
 ) -> Iterator[Difference]:
     prefix = f"{path}." if path else ""

@@ -130,10 +130,10 @@ def _explain_different_triggers(a: Trace, b: Trace, one: Event, other: Event, at
         )
     if ranks[0] <= ranks[1]:
         return _explain_different_outcome(
-            one, later_one, ("a", "b"), a, _find_message_event(b, one, at)
+            one, later_one, ("a", "b"), a, _find_event_for_same_message(b, one, at)
         )
     return _explain_different_outcome(
-        other, later_other, ("b", "a"), b, _find_message_event(a, other, at)
+        other, later_other, ("b", "a"), b, _find_event_for_same_message(a, other, at)
     )
 
 
@@ -156,7 +156,7 @@ def _find_counterpart(trace: Trace, event: Event, at: int) -> Event | None:
     return next((e for e in iter_events_from(trace.events, at) if _event_key(e) == wanted), None)
 
 
-def _find_message_event(trace: Trace, event: Event, at: int) -> Event | None:
+def _find_event_for_same_message(trace: Trace, event: Event, at: int) -> Event | None:
     """Find the delivery or network event in ``trace`` for the same message as ``event``."""
     if event["kind"] != "message" and event["kind"] not in WIRE:
         return None

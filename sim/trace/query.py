@@ -170,18 +170,20 @@ def _type_predicate(value: str) -> Test:
 
     def matches(event: Event) -> bool:
         value = event.get("value")
-        return value_type_name(value) in names or ("Inner" in names and _is_envelope(value))
+        return value_type_name(value) in names or (
+            "Inner" in names and _is_inner_message_wrapper(value)
+        )
 
     return matches
 
 
-def _is_envelope(value: object) -> TypeGuard[dict[str, object]]:
+def _is_inner_message_wrapper(value: object) -> TypeGuard[dict[str, object]]:
     return isinstance(value, dict) and value.get("$") == "Inner" and "part" in value
 
 
 def value_type_name(value: object) -> str | None:
     """Return the class name of a trace value, looking inside ``Inner`` envelopes, or None."""
-    while _is_envelope(value):
+    while _is_inner_message_wrapper(value):
         value = value.get("value")
     name = value.get("$") if isinstance(value, dict) else None
     return name if isinstance(name, str) else None

@@ -82,7 +82,7 @@ def read_trace(path: PathLike) -> Trace:
     Raises:
         TraceError: For any failure to open, decompress, decode or validate the file.
     """
-    with _open(path) as file:
+    with _open_trace_file(path) as file:
         return _Reader(_iter_file_lines(file), _printable_path(path)).read_all()
 
 
@@ -96,20 +96,20 @@ def iter_events(path: PathLike) -> Iterator[Event]:
 
     The digest is verified at the end, so TraceError may be raised after the last event.
     """
-    with _open(path) as file:
+    with _open_trace_file(path) as file:
         yield from _Reader(_iter_file_lines(file), _printable_path(path)).iter_events()
 
 
-def iter_lines(path: PathLike) -> Iterator[bytes]:
+def iter_raw_lines(path: PathLike) -> Iterator[bytes]:
     """Stream the raw lines of a trace file; raise TraceError if it cannot be read."""
-    with _open(path) as file:
+    with _open_trace_file(path) as file:
         yield from _iter_file_lines(file)
 
 
 # -- bytes ------------------------------------------------------------------------------------
 
 
-def _open(path: PathLike) -> BufferedReader:
+def _open_trace_file(path: PathLike) -> BufferedReader:
     try:
         return open(path, "rb")
     except (OSError, ValueError) as why:
@@ -131,7 +131,7 @@ def _iter_file_lines(file: BufferedReader) -> Iterator[bytes]:
         packed = file.peek(2)[:2] == _GZIP_MAGIC
         limit, given = MAX_PACKED_BYTES if packed else MAX_BYTES, os.fstat(file.fileno()).st_size
         if given > limit:
-            raise _too_long_error(f"{given:,} bytes", limit)
+            raise _trace_too_long_error(f"{given:,} bytes", limit)
         yield from _iter_size_limited_lines(
             gzip.GzipFile(fileobj=file, mode="rb") if packed else file
         )
@@ -157,10 +157,10 @@ def _iter_size_limited_lines(file: BufferedReader | gzip.GzipFile) -> Iterator[b
             return
         left -= len(line)
         if left < 0:
-            raise _too_long_error("more", MAX_BYTES)
+            raise _trace_too_long_error("more", MAX_BYTES)
 
 
-def _too_long_error(given: str, limit: int) -> TraceError:
+def _trace_too_long_error(given: str, limit: int) -> TraceError:
     hint = "record a shorter run, or fewer clients"
     return TraceError("the trace is too long", "", given, f"at most {limit:,} bytes", hint)
 
@@ -271,7 +271,7 @@ def _decode_line(line: bytes) -> Any:
     try:
         value = _decode(line)
     except RecursionError:
-        raise _too_deep_error() from None
+        raise _nesting_too_deep_error() from None
     except (ValueError, msgspec.MsgspecError) as why:
         if line.startswith(b"{") and not line.endswith(b"\n"):
             raise _truncation_error(line) from None
@@ -280,11 +280,11 @@ def _decode_line(line: bytes) -> Any:
             what, "", _describe_line_start(line), "one UTF-8 JSON object per line"
         ) from None
     if line.count(b"[") + line.count(b"{") > MAX_DEPTH and _exceeds_depth(value, MAX_DEPTH):
-        raise _too_deep_error()
+        raise _nesting_too_deep_error()
     return value
 
 
-def _too_deep_error() -> TraceError:
+def _nesting_too_deep_error() -> TraceError:
     allowed = f"at most {MAX_DEPTH} levels of lists and objects"
     return TraceError("the line is nested too deep", allowed=allowed)
 

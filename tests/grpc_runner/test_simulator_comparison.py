@@ -113,7 +113,7 @@ def test_calibration_applies_to_a_scenario_and_round_trips(folder: Path) -> None
     machine = Machine(Constant(500), Empirical((1000, 3000)), Constant(200))
     known = machine.under(from_value(RAW))
     assert known.disk_sync == machine.sync and known.service == machine.service
-    link = known.topology.uniform_link
+    link = known.topology.common_link_spec
     assert link is not None and 1500 <= link.latency.expected_us <= 2500
     assert from_value(known.raw).raw == known.raw
     path = folder / "machine.yaml"

@@ -10,7 +10,7 @@ from splitbrain.protocols.values import Map
 from splitbrain.sim.check.workloads.final_reads import (
     check_final_counter,
     check_final_set,
-    stable_latencies,
+    stable_latencies_and_lost,
 )
 from splitbrain.sim.check.workloads.offset_logs import check_offset_logs
 from splitbrain.sim.history.operations import Operation
@@ -58,7 +58,7 @@ def test_set_verdict(rest, expected):
 def test_stable_latency_ends_at_the_last_read_without_the_element():
     adds = [add(0, 1), add(2, 2), add(4, 3)]
     reads = [read(10, (1, 2)), read(21, (2,)), read(30, (1, 2))]
-    assert stable_latencies([*adds, *reads, add(40, 4)]) == ([0, 20], [3])
+    assert stable_latencies_and_lost([*adds, *reads, add(40, 4)]) == ([0, 20], [3])
 
 
 def test_counter_accepts_exactly_the_subset_sums():

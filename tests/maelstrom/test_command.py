@@ -10,7 +10,11 @@ from pathlib import Path
 import pytest
 
 from splitbrain.sim.history.edn import parse_first_value
-from splitbrain.sim.programs.program_files import is_trusted, mark_command_trusted, program_digest
+from splitbrain.sim.programs.program_files import (
+    is_command_trusted,
+    mark_command_trusted,
+    program_digest,
+)
 from tests.maelstrom.conftest import cli, maelstrom
 
 ECHO = "-w echo --node-count 1 --time-limit 1 --bin echo.py"
@@ -146,10 +150,10 @@ def test_trust_covers_one_command_in_one_place(
     examples: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     mark_command_trusted(["echo.py", "a"])
-    assert is_trusted(["./echo.py", "a"]) and not is_trusted(["echo.py", "b"])
+    assert is_command_trusted(["./echo.py", "a"]) and not is_command_trusted(["echo.py", "b"])
     shutil.copy("echo.py", "go")
     monkeypatch.chdir("go")
-    assert not is_trusted(["echo.py", "a"])
+    assert not is_command_trusted(["echo.py", "a"])
 
 
 def test_digest_covers_imported_modules_only(examples: Path) -> None:
@@ -189,9 +193,9 @@ def test_trust_does_not_extend_to_another_file_behind_a_link(examples: Path) -> 
     Path("link").symlink_to("go/inner")
     for name in ("echo.py", "node.py"):
         shutil.copy(name, "go")
-    assert is_trusted(["go/../echo.py", "node.py"])
-    assert not is_trusted(["link/../echo.py", "node.py"])
-    assert not is_trusted(["echo.py", "link/../node.py"])
+    assert is_command_trusted(["go/../echo.py", "node.py"])
+    assert not is_command_trusted(["link/../echo.py", "node.py"])
+    assert not is_command_trusted(["echo.py", "link/../node.py"])
 
 
 def test_digest_covers_a_module_with_a_dot_in_its_name(tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ import pytest
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.campaign.seed_job import Campaign
 from splitbrain.search.campaign.sweep import CampaignError
-from splitbrain.sim.programs.program_files import program_trust_scope
+from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
 ECHO = {
     "name": "echo",
@@ -24,7 +24,7 @@ ECHO = {
 @pytest.mark.slow
 @pytest.mark.usefixtures("virtual_time")
 def test_campaign_stops_when_the_program_changes() -> None:
-    with program_trust_scope():
+    with trust_all_commands_scope():
         job = Campaign(from_value(ECHO), ()).job()
         assert job(1)["verdict"] == "ok"
         with Path("echo.py").open("a") as script:

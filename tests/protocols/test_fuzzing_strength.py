@@ -23,9 +23,9 @@ from splitbrain.scenarios.runner import run_scenario
 class RumorLimitNotReset(RumorMongering):
     """Resets the connection count only while it has a hot rumor."""
 
-    def advance_cycle(self, ctx: Context, due: int | None = None) -> None:
+    def sync_cycle_with_clock(self, ctx: Context, due: int | None = None) -> None:
         n, idle = self.accepted, not self.hot
-        super().advance_cycle(ctx, due)
+        super().sync_cycle_with_clock(ctx, due)
         if idle:
             self.accepted = n
 

@@ -11,7 +11,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 class LocalRead(RaftServer):
     """A leader that answers reads without asking whether it still leads (against §8)."""
 
-    def serve_read(self, ctx: Context, request: Request) -> None:
+    def answer_or_queue_read(self, ctx: Context, request: Request) -> None:
         """Serve the read from local state immediately."""
         self.answer_read(ctx, request)
 

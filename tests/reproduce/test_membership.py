@@ -12,7 +12,7 @@ def test_membership_results_match() -> None:
 
 def test_comparison_detects_faster_probing(monkeypatch) -> None:
     class Hurried(membership.Swim):
-        def period_us(self):
+        def protocol_period_us(self):
             return self.interval_us * 2 // 3
 
     monkeypatch.setattr(membership, "Swim", Hurried)

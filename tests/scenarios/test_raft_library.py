@@ -75,7 +75,7 @@ class CountsOldTerms(RaftServer):
 class ReadsAtOnce(InstrumentedServer):
     """A server that serves reads without confirming that it is still the leader."""
 
-    def serve_read(self, ctx: Context, request: Request) -> None:
+    def answer_or_queue_read(self, ctx: Context, request: Request) -> None:
         self.answer_read(ctx, request)
 
 

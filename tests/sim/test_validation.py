@@ -26,8 +26,8 @@ def test_field_error_names_path_given_allowed_and_survives_pickling() -> None:
 
 def test_fields_collects_every_error() -> None:
     fields = Fields({"mean": 10, "sdd": "1ms", "n": -1}, ("mean", "sd", "n"), "normal")
-    fields.require("mean", parse_duration, "a duration")
-    fields.require("sd", parse_duration, "a duration")
+    fields.read_required("mean", parse_duration, "a duration")
+    fields.read_required("sd", parse_duration, "a duration")
     fields.read_optional("n", parse_integer, 3)
     with pytest.raises(FieldErrors) as caught:
         fields.raise_errors()

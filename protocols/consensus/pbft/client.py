@@ -33,7 +33,7 @@ class PbftClient(SessionClient):
         """The number of matching replies needed: f + 1, so at least one replier is correct."""
         return (len(self.servers) - 1) // 3 + 1
 
-    def next_server(self, ctx: Context) -> NodeId:
+    def pick_next_server(self, ctx: Context) -> NodeId:
         """Return the primary of the view named in the last accepted reply."""
         return primary_of(self.view, self.servers)
 

@@ -21,7 +21,7 @@ The paper's parts
   Watermarks (§4.3)          ``low_watermark``, ``high_watermark``
   View change (§4.4)         ``suspect_primary``, ``start_view_change``, ``receive_view_change``
   New view (§4.4)            ``send_new_view``, ``receive_new_view``, ``enter_view``
-  Retransmission (thesis)    ``send_status``, ``receive_status``
+  Retransmission (thesis)    ``send_status_if_idle``, ``receive_status``
 Left out
   The optimizations of §5: authenticators, digests, tentative execution, read-only requests and
   batching. Backups do not validate the primary's timestamps.
@@ -167,7 +167,7 @@ class Pbft:
             self.machine = self.initial
         if self.is_in_normal_operation:
             self.become_primary_or_backup(ctx)
-        self.act_on_view_changes(ctx)
+        self.join_or_advance_view_change(ctx)
         ctx.set_timer(StatusDue(), after=self.status_us)
 
     @property
@@ -298,7 +298,7 @@ class Pbft:
             self.add_pending_request(ctx, request)
         if order.by != self.me:
             mine = ctx.sign(Vote(Phase.PREPARE, vote.view, vote.sequence, vote.proposal))
-            self.prepares = ballots_with_vote(self.prepares, mine)
+            self.prepares = add_signed_vote(self.prepares, mine)
             self.multicast(ctx, Prepare(mine))
         self.send_commit_if_prepared(ctx, vote.sequence)
 
@@ -306,7 +306,7 @@ class Pbft:
     def receive_prepare(self, ctx: Context, src: NodeId, m: Prepare) -> None:
         """Log a valid PREPARE and check whether its request has prepared."""
         if self.is_valid_vote(m.signed, Phase.PREPARE) and not self.has_prepared(m.signed.value):
-            self.prepares = ballots_with_vote(self.prepares, m.signed)
+            self.prepares = add_signed_vote(self.prepares, m.signed)
             self.send_commit_if_prepared(ctx, m.signed.value.sequence)
 
     def is_valid_vote(self, signed: Signed[Vote], phase: Phase) -> bool:
@@ -358,7 +358,7 @@ class Pbft:
         This applies even if the messages are from another view, or the request has not prepared at
         this replica.
         """
-        self.commits = ballots_with_vote(self.commits, commit)
+        self.commits = add_signed_vote(self.commits, commit)
         sequence = commit.value.sequence
         votes = self.commits[sequence].values()
         if sequence > self.last_applied and (
@@ -487,7 +487,7 @@ class Pbft:
         report = ctx.sign(Report(view, self.stable, self.prepared_certificates()))
         self.reports = self.reports.set(self.me, report)
         self.multicast(ctx, ViewChange(report))
-        self.act_on_view_changes(ctx)
+        self.join_or_advance_view_change(ctx)
 
     def prepared_certificates(self) -> tuple[Votes, ...]:
         """Return P, the certificates of all requests prepared since the stable checkpoint."""
@@ -505,9 +505,9 @@ class Pbft:
             and is_valid_view_change(report, self.members, self.quorum_size)
         ):
             self.reports = self.reports.set(by, m.signed)
-            self.act_on_view_changes(ctx)
+            self.join_or_advance_view_change(ctx)
 
-    def act_on_view_changes(self, ctx: Context) -> None:
+    def join_or_advance_view_change(self, ctx: Context) -> None:
         """Count the VIEW-CHANGE messages received so far, and act on them (PBFT paper, §4.5.2).
 
         If f + 1 replicas have moved to later views, join their view change. Once 2f + 1 replicas
@@ -584,7 +584,7 @@ class Pbft:
     # -- retransmission (thesis, §5.2) --------------------------------------------------------
 
     @on_timer(StatusDue)
-    def send_status(self, ctx: Context, t: StatusDue) -> None:
+    def send_status_if_idle(self, ctx: Context, t: StatusDue) -> None:
         """Multicast a status message if nothing was executed during the last interval."""
         ctx.set_timer(t, after=self.status_us)
         if self.last_applied == self.told:
@@ -619,7 +619,7 @@ class Pbft:
                     ctx.send(src, kind(votes[self.me]))
 
 
-def ballots_with_vote(ballots: Ballots, signed: Signed[Vote]) -> Ballots:
+def add_signed_vote(ballots: Ballots, signed: Signed[Vote]) -> Ballots:
     """Return ``ballots`` with a signed vote added.
 
     The vote is ignored if its signer has already voted in the same view or a later view.

@@ -38,7 +38,7 @@ class FollowerReads(LeaderReads):
         ctx.send(self.leader, ReadIndex(self.current_term, attempt))
 
     @on(ReadIndex)
-    def receive_read_index(self, ctx: Context, src: NodeId, m: ReadIndex) -> None:
+    def receive_read_index_request(self, ctx: Context, src: NodeId, m: ReadIndex) -> None:
         """Give a follower a read index, under the same conditions as for a client's read."""
         self.adopt_higher_term(ctx, m.term)
         if self.role is not LEADER or self.transfer is not None:
@@ -76,16 +76,16 @@ class FollowerReads(LeaderReads):
 
     def on_election_timeout(self, ctx: Context, t: ElectionTimeout) -> None:
         """Stop waiting for a silent leader's read indexes."""
-        self.reject_follower_reads(ctx)
+        self.reject_reads_awaiting_index(ctx)
         super().on_election_timeout(ctx, t)
 
     def become_follower(self, ctx: Context, term: int, leader: NodeId | None) -> None:
         """Stop waiting for a former leader's read indexes."""
         if leader != self.leader or term > self.current_term:
-            self.reject_follower_reads(ctx)
+            self.reject_reads_awaiting_index(ctx)
         super().become_follower(ctx, term, leader)
 
-    def reject_follower_reads(self, ctx: Context) -> None:
+    def reject_reads_awaiting_index(self, ctx: Context) -> None:
         """Fail the reads that have no read index yet. An index that was granted stays valid."""
         if not self.asked:
             return

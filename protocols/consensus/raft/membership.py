@@ -93,9 +93,9 @@ class Membership(CheckQuorum):
             if index > base[0] and isinstance(entry.command, Configuration)
         ]
         self.configurations = (base, *later)
-        self.activate_configuration(self.configurations[-1][1])
+        self.set_configuration_and_peers(self.configurations[-1][1])
 
-    def activate_configuration(self, configuration: Configuration) -> None:
+    def set_configuration_and_peers(self, configuration: Configuration) -> None:
         """Make ``configuration`` the active one and recompute the peer list."""
         staged = () if self.staging is None else self.staging.nodes
         members = configuration.members()
@@ -113,7 +113,7 @@ class Membership(CheckQuorum):
         self, ctx: Context, index: int, configuration: Configuration
     ) -> None:
         """Adopt the leader's new configuration, and start replicating to its members."""
-        self.adopt_configuration(index, configuration)
+        self.adopt_logged_configuration(index, configuration)
         self.init_next_and_match_index(ctx)
         self.reset_quorum_timer(ctx)  # the new voters have had no time to reply
 
@@ -122,12 +122,12 @@ class Membership(CheckQuorum):
         super().append_new_entries(index, entries)
         for entry_index, entry in enumerate(entries, index):
             if type(entry.command) is Configuration:
-                self.adopt_configuration(entry_index, entry.command)
+                self.adopt_logged_configuration(entry_index, entry.command)
 
-    def adopt_configuration(self, index: int, configuration: Configuration) -> None:
+    def adopt_logged_configuration(self, index: int, configuration: Configuration) -> None:
         """Use the configuration at log index ``index`` from now on (dissertation §4.1)."""
         self.configurations = (*self.configurations, (index, configuration))
-        self.activate_configuration(configuration)
+        self.set_configuration_and_peers(configuration)
 
     def delete_conflicting_entries(self, index: int) -> None:
         """Undo the configurations among the deleted entries."""
@@ -138,7 +138,7 @@ class Membership(CheckQuorum):
         """Fall back to the last configuration before ``index`` (dissertation §4.1)."""
         if self.configurations[-1][0] >= index:
             self.configurations = tuple(c for c in self.configurations if c[0] < index)
-            self.activate_configuration(self.configurations[-1][1])
+            self.set_configuration_and_peers(self.configurations[-1][1])
 
     @property
     def promotable(self) -> bool:
@@ -165,9 +165,9 @@ class Membership(CheckQuorum):
         except ValueError as error:
             send_admin_outcome(ctx, asker, fail(str(error)))
             return
-        self.submit_change(ctx, asker, change)
+        self.start_membership_change(ctx, asker, change)
 
-    def submit_change(self, ctx: Context, asker: Asker, change: Configuration) -> None:
+    def start_membership_change(self, ctx: Context, asker: Asker, change: Configuration) -> None:
         """Start a valid membership change."""
         self.propose_change(ctx, asker, change)
 

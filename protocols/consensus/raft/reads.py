@@ -25,11 +25,11 @@ class LeaderReads(Serving):
         """Keep read-only requests out of the log, unless the ``reads`` option is ``log``."""
         bypass = self.transfer is None and self.options.reads != "log"
         if bypass and self.machine.read_only(request.command):
-            self.serve_read(ctx, request)
+            self.answer_or_queue_read(ctx, request)
         else:
             super().serve_as_leader(ctx, request)
 
-    def serve_read(self, ctx: Context, request: Request) -> None:
+    def answer_or_queue_read(self, ctx: Context, request: Request) -> None:
         """Answer a read at once during a lease, and otherwise after the next heartbeat round."""
         if self.has_valid_lease(ctx):
             self.answer_read(ctx, request)
@@ -100,11 +100,11 @@ class LeaderReads(Serving):
         while self.reads and self.reads[self.reads.first].round <= confirmed:
             read = self.reads[self.reads.first]
             self.reads = self.reads.discard(self.reads.first)
-            self.complete_read(ctx, read)
+            self.answer_read_or_send_read_index(ctx, read)
         if self.reads and self.reads[self.reads.first].round > self.round:
             self.broadcast_heartbeat(ctx)
 
-    def complete_read(self, ctx: Context, read: WaitingRead) -> None:
+    def answer_read_or_send_read_index(self, ctx: Context, read: WaitingRead) -> None:
         """Answer a client's confirmed read, or send a follower its read index."""
         if read.request is not None:
             self.answer_read(ctx, read.request)

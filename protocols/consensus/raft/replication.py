@@ -246,7 +246,7 @@ class Replication(Election):
         """Advance the follower's indexes on success, or decrement next_index and retry."""
         match = self.match_index.get(src)
         if m.term != self.current_term or match is None:
-            self.handle_unexpected_reply(ctx, src, m.term)
+            self.handle_wrong_term_or_peer_reply(ctx, src, m.term)
             return
         self.on_follower_reply(ctx, src, m.round)
         if not m.success:
@@ -257,7 +257,7 @@ class Replication(Election):
             self.progress = self.progress.set(src, REPLICATE)
             self.send_append(ctx, src, {})
 
-    def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
+    def handle_wrong_term_or_peer_reply(self, ctx: Context, src: NodeId, term: int) -> None:
         """Ignore a reply from another term or an untracked server, except for its term."""
         self.adopt_higher_term(ctx, term)
 

@@ -109,9 +109,9 @@ class RaftServer(
         for index, entry in entries:
             if type(entry.command) is Configuration:
                 self.on_configuration_committed(ctx, index, entry.command)
-        self.resume_waiting_work(ctx)
+        self.resume_work_awaiting_apply(ctx)
 
-    def resume_waiting_work(self, ctx: Context) -> None:
+    def resume_work_awaiting_apply(self, ctx: Context) -> None:
         """Resume the membership changes, snapshots and reads that wait for applied entries."""
         if self.configuration.auto_leave:
             self.leave_joint_if_due(ctx)
@@ -134,7 +134,7 @@ class RaftServer(
     # -- administration -------------------------------------------------------------------
 
     @on_operation(ChangeMembership, TransferLeadership, TakeSnapshot)
-    def invoke_admin_operation(self, ctx: Context, id: int, op: object) -> None:
+    def on_admin_operation(self, ctx: Context, id: int, op: object) -> None:
         """Handle an administrative operation invoked at this node."""
         self.run_admin_operation(ctx, Asker(id), op)
 

@@ -90,7 +90,7 @@ class Snapshots(Membership):
         """Send the next snapshot chunk, or resume log replication after the last one."""
         match = self.match_index.get(src)
         if m.term != self.current_term or match is None:
-            self.handle_unexpected_reply(ctx, src, m.term)
+            self.handle_wrong_term_or_peer_reply(ctx, src, m.term)
             return
         self.on_follower_reply(ctx, src, m.round)
         if m.done:
@@ -149,7 +149,7 @@ class Snapshots(Membership):
         received, done = len(self.store_chunk(m).chunks), False
         # Step 6. Installing a snapshot that the log already covers would discard later entries,
         # which this server may have acknowledged. The snapshot only shows what is committed.
-        if self.has_logged_or_committed(m.last_index, m.last_term):
+        if self.is_entry_logged_or_committed(m.last_index, m.last_term):
             self.commit_to(ctx, m.last_index)
             self.incoming, done = None, True
         elif m.done and received == m.number + 1:
@@ -158,7 +158,7 @@ class Snapshots(Membership):
         reply = SnapshotReply(self.current_term, m.last_index, received, done, m.round)
         ctx.send(src, reply)
 
-    def has_logged_or_committed(self, index: int, term: int) -> bool:
+    def is_entry_logged_or_committed(self, index: int, term: int) -> bool:
         """Return whether this server has already logged or committed a snapshot's last entry."""
         return index <= self.commit_index or self.term_at(index) == term
 

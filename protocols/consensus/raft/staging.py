@@ -27,14 +27,14 @@ from splitbrain.protocols.consensus.raft.state import LEADER, ElectionTimeout, H
 class StagingVoters(Membership):
     """Brings the logs of joining servers up to date before they may vote."""
 
-    def submit_change(self, ctx: Context, asker: Asker, change: Configuration) -> None:
+    def start_membership_change(self, ctx: Context, asker: Asker, change: Configuration) -> None:
         """Delay a change that adds voters until they have caught up."""
         present = self.configuration
         new = tuple(n for n in change.members() if change.is_voter(n) and not present.is_voter(n))
         if new and self.options.catch_up_rounds:
             self.start_catch_up(ctx, asker, change, new)
         else:
-            super().submit_change(ctx, asker, change)
+            super().start_membership_change(ctx, asker, change)
 
     def start_catch_up(
         self, ctx: Context, asker: Asker, change: Configuration, nodes: tuple[NodeId, ...]
@@ -42,7 +42,7 @@ class StagingVoters(Membership):
         """Start replicating the log to the joining ``nodes``, which do not yet count in quorums."""
         self.staging = Staging(change, asker, nodes, nodes, self.last_index, 1, 0)
         known = self.others
-        self.activate_configuration(self.configuration)
+        self.set_configuration_and_peers(self.configuration)
         self.init_next_and_match_index(ctx)
         for node in self.others:
             if node not in known:
@@ -108,17 +108,17 @@ class StagingVoters(Membership):
         """Stop replicating the log to the joining servers, and fail the membership change."""
         assert self.staging is not None
         asker, self.staging = self.staging.asker, None
-        self.activate_configuration(self.configuration)
+        self.set_configuration_and_peers(self.configuration)
         if self.role is LEADER:
             self.init_next_and_match_index(ctx)
         send_admin_outcome(ctx, asker, fail(why))
 
     # -- new servers in a later term ------------------------------------------------------
 
-    def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
+    def handle_wrong_term_or_peer_reply(self, ctx: Context, src: NodeId, term: int) -> None:
         """Let only a member's higher term depose the leader."""
         if self.role is not LEADER or src in self.configuration:
-            super().handle_unexpected_reply(ctx, src, term)
+            super().handle_wrong_term_or_peer_reply(ctx, src, term)
         elif term > self.current_term and self.staging is not None and src in self.staging.nodes:
             self.campaign_above_term(ctx, term)
 

@@ -62,11 +62,11 @@ class Transferring(Replication):
         """Resolve a pending transfer once the new leader is known."""
         super().become_follower(ctx, term, leader)
         if leader is not None:
-            self.resolve_transfer(ctx, leader)
+            self.end_transfer_on_new_leader(ctx, leader)
 
     def become_leader(self, ctx: Context) -> None:
         """Fail a pending transfer, because this server was elected again."""
-        self.resolve_transfer(ctx, self.me)
+        self.end_transfer_on_new_leader(ctx, self.me)
         super().become_leader(ctx)
 
     def step_down(self, ctx: Context) -> None:
@@ -74,7 +74,7 @@ class Transferring(Replication):
         super().step_down(ctx)
         self.handed_over = False
 
-    def resolve_transfer(self, ctx: Context, leader: NodeId) -> None:
+    def end_transfer_on_new_leader(self, ctx: Context, leader: NodeId) -> None:
         """End a pending transfer, which succeeded if ``leader`` is its target."""
         if self.transfer is not None:
             to = self.transfer.to

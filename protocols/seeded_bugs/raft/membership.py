@@ -77,7 +77,7 @@ class ForgetsConfiguration(RaftServer):
     def load_configurations(self) -> None:
         super().load_configurations()
         self.configurations = self.configurations[:1]
-        self.activate_configuration(self.configurations[0][1])
+        self.set_configuration_and_peers(self.configurations[0][1])
 
 
 class OnlyVotersStand(RaftServer):
@@ -98,7 +98,7 @@ class StrangersDepose(RaftServer):
     added again.
     """
 
-    def handle_unexpected_reply(self, ctx: Context, src: NodeId, term: int) -> None:
+    def handle_wrong_term_or_peer_reply(self, ctx: Context, src: NodeId, term: int) -> None:
         self.adopt_higher_term(ctx, term)
 
 
@@ -111,5 +111,5 @@ class NoTimeForNewVoters(RaftServer):
     def on_configuration_appended(
         self, ctx: Context, index: int, configuration: Configuration
     ) -> None:
-        self.adopt_configuration(index, configuration)
+        self.adopt_logged_configuration(index, configuration)
         self.init_next_and_match_index(ctx)

@@ -32,7 +32,7 @@ class ReadsAtOnce(RaftServer):
     A deposed leader returns stale data.
     """
 
-    def serve_read(self, ctx: Context, request: Request) -> None:
+    def answer_or_queue_read(self, ctx: Context, request: Request) -> None:
         self.answer_read(ctx, request)
 
 

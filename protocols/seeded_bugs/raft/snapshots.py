@@ -23,7 +23,7 @@ class SnapshotOverwritesNewer(RaftServer):
     A delayed duplicate rolls the state machine back.
     """
 
-    def has_logged_or_committed(self, index: int, term: int) -> bool:
+    def is_entry_logged_or_committed(self, index: int, term: int) -> bool:
         return False
 
 
@@ -34,7 +34,7 @@ class SnapshotHeldByIndex(RaftServer):
     leader's entries.
     """
 
-    def has_logged_or_committed(self, index: int, term: int) -> bool:
+    def is_entry_logged_or_committed(self, index: int, term: int) -> bool:
         return index <= self.last_index
 
 

@@ -33,12 +33,12 @@ def schedule_maelstrom(
             me=name, servers=(server,), workload=workload, timeout_us=traffic.timeout_us
         )
         cluster.add(name, client)
-        cluster.network.connect(name, servers, _CLIENT_LINK)
-    service_link = LinkSpec((cluster.topology.uniform_link or DEFAULT_LINK).latency)
+        cluster.network.add_bidirectional_links(name, servers, _CLIENT_LINK)
+    service_link = LinkSpec((cluster.topology.common_link_spec or DEFAULT_LINK).latency)
     for name, service in SERVICES.items():
         cluster.add(name, service(me=name))
-        cluster.network.connect(name, servers, service_link)
-        cluster.network.connect(name, traffic.names, _CLIENT_LINK)
+        cluster.network.add_bidirectional_links(name, servers, service_link)
+        cluster.network.add_bidirectional_links(name, traffic.names, _CLIENT_LINK)
     if not traffic.calls:
         _Driver(cluster, traffic, rng, servers).start()
 

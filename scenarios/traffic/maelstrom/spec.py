@@ -16,7 +16,7 @@ import msgspec
 
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.traffic.spec import ScriptedCall, Traffic
-from splitbrain.sim.programs.maelstrom.messages import freeze_json, to_json
+from splitbrain.sim.programs.maelstrom.messages import freeze_json, to_json_text
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS, Rpc
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, Fields
@@ -52,7 +52,7 @@ class MaelstromTraffic(Traffic):
     def call_value(self, call: ScriptedCall) -> dict[str, Any]:
         """Serialize a scripted call with the body of its request."""
         rpc = WORKLOADS[self.maelstrom][type(call.command)]
-        body = json.loads(to_json(rpc.request_fields(call.command)))
+        body = json.loads(to_json_text(rpc.request_fields(call.command)))
         return {"at": format_duration(call.at_us), "client": call.client, rpc.name: body}
 
 
@@ -64,7 +64,7 @@ def request_parsers(workload: str) -> dict[str, Callable[[object], Any]]:
 def _parse_request(cls: type, rpc: Rpc, body: object) -> Any:
     fields = Fields({} if body is None else body, tuple(rpc.request), f"a {rpc.name} request")
     arguments = [
-        fields.require(
+        fields.read_required(
             key, partial(_parse_argument, expected), f"a value, as in Maelstrom's {rpc.name}"
         )
         for key, expected in rpc.request.items()

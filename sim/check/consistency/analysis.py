@@ -69,10 +69,12 @@ class ConsistencyAnalysis:
             for one in MODELS[name].first:
                 self.verdict(one)
             follows = self._implied_verdict(name)
-            self._verdicts[name] = checker_for(name)(self) if follows is None else follows
+            self._verdicts[name] = (
+                import_consistency_checker(name)(self) if follows is None else follows
+            )
         return self._verdicts[name]
 
-    def verdict_or_implied(self, name: str) -> Result:
+    def check_model_or_stronger(self, name: str) -> Result:
         """Return the verdict for a consistency model, falling back on stronger models.
 
         If the direct check is inconclusive, stronger models are checked, because a history that
@@ -82,7 +84,7 @@ class ConsistencyAnalysis:
         if isinstance(verdict, Unknown) and not MODELS[name].shown:
             for one in reversed([*stronger_models(name)]):
                 self.verdict(one)
-                if (proof := self._implied_by_stronger_model(name)) is not None:
+                if (proof := self._ok_verdict_from_stronger_model(name)) is not None:
                     return proof
         return verdict
 
@@ -91,7 +93,10 @@ class ConsistencyAnalysis:
 
         Return None if they do not determine it.
         """
-        if not MODELS[name].shown and (proof := self._implied_by_stronger_model(name)) is not None:
+        if (
+            not MODELS[name].shown
+            and (proof := self._ok_verdict_from_stronger_model(name)) is not None
+        ):
             return proof
         for one in weaker_models(name):
             breach = self._verdicts.get(one)
@@ -99,7 +104,7 @@ class ConsistencyAnalysis:
                 return Violated(f"not {MODELS[name].title}: {breach.why}", breach.counterexample)
         return None
 
-    def _implied_by_stronger_model(self, name: str) -> Ok | None:
+    def _ok_verdict_from_stronger_model(self, name: str) -> Ok | None:
         """Return Ok if a stronger consistency model is already known to hold, else None."""
         for one in stronger_models(name):
             verdict = self._verdicts.get(one)
@@ -115,12 +120,12 @@ class ConsistencyAnalysis:
         return BudgetMeter(self.budget)
 
     @cached_property
-    def tasks(self) -> list[Task]:
+    def possibly_applied_operations(self) -> list[Task]:
         """The operations of the history that took effect or may have taken effect."""
         return operations_to_linearize(self.history.operations, self.model)
 
     @cached_property
-    def programs(self) -> Programs | Unknown:
+    def operations_in_program_order(self) -> Programs | Unknown:
         """The operations in per-client program order, or Unknown if they cannot be checked."""
         if "processes" in self.history.missing:
             return Unknown(
@@ -128,7 +133,7 @@ class ConsistencyAnalysis:
                 "show which client issued each operation"
             )
         try:
-            programs = build_program_order(self.tasks, self.model)
+            programs = build_program_order(self.possibly_applied_operations, self.model)
         except UncheckableHistory as why:
             return Unknown(str(why))
         if not programs.completed_count:
@@ -136,8 +141,8 @@ class ConsistencyAnalysis:
         return programs
 
     @cached_property
-    def _register_history(self) -> Registers | Unknown:
-        programs = self.programs
+    def _history_as_registers(self) -> Registers | Unknown:
+        programs = self.operations_in_program_order
         if isinstance(programs, Unknown):
             return programs
         if self.model.name == "txn":
@@ -161,7 +166,7 @@ class ConsistencyAnalysis:
 
         The verdict is Unknown if a read cannot be matched to a unique write or the budget runs out.
         """
-        registers = self._register_history
+        registers = self._history_as_registers
         if isinstance(registers, Unknown):
             return registers
         meter = self.new_budget_meter()
@@ -181,7 +186,7 @@ class ConsistencyAnalysis:
 
     @cached_property
     def _has_back_to_back_operations(self) -> bool:
-        return has_back_to_back_operations(self.tasks, self.model)
+        return has_back_to_back_operations(self.possibly_applied_operations, self.model)
 
 
 def linearizable(analysis: ConsistencyAnalysis) -> Result:
@@ -189,7 +194,7 @@ def linearizable(analysis: ConsistencyAnalysis) -> Result:
     return analyse_linearizability(analysis.history, analysis.model, analysis.budget).result
 
 
-def checker_for(name: str) -> Callable[[ConsistencyAnalysis], Result]:
+def import_consistency_checker(name: str) -> Callable[[ConsistencyAnalysis], Result]:
     """Import and return the checker function of a consistency model."""
     module, function = MODELS[name].checker.split(":")
     checker: Callable[[ConsistencyAnalysis], Result] = getattr(import_module(module), function)

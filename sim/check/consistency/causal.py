@@ -28,10 +28,10 @@ _WHY = "not causal memory ({})"
 
 def check_causal(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history satisfies causal memory."""
-    return analysis.check_register_history("causal", _find_bad_pattern)
+    return analysis.check_register_history("causal", _find_causal_memory_violation)
 
 
-def _find_bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | None:
+def _find_causal_memory_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
     breach = find_thin_air_read(registers, _WHY.format("ThinAirRead"))
     if breach is not None:
         return breach
@@ -43,13 +43,13 @@ def _find_bad_pattern(registers: Registers, meter: BudgetMeter) -> Violated | No
 def _find_causal_order_violation(registers: Registers, order: Order) -> Violated | None:
     """Find a cycle in the causal order, or a read of a causally overwritten value."""
     if order.cycle:
-        return order.cycle_violation(_WHY.format("CyclicCO"))
+        return order.build_cycle_violation(_WHY.format("CyclicCO"))
     for read in order.read_indexes():
         newer = order.find_newer_write(read)
         if newer is not None:
             initial = registers.tasks[registers.source[read] or 0] is None
             name = "WriteCOInitRead" if initial else "WriteCORead"
-            return order.stale_read_violation(_WHY.format(name), read, newer)
+            return order.build_stale_read_violation(_WHY.format(name), read, newer)
     return None
 
 
@@ -65,5 +65,7 @@ def _find_client_view_violation(
             reads = [n for n in own if not registers.is_write(n)]
             seen.add_read_constraints(reads, total=False, progress=progress)
             initial = any(registers.tasks[n] is None for n in seen.cycle)
-            return seen.cycle_violation(_WHY.format("WriteHBInitRead" if initial else "CyclicHB"))
+            return seen.build_cycle_violation(
+                _WHY.format("WriteHBInitRead" if initial else "CyclicHB")
+            )
     return None

@@ -61,23 +61,25 @@ def check_consistency(
     if linearizable is not None:
         analysis.record_verdict("linearizable", linearizable)
     verdicts = _infer_non_linearizability(
-        {name: analysis.verdict_or_implied(name) for name in names}
+        {name: analysis.check_model_or_stronger(name) for name in names}
     )
 
-    def downgrade_ambiguous(name: str, verdict: Result) -> Result:
+    def downgrade_verdict_if_ambiguous(name: str, verdict: Result) -> Result:
         """Downgrade a violation to Unknown if it may stem from an ambiguous history file.
 
         That is the case if the check passes under another plausible interpretation of the file.
         """
 
-        def recheck(meant: History, model: Model) -> Result:
-            return ConsistencyAnalysis(meant, model, limit, within, within_us).verdict_or_implied(
-                name
-            )
+        def check_alternative_history(meant: History, model: Model) -> Result:
+            return ConsistencyAnalysis(
+                meant, model, limit, within, within_us
+            ).check_model_or_stronger(name)
 
-        return downgrade_if_ambiguous(verdict, history, chosen, recheck)
+        return downgrade_if_ambiguous(verdict, history, chosen, check_alternative_history)
 
-    return {name: downgrade_ambiguous(name, verdict) for name, verdict in verdicts.items()}
+    return {
+        name: downgrade_verdict_if_ambiguous(name, verdict) for name, verdict in verdicts.items()
+    }
 
 
 def history_kind(model: Model) -> Kind:

@@ -61,7 +61,7 @@ class ClientView:
         for place, number in enumerate(self._own, 1):
             write, past = source[number], self._before.get(number, 0)
             if write != number:
-                found = self._causal_past(
+                found = self._clock_required_before_write(
                     write, place, clock, self._given.registers.objects[number]
                 )
                 if found is None:
@@ -72,7 +72,9 @@ class ClientView:
             self._until[place] = clock
         return True
 
-    def _causal_past(self, write: int | None, at: int, clock: int, which: int) -> int | None:
+    def _clock_required_before_write(
+        self, write: int | None, at: int, clock: int, which: int
+    ) -> int | None:
         """Return the vector clock of the operations that must precede ``write``.
 
         This includes the constraints that follow from this client having read the written value.
@@ -88,11 +90,11 @@ class ClientView:
         if clocks.is_any_component_at_least(past, self._last) or clocks.is_any_component_at_least(
             past, self._new
         ):
-            past = self._transitive_closure(past)
+            past = self._extend_clock_transitively(past)
         whole = clocks.merge_pair(past, clocks.program_order_clock(write))
         others = [*clocks.latest_write_per_client(clocks.merge_pair(clock, whole), which, whole)]
         if others:
-            past = self._transitive_closure(
+            past = self._extend_clock_transitively(
                 clocks.merge_all([past, *(self._given.past[n] for n in others)])
             )
         if clocks.is_in_causal_past(past, write) or past >> self._lane & clocks.mask >= at:
@@ -103,7 +105,7 @@ class ClientView:
             self._new -= max(0, (self._new >> shift & clocks.mask) - place) << shift
         return clocks.merge_pair(past, clocks.program_order_clock(write))
 
-    def _transitive_closure(self, clock: int) -> int:
+    def _extend_clock_transitively(self, clock: int) -> int:
         """Extend a vector clock with the ordering constraints inferred so far.
 
         If the clock includes a write whose value this client read, the result also includes all

@@ -29,7 +29,11 @@ _MAX_LISTED = 3
 def check_eventual(analysis: ConsistencyAnalysis) -> Result:
     """Check that the final reads of each object agree."""
     return check_reads_converge(
-        analysis.tasks, analysis.model, analysis.within, analysis.unit, analysis.event_times_ns
+        analysis.possibly_applied_operations,
+        analysis.model,
+        analysis.within,
+        analysis.unit,
+        analysis.event_times_ns,
     )
 
 
@@ -50,7 +54,7 @@ def check_reads_converge(
         )
     objects: dict[Any, list[Task]] = {}
     for task in tasks:
-        objects.setdefault(model.object_of(task.call), []).append(task)
+        objects.setdefault(model.object_accessed_by(task.call), []).append(task)
     time = format_duration(within) if unit == "us" else f"{within:,} events"
     after = f"more than {time} after" if within else "after"
 

@@ -44,11 +44,12 @@ def analyse_linearizability(history: History, model: Model, budget: Budget) -> A
         if searched.result.verdict == result.verdict:
             analysis = searched
 
-    def recheck(history: History, model: Model) -> Result:
+    def check_alternative_history(history: History, model: Model) -> Result:
         return analyse_linearizability(history, model, replace(budget, explain=0)).result
 
     return replace(
-        analysis, result=downgrade_if_ambiguous(analysis.result, history, model, recheck)
+        analysis,
+        result=downgrade_if_ambiguous(analysis.result, history, model, check_alternative_history),
     )
 
 

@@ -148,7 +148,7 @@ class Order:
                 return write
         return None
 
-    def stale_read_violation(self, why: str, read: int, newer: int) -> Violated:
+    def build_stale_read_violation(self, why: str, read: int, newer: int) -> Violated:
         """Build the violation for a stale read that missed the ``newer`` write."""
         registers, source = self.registers, self.registers.source[read]
         assert source is not None
@@ -160,7 +160,7 @@ class Order:
             text += f", which came after {registers.describe_operation(source)}"
         return Violated(why, registers.build_counterexample([source, newer, read], text))
 
-    def cycle_violation(self, why: str) -> Violated:
+    def build_cycle_violation(self, why: str) -> Violated:
         """Build a violation that describes the ordering cycle, abbreviating a long cycle."""
         steps = [self._describe_cycle_step(at) for at in range(len(self.cycle))]
         if len(steps) > _MAX_LISTED:

@@ -53,6 +53,6 @@ def _explain_violation(seen: Order, reads: list[int]) -> Violated:
     for read in reads if not seen.cycle else ():
         newer = seen.find_newer_write(read)
         if newer is not None:
-            return seen.stale_read_violation(_WHY, read, newer)
+            return seen.build_stale_read_violation(_WHY, read, newer)
     seen.add_read_constraints(reads, total=False, progress="no counterexample found yet")
-    return seen.cycle_violation(_WHY)
+    return seen.build_cycle_violation(_WHY)

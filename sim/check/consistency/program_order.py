@@ -42,7 +42,7 @@ class Programs:
 def build_program_order(tasks: Sequence[Task], model: Model) -> Programs:
     """Compute program order; raise `UncheckableHistory` if one client's operations overlap."""
     keys: dict[Hashable, int] = {}
-    objects = [keys.setdefault(model.object_of(task.call), len(keys)) for task in tasks]
+    objects = [keys.setdefault(model.object_accessed_by(task.call), len(keys)) for task in tasks]
     return Programs(tasks, _program_order_predecessors(tasks), objects, tuple(keys))
 
 
@@ -52,10 +52,11 @@ def _program_order_predecessors(tasks: Sequence[Task]) -> list[int]:
     for number, task in enumerate(tasks):
         client = task.operation.client
         before = last.get(client, -1)
-        if before >= 0 and not _completed_before(tasks[before], task):
+        if before >= 0 and not _is_completed_before(tasks[before], task):
             raise UncheckableHistory(
-                f"client {client} has overlapping operations ({format_task(tasks[before])} and "
-                f"{format_task(task)}), so its program order is undefined"
+                f"client {client} has overlapping operations "
+                f"({format_operation_briefly(tasks[before])} and "
+                f"{format_operation_briefly(task)}), so its program order is undefined"
             )
         previous.append(before)
         if task.end is not None:
@@ -63,7 +64,7 @@ def _program_order_predecessors(tasks: Sequence[Task]) -> list[int]:
     return previous
 
 
-def _completed_before(earlier: Task, later: Task) -> bool:
+def _is_completed_before(earlier: Task, later: Task) -> bool:
     """Return whether the client completed ``earlier`` before invoking ``later``."""
     assert earlier.end is not None
     if earlier.end == later.start:  # equal times imply an order only for a sequential client
@@ -85,7 +86,7 @@ def has_back_to_back_operations(tasks: Sequence[Task], model: Model) -> bool:
     return any(split(tasks[a].call) != split(tasks[b].call) for a, b in pairs)
 
 
-def format_task(task: Task) -> str:
+def format_operation_briefly(task: Task) -> str:
     """Format an operation for a message, truncated if it is long."""
     text = str(task.operation).removeprefix("client ")
     return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."

@@ -13,7 +13,7 @@ from typing import Any
 from splitbrain.sim.check.consistency.program_order import (
     Programs,
     UncheckableHistory,
-    format_task,
+    format_operation_briefly,
 )
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
@@ -46,7 +46,7 @@ class Registers:
         """Format an operation or initial value for a message."""
         task = self.tasks[number]
         if task is not None:
-            return format_task(task)
+            return format_operation_briefly(task)
         key = self.programs.keys[number]
         return f"{'the register' if key is None else repr(key)} initially holding {self.initial!r}"
 
@@ -134,21 +134,21 @@ def _writes_by_value(programs: Programs, model: Model) -> dict[tuple[int, Any], 
     for number, task in enumerate(programs.tasks):
         if task.call.op not in model.register:
             raise UncheckableHistory(
-                f"{format_task(task)} is neither a read nor a write, and this checker supports no "
-                "other operations"
+                f"{format_operation_briefly(task)} is neither a read nor a write, and this "
+                "checker supports no other operations"
             )
         if not _is_write(task, model):
             continue
         if task.call.value == model.initial:
             raise UncheckableHistory(
-                f"{format_task(task)} writes the initial value, so reads of that value are "
-                "ambiguous"
+                f"{format_operation_briefly(task)} writes the initial value, so reads of that "
+                "value are ambiguous"
             )
         key = (programs.objects[number], task.call.value)
         other = programs.tasks[writes.setdefault(key, number)]
         if other is not task:
             raise UncheckableHistory(
-                f"{format_task(other)} and {format_task(task)} write the same value, but this "
-                "checker needs unique written values"
+                f"{format_operation_briefly(other)} and {format_operation_briefly(task)} write "
+                "the same value, but this checker needs unique written values"
             )
     return writes

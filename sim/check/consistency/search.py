@@ -25,7 +25,7 @@ from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import (
     StateTable,
     TransitionTable,
-    transition_caches,
+    build_transition_caches,
 )
 
 _STATES = 32  # bits for the number of an object's state
@@ -209,7 +209,7 @@ def _transition_tables(programs: Programs, model: Model) -> list[TransitionTable
         members.setdefault(which, []).append(number)
     rows: dict[int, TransitionTable] = {}
     for numbers in members.values():
-        own = transition_caches([programs.tasks[n] for n in numbers], StateTable(model))
+        own = build_transition_caches([programs.tasks[n] for n in numbers], StateTable(model))
         rows.update(zip(numbers, own, strict=True))
     return [rows[number] for number in range(len(programs.tasks))]
 

@@ -16,7 +16,7 @@ from splitbrain.sim.check.consistency.program_order import (
     Programs,
     UncheckableHistory,
     build_program_order,
-    format_task,
+    format_operation_briefly,
 )
 from splitbrain.sim.check.consistency.registers import (
     Registers,
@@ -36,7 +36,7 @@ _WHY = "not sequentially consistent"
 
 def check_sequential(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history is sequentially consistent."""
-    programs = analysis.programs
+    programs = analysis.operations_in_program_order
     if isinstance(programs, Unknown):
         return programs
     return search_for_sequential_order(programs, analysis.model, analysis.new_budget_meter())
@@ -55,7 +55,7 @@ def search_for_sequential_order(programs: Programs, model: Model, meter: BudgetM
     except BudgetExhausted as why:
         return Unknown(str(why))
     breach = _find_single_object_violation(programs, model, meter) if hints is None else None
-    return _search_all_objects(programs, model, hints, meter) if breach is None else breach
+    return _search_order_across_objects(programs, model, hints, meter) if breach is None else breach
 
 
 def _infer_order_constraints(registers: Registers, meter: BudgetMeter) -> Order | Violated:
@@ -67,7 +67,7 @@ def _infer_order_constraints(registers: Registers, meter: BudgetMeter) -> Order 
     order.add_read_constraints(
         order.read_indexes(), total=True, progress="ordering constraints are incomplete"
     )
-    return order.cycle_violation(_WHY) if order.cycle else order
+    return order.build_cycle_violation(_WHY) if order.cycle else order
 
 
 def _find_single_object_violation(
@@ -80,17 +80,17 @@ def _find_single_object_violation(
         pairs = zip(programs.tasks, programs.objects, strict=True)
         own = build_program_order([task for task, about in pairs if about == which], model)
         search = Search(own, model)
-        _run_within_budget(search, meter, share)
+        _run_search_within_budget(search, meter, share)
         if search.found is False:
             return _build_violation(search, own, f" of {programs.keys[which]!r}")
     return None
 
 
-def _search_all_objects(
+def _search_order_across_objects(
     programs: Programs, model: Model, hints: Hints | None, meter: BudgetMeter
 ) -> Result:
     search = Search(programs, model, hints)
-    _run_within_budget(search, meter, meter.steps_left)
+    _run_search_within_budget(search, meter, meter.steps_left)
     if search.found is None:
         return Unknown(f"{meter}: {_format_progress(search, programs)} were ordered")
     if not search.found:
@@ -99,7 +99,7 @@ def _search_all_objects(
     return Ok(f"sequentially consistent by model {model.name!r}", facts)
 
 
-def _run_within_budget(search: Search, meter: BudgetMeter, steps: int) -> None:
+def _run_search_within_budget(search: Search, meter: BudgetMeter, steps: int) -> None:
     """Run the search for at most ``steps`` steps, and deduct the steps used from the budget."""
     while search.found is None and search.steps < steps and meter.steps_left:
         before = search.steps
@@ -121,7 +121,7 @@ def _build_counterexample(
     programs: Programs, numbers: tuple[int, ...], text: str
 ) -> Counterexample:
     tasks = [programs.tasks[number] for number in numbers]
-    named = [format_task(task) for task in tasks[:_MAX_LISTED]]
+    named = [format_operation_briefly(task) for task in tasks[:_MAX_LISTED]]
     named += [f"{len(tasks) - _MAX_LISTED} more"] if len(tasks) > _MAX_LISTED else []
     clients = tuple(dict.fromkeys(task.operation.client for task in tasks))
     time = min(task.end or 0 for task in tasks)

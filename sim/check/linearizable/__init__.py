@@ -9,7 +9,11 @@ concurrent objects", ACM TOPLAS 12(3), 1990). See ``docs/linearizability.md``.
 
 from __future__ import annotations
 
-from splitbrain.sim.check.linearizable.builtin_models import MODELS, guess_model, model_named
+from splitbrain.sim.check.linearizable.builtin_models import (
+    MODELS,
+    guess_model,
+    lookup_builtin_model,
+)
 from splitbrain.sim.check.linearizable.checker import (
     Analysis,
     Budget,
@@ -41,6 +45,6 @@ __all__ = [
     "as_single_object_model",
     "check",
     "guess_model",
-    "model_named",
+    "lookup_builtin_model",
     "select_model",
 ]

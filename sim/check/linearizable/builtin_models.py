@@ -15,12 +15,12 @@ from splitbrain.protocols.values import Map
 from splitbrain.sim.check.linearizable.collection_models import APPEND, COUNTER, QUEUE, SET
 from splitbrain.sim.check.linearizable.key_value import (
     KV,
-    compare_and_set,
+    cas_model_step,
     kv_model,
     validate_cas_call,
 )
 from splitbrain.sim.check.linearizable.lock import LOCK
-from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError, key_of
+from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, ModelError, key_of_call
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.linearizable.transactions import TXN, is_txn_model, txn_model
@@ -30,7 +30,7 @@ def _register_step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "write":
         return True, call.value
     if call.op == "cas":
-        return compare_and_set(state, call, result)
+        return cas_model_step(state, call, result)
     return result is PENDING or bool(result == state), state
 
 
@@ -54,7 +54,7 @@ REGISTER = Model(
     ops=("read", "write"),
     reads=("read",),
     register=("read", "write"),
-    partition=key_of,
+    partition=key_of_call,
     about="one value: read, write",
     succeeds=(),
     check=_validate_register_call,
@@ -75,7 +75,7 @@ MODELS: dict[str, Model] = {
 """The built-in models by name."""
 
 
-def model_named(name: str) -> Model:
+def lookup_builtin_model(name: str) -> Model:
     """Look up a built-in model; raise ModelError, listing the valid names, if it is unknown."""
     if name in MODELS:
         return MODELS[name]

@@ -170,7 +170,7 @@ class _ObjectCheck:
             self.method = "zones"
             zones = Zones(self.tasks, self._model)
             self.verdict = zones.linearizable
-            self.ordered = self.returned if self.verdict else self._linearizable_prefix_length()
+            self.ordered = self.returned if self.verdict else self._count_linearizable_prefix_ops()
             self._store_linearization(zones.build_linearization)
             return
         if self._search is None:
@@ -184,7 +184,7 @@ class _ObjectCheck:
         if self._keep and self.verdict:
             self._order = tuple(self.tasks[number].operation for number in order())
 
-    def _linearizable_prefix_length(self) -> int:
+    def _count_linearizable_prefix_ops(self) -> int:
         """Count the completed operations in the history's longest linearizable prefix."""
 
         def prefix_fails(returns: int) -> bool:
@@ -288,7 +288,7 @@ class _Checker:
             return Unknown("no operation completed successfully: there is nothing to check")
         undecided = [part for part in parts if part.verdict == "unknown"]
         if undecided:
-            return Unknown(self._format_progress(undecided, len(parts)))
+            return Unknown(self._describe_exhausted_budget(undecided, len(parts)))
         if "invocations" in self._history.missing:
             return NO_INVOCATIONS
         facts = {
@@ -300,7 +300,7 @@ class _Checker:
         }
         return Ok(f"linearizable by model {self._model.name!r}", facts)
 
-    def _format_progress(self, undecided: list[Part], objects: int) -> str:
+    def _describe_exhausted_budget(self, undecided: list[Part], objects: int) -> str:
         worst = min(undecided, key=lambda part: part.ordered / max(1, part.returned))
         of = "" if worst.key is None else f" of {worst.key!r}"
         spent = f"{self._budget.steps:,} steps" if self._left <= 0 else f"{self._budget.seconds} s"
@@ -315,6 +315,6 @@ def _partition_by_object(tasks: Iterable[Task], model: Model, keep: bool) -> lis
     """Partition operations by object, skipping objects with no completed operation."""
     members: dict[Any, list[Task]] = {}
     for task in tasks:
-        members.setdefault(model.object_of(task.call), []).append(task)
+        members.setdefault(model.object_accessed_by(task.call), []).append(task)
     objects = [_ObjectCheck(key, own, model, keep) for key, own in members.items()]
     return [each for each in objects if each.returned]

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, key_of
+from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, key_of_call
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table
 from splitbrain.sim.check.linearizable.strict_booleans import StrictBool
 
 
-def _append_list_step(state: Items, call: Call, result: Any) -> tuple[bool, Any]:
+def _list_model_step(state: Items, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "append":
         return True, state.append(call.value)
     return result is PENDING or state.matches_read_result(result), state
 
 
-def _append_list_expected_result(state: Items, call: Call) -> Any:
+def _list_model_expected_result(state: Items, call: Call) -> Any:
     return tuple(state) if call.op == "read" else None
 
 
@@ -32,7 +32,7 @@ def _validate_queue_call(call: Call, result: Any) -> None:
 
 def _set_model_step(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
     if call.op == "read":
-        return result is PENDING or _lists_each_member_once(state, result), state
+        return result is PENDING or _read_has_each_member_once(state, result), state
     held = call.value in state
     if call.op == "add":
         after, answer = state.set(call.value), not held
@@ -44,7 +44,7 @@ def _set_model_step(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
     return silent or bool(result == answer), after
 
 
-def _lists_each_member_once(state: Table, result: Any) -> bool:
+def _read_has_each_member_once(state: Table, result: Any) -> bool:
     """Return whether a read's ``result`` lists each member of the set exactly once.
 
     A result of None counts as the empty set.
@@ -94,11 +94,11 @@ def _validate_counter_call(call: Call, result: Any) -> None:
 APPEND = Model(
     "append",
     Items(),
-    _append_list_step,
-    _append_list_expected_result,
+    _list_model_step,
+    _list_model_expected_result,
     ops=("read", "append"),
     reads=("read",),
-    partition=key_of,
+    partition=key_of_call,
     about="lists: append one item, read the whole list",
     succeeds=(),
 )
@@ -108,7 +108,7 @@ QUEUE = Model.machine(
     _apply_queue_call,
     silent=("enqueue",),
     ops=("enqueue", "dequeue"),
-    partition=key_of,
+    partition=key_of_call,
     check=_validate_queue_call,
     about="a FIFO queue: enqueue, dequeue (returns None if empty)",
     succeeds=(),
@@ -120,7 +120,7 @@ SET = Model(
     _set_model_expected_result,
     ops=("add", "remove", "contains", "read"),
     reads=("contains", "read"),
-    partition=key_of,
+    partition=key_of_call,
     check=_validate_set_call,
     about="a set: add, remove, contains, read the whole set",
     succeeds=("add", "remove", "contains"),
@@ -132,7 +132,7 @@ COUNTER = Model(
     _counter_expected_result,
     ops=("add", "read"),
     reads=("read",),
-    partition=key_of,
+    partition=key_of_call,
     check=_validate_counter_call,
     about="a counter: add (1 by default), read",
     succeeds=(),

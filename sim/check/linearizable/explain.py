@@ -137,8 +137,8 @@ def explain_violation(
     prefix, state = _linearize_prefix(past.prefix_before_completion(at), model, steps)
     possible, complete = _legal_results(question, model, steps)
     then, count = tasks[past.returns[at]], len(past.returns)
-    others = [tasks[n] for n in past.invoked_before(at) if n != past.returns[at]]
-    concurrent = tuple(task.operation for task in others if _overlaps(task, then))
+    others = [tasks[n] for n in past.ops_invoked_before_completion(at) if n != past.returns[at]]
+    concurrent = tuple(task.operation for task in others if _is_still_open_at_start_of(task, then))
     return Failure(
         to_plain_value(key),
         then.operation,
@@ -161,7 +161,7 @@ class _HistoryPrefixes:
         self._events = sorted_call_return_events(tasks)
         self.returns = [number for is_return, number in self._events if is_return]
 
-    def invoked_before(self, at: int) -> list[int]:
+    def ops_invoked_before_completion(self, at: int) -> list[int]:
         """Return the operations invoked before the history's ``at``-th response, in time order."""
         invoked = []
         for is_return, number in self._events:
@@ -189,7 +189,9 @@ class _HistoryPrefixes:
     def _build_prefix(self, at: int, done: frozenset[int]) -> tuple[list[Task], list[int]]:
         tasks, reads = self._tasks, self._model.reads
         numbers = [
-            n for n in sorted(self.invoked_before(at)) if n in done or tasks[n].call.op not in reads
+            n
+            for n in sorted(self.ops_invoked_before_completion(at))
+            if n in done or tasks[n].call.op not in reads
         ]
         known = [
             tasks[n] if n in done else tasks[n]._replace(result=PENDING, end=None) for n in numbers
@@ -232,7 +234,7 @@ def _first_failing_prefix(
     return asked.get(found) or _PrefixCheck(past, found, model, steps)
 
 
-def _overlaps(task: Task, other: Task) -> bool:
+def _is_still_open_at_start_of(task: Task, other: Task) -> bool:
     return task.end is None or task.end >= other.start
 
 

@@ -19,12 +19,12 @@ from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value, to
 from splitbrain.sim.check.linearizable.transactions import TXN, values_read_but_never_written
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.history.alternative_parses import (
-    ignore_nil_reads,
     is_nil_read,
-    normalize_types,
+    mark_nil_reads_indeterminate,
+    normalize_value_types,
     split_keys_from_values,
 )
-from splitbrain.sim.history.csv_format import format_shell_literal
+from splitbrain.sim.history.csv_format import format_shell_quoted_literal
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.operations import READS, TRANSACTION, History, Operation
 
@@ -94,7 +94,7 @@ def _alternative_interpretations(
     history: History, model: Model
 ) -> Iterator[tuple[list[_Ambiguity], History, Model]]:
     """Yield alternative interpretations of the history, simplest first."""
-    changes = list(_single_reinterpretations(history))
+    changes = list(_applicable_history_rewrites(history))
     several = [changes] if len(changes) > 1 else []
     for chosen in ([], *([change] for change in changes), *several):
         reinterpreted = history
@@ -106,21 +106,21 @@ def _alternative_interpretations(
         if "initial" in history.unclear:
             for value in _candidate_initial_values(reinterpreted, model):
                 yield (
-                    [*doubts, _initial_value_ambiguity(value, model)],
+                    [*doubts, _build_initial_value_ambiguity(value, model)],
                     reinterpreted,
                     with_initial_value(model, value),
                 )
 
 
-def _single_reinterpretations(
+def _applicable_history_rewrites(
     history: History,
 ) -> Iterator[tuple[_Ambiguity, Callable[[History], History]]]:
     if "keyed" in history.unclear and _can_split_by_key(history):
         yield _KEYED, split_keys_from_values
     if "nil" in history.unclear and any(map(is_nil_read, history)):
-        yield _NIL, ignore_nil_reads
-    if "untyped" in history.unclear and normalize_types(history) != history:
-        yield _UNTYPED, normalize_types
+        yield _NIL, mark_nil_reads_indeterminate
+    if "untyped" in history.unclear and normalize_value_types(history) != history:
+        yield _UNTYPED, normalize_value_types
 
 
 def _can_split_by_key(history: History) -> bool:
@@ -133,12 +133,14 @@ def _can_split_by_key(history: History) -> bool:
     return True
 
 
-def _initial_value_ambiguity(value: Any, model: Model) -> _Ambiguity:
-    usual = format_shell_literal(None if model.name == TXN.name else to_plain_value(model.initial))
+def _build_initial_value_ambiguity(value: Any, model: Model) -> _Ambiguity:
+    usual = format_shell_quoted_literal(
+        None if model.name == TXN.name else to_plain_value(model.initial)
+    )
     denial = f"--initial {usual}"
     if value is _OTHER:
         return _Ambiguity(f"the initial value is not {usual}", "--initial VALUE", denial)
-    spelt = format_shell_literal(value)
+    spelt = format_shell_quoted_literal(value)
     return _Ambiguity(f"the initial value is {spelt}", f"--initial {spelt}", denial)
 
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, key_of
+from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, key_of_call
 from splitbrain.sim.check.linearizable.persistent_collections import Text
 
 
-def compare_and_set(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
+def cas_model_step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
     """Apply a compare-and-set; return whether ``result`` is legal, and the next state."""
     expected, new = call.value
     as_expected = bool(state == expected)
@@ -41,7 +41,7 @@ class _KeyValueSemantics:
     def step(self, state: Any, call: Call, result: Any) -> tuple[bool, Any]:
         """Return whether ``call`` may return ``result`` in ``state``, and the next state."""
         if call.op == "cas":
-            possible, after = compare_and_set(state, call, result)
+            possible, after = cas_model_step(state, call, result)
             return possible, self._to_stored_value(after)
         after, answer = self._apply_call(state, call)
         if result is PENDING or call.op == "put" or (result is None and call.op != "get"):
@@ -89,7 +89,7 @@ def kv_model(absent: Any) -> Model:
         ops=("get", "put", "delete", "append", "cas"),
         reads=("get",),
         register=("get", "put"),
-        partition=key_of,
+        partition=key_of_call,
         check=_validate_kv_call,
         about="a key-value store: get, put, delete, append (strings), cas [expected, new]",
         succeeds=("delete", "cas"),

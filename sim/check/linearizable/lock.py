@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, key_of
+from splitbrain.sim.check.linearizable.model import PENDING, Call, Model, key_of_call
 
 
 class LockState(NamedTuple):
@@ -47,7 +47,7 @@ def _lock_model_step(state: LockState, call: Call, result: Any) -> tuple[bool, A
     if result is None or state.owner is None:
         return result is None and state.owner is None, state
     owner, token = result
-    return _check_observed_holder(state, owner, token)
+    return _observe_holder_step(state, owner, token)
 
 
 def _acquire_step(state: LockState, owner: Any, result: Any) -> tuple[bool, Any]:
@@ -61,13 +61,11 @@ def _acquire_step(state: LockState, owner: Any, result: Any) -> tuple[bool, Any]
             return True, LockState(owner, None, state.last)
         return result > state.last, LockState(owner, result, result)
     return (
-        _check_observed_holder(state, owner, result)
-        if _is_fencing_token(result)
-        else (False, state)
+        _observe_holder_step(state, owner, result) if _is_fencing_token(result) else (False, state)
     )
 
 
-def _check_observed_holder(state: LockState, owner: Any, token: Any) -> tuple[bool, Any]:
+def _observe_holder_step(state: LockState, owner: Any, token: Any) -> tuple[bool, Any]:
     """Check that the owner and fencing token seen by an operation match the lock's state.
 
     If the lock's current token was unknown, the next state records the token that was seen.
@@ -140,7 +138,7 @@ LOCK = Model(
     _lock_model_step,
     _expected_result,
     ops=("acquire", "release", "holder"),
-    partition=key_of,
+    partition=key_of_call,
     by_client=True,
     check=_validate_call,
     about="a lock: acquire, release, holder; with or without fencing tokens",

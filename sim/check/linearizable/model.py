@@ -42,7 +42,7 @@ class Call(NamedTuple):
     client: str | None = None
 
 
-def key_of(call: Call) -> Hashable:
+def key_of_call(call: Call) -> Hashable:
     """Return the call's key.
 
     Models with one independent object per key use this function to split a history by object.
@@ -93,7 +93,7 @@ class Model:
     about: str = ""
     succeeds: tuple[str, ...] | None = None
 
-    def object_of(self, call: Call) -> Hashable:
+    def object_accessed_by(self, call: Call) -> Hashable:
         """Return the object that a call accesses, or None if the model has a single object.
 
         Raises:

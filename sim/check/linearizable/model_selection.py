@@ -6,7 +6,7 @@ from functools import partial
 
 from splitbrain.sim.check.linearizable.builtin_models import (
     guess_model,
-    model_named,
+    lookup_builtin_model,
     with_initial_value,
 )
 from splitbrain.sim.check.linearizable.model import Model, ModelError
@@ -23,7 +23,7 @@ def select_model(history: History, model: Model | str | None = None) -> Model:
         if chosen.register is not None:
             _reject_collection_reads(history, *chosen.register)
     else:
-        chosen = model_named(model or history.model)
+        chosen = lookup_builtin_model(model or history.model)
     given, initial = history.initial
     return with_initial_value(chosen, initial) if given else chosen
 

@@ -122,7 +122,7 @@ def operations_to_linearize(operations: Sequence[Operation], model: Model) -> li
         client = None if operation.client in several else operation.client
         task = Task(operation, call, result, operation.start, end, client)
         if model.check is not None:
-            _validate_task(task, model)
+            _validate_call_and_result(task, model)
         tasks.append(task)
     return tasks
 
@@ -149,7 +149,7 @@ def _to_model_call(operation: Operation, model: Model) -> Call:
     return Call(operation.op, key, value, client)
 
 
-def _validate_task(task: Task, model: Model) -> None:
+def _validate_call_and_result(task: Task, model: Model) -> None:
     assert model.check is not None
     try:
         model.check(task.call, task.result)
@@ -208,16 +208,16 @@ class SearchInput:
         self.open: list[tuple[Entry, ...]] = []
         self.available: list[int] = []
         self.waiting: list[Entry] = []
-        rows = transition_caches(tasks, self.space)
+        rows = build_transition_caches(tasks, self.space)
         if alone is not None:
             rows[alone] = TransitionTable(self.space, tasks[alone].call, tasks[alone].result)
         self.rows = rows
         slots, width = _assign_mask_bits(tasks)
         self.shift = width + sum(task.end is None for task in tasks)
-        self._index_pending_operations(slots, width)
+        self._index_pending_at_completions(slots, width)
         self.due.append(0)
 
-    def _index_pending_operations(self, slots: list[int], width: int) -> None:
+    def _index_pending_at_completions(self, slots: list[int], width: int) -> None:
         """Sweep over the events, recording the operations pending at each completion."""
         before = back_to_back_predecessors(self.tasks)
         in_progress: dict[int, Entry] = {}
@@ -294,7 +294,7 @@ class SearchInput:
                 in_progress[later] = entry
 
 
-def transition_caches(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
+def build_transition_caches(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
     """Return a cache of model state transitions for each operation.
 
     Operations with the same call and the same result share a cache.

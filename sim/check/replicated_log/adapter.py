@@ -141,13 +141,13 @@ class RaftAdapter:
         self._source: Any = ()
         self._log: Log[_Entry] = Log()
         self._configuration = _FixedConfiguration(tuple(servers))
-        self._skip_rules_needing("bundled")
+        self._mark_dependent_rules_skipped("bundled")
         if "last_applied" in spec.durable and "commit_index" not in spec.durable:
-            self._skip_rules_needing("durability")
+            self._mark_dependent_rules_skipped("durability")
         if any(map(_MEMBERSHIP_FIELD.search, spec.fields)) or any(
             getattr(process, name, None) for name in ("voters", "learners")
         ):
-            self._skip_rules_needing("members")
+            self._mark_dependent_rules_skipped("members")
 
     def read_state(self, process: Any) -> State:
         """Return the process's state; raise UnreadableStateError for a bad required field."""
@@ -176,7 +176,7 @@ class RaftAdapter:
         )
         return State(**fields)
 
-    def _skip_rules_needing(self, requirement: str) -> None:
+    def _mark_dependent_rules_skipped(self, requirement: str) -> None:
         for rule in _DEPENDENT_RULES[requirement]:
             self.skipped.setdefault(rule, _NEEDS[requirement])
 
@@ -186,7 +186,7 @@ class RaftAdapter:
                 return convert(getattr(process, field))
             except UnreadableStateError:
                 pass
-        self._skip_rules_needing(field)
+        self._mark_dependent_rules_skipped(field)
         return None
 
     def _convert_last_applied(self, value: Any) -> int:

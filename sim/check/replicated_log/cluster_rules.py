@@ -153,7 +153,9 @@ def _check_committed_on_majority(s: Step) -> str | None:
     holders = {
         node
         for node in now.configuration.members()
-        if node == s.node.id or node in known.lossy or _has_entry(states.get(node), index, entry)
+        if node == s.node.id
+        or node in known.lossy
+        or _may_hold_entry(states.get(node), index, entry)
     }
     if is_quorum(now.configuration, holders):
         return None
@@ -161,7 +163,7 @@ def _check_committed_on_majority(s: Step) -> str | None:
     return f"committed index {index}, which only {', '.join(sorted(holders))} hold"
 
 
-def _has_entry(state: Any, index: int, entry: Any) -> bool:
+def _may_hold_entry(state: Any, index: int, entry: Any) -> bool:
     if state is None:
         return True  # an unmonitored node is assumed to have the entry
     log = state.log
@@ -170,7 +172,7 @@ def _has_entry(state: Any, index: int, entry: Any) -> bool:
     return index < log.first or (state.snapshot is not None and state.snapshot.last_index >= index)
 
 
-def _record_lost_entries(s: Step) -> str | None:
+def _record_log_loss_on_recovery(s: Step) -> str | None:
     """Record that the node recovered from a crash with a shorter log.
 
     This rule never reports a violation itself.
@@ -214,7 +216,7 @@ _MACHINE = ("machine", "sessions")
 
 CLUSTER_RULES = (
     Rule("record votes", "", ("current_term", "voted_for"), _record_vote),
-    Rule("record lost entries", "", (), _record_lost_entries),
+    Rule("record lost entries", "", (), _record_log_loss_on_recovery),
     Rule("election safety", "§5.2", _ROLE, _check_election_safety),
     Rule(
         "leaders are elected by majorities",

@@ -45,14 +45,14 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
             return False
         if applied % SAMPLE_INTERVAL == 0 or log.first > was + 1:
             return False  # the full rules periodically compare state machines
-        if leads and not _is_stored_on_majority(known, node, own, log, commit, term):
+        if leads and not _is_own_term_entry_on_majority(known, node, own, log, commit, term):
             return False
         if known.record_committed(log, was + 1, commit) is not None:
             return False
         known.compared[node] = commit
         if commit > known.highest:
             known.highest = known.committed_in[term] = commit
-    known.count_step()
+    known.count_step_and_prune()
     return True
 
 
@@ -110,7 +110,7 @@ def _is_valid_match_index_change(old: Any, match: Any, was: Any, following: Any,
     return True
 
 
-def _is_stored_on_majority(
+def _is_own_term_entry_on_majority(
     known: ClusterRecord, me: str, own: Any, log: Any, index: int, term: int
 ) -> bool:
     """Return whether the entry at ``index`` has the leader's term and is stored on a majority."""

@@ -83,14 +83,14 @@ class ChosenLogInvariants:
     def _find_violation(
         self, before: tuple[Any, ...], process: Any, log: Any, node: str
     ) -> str | None:
-        forgotten, learned = _slot_changes(before[1], log)
+        forgotten, learned = _lost_and_learned_slots(before[1], log)
         if before[0] is process and forgotten is not None:
             return f"has forgotten the value chosen for slot {forgotten} (§2.3)"
         for slot, value in learned:
             first, by = self._chosen.setdefault(slot, (value, node))
             if first is not value and first != value:
                 self.place = slot
-                here, there = _describe_difference(value, first)
+                here, there = _describe_conflicting_values(value, first)
                 return f"learned {here} for slot {slot}, but {by} learned {there} (§2.1)"
         return None
 
@@ -122,7 +122,7 @@ def _has_chosen_slots(node: Node) -> bool:
     return isinstance(getattr(node.process, "chosen", None), (Log, tuple, Map))
 
 
-def _slot_changes(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, Any]]]:
+def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, Any]]]:
     """Return the first slot that a Log lost, if any, and the (slot, value) pairs to check."""
     if isinstance(new, Log):
         old = old if isinstance(old, Log) else Log()
@@ -137,7 +137,7 @@ def _slot_changes(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, A
     return None, [(slot, value) for slot, value in pairs if value is not None]
 
 
-def _describe_difference(*values: Any) -> tuple[Any, ...]:
+def _describe_conflicting_values(*values: Any) -> tuple[Any, ...]:
     """Describe two different values that were chosen for the same log slot.
 
     Only their client commands are shown, unless the commands are equal.
@@ -154,7 +154,7 @@ def _describe_command(value: Any) -> Any:
     return value if inner is None else f"{inner.command} of {getattr(inner, 'client', 'a client')}"
 
 
-def is_learner(process: Any, *, beside_raft: bool) -> bool:
+def has_chosen_log(process: Any, *, beside_raft: bool) -> bool:
     """Return whether ``chosen`` is a log. Beside Raft servers, a tuple or Map may be a client's."""
     if isinstance(getattr(process, "chosen", None), Log):
         return True
@@ -171,7 +171,8 @@ def attach_log_checker(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogI
     raft = _has_raft_nodes(cluster)
     others = (node for node in cluster.non_byzantine_nodes.values() if missing_raft_fields(node))
     if any(
-        _has_chosen_slots(node) and is_learner(node.process, beside_raft=raft) for node in others
+        _has_chosen_slots(node) and has_chosen_log(node.process, beside_raft=raft)
+        for node in others
     ):
         return ChosenLogInvariants(cluster)
     return ReplicatedLogInvariants(cluster)

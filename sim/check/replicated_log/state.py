@@ -115,7 +115,7 @@ class ClusterRecord:
                 return index
         return None
 
-    def count_step(self) -> None:
+    def count_step_and_prune(self) -> None:
         """Count a checked step, and periodically forget log entries compacted by all nodes."""
         self._steps += 1
         if not self._steps % _PRUNE_INTERVAL:

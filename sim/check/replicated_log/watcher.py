@@ -297,7 +297,7 @@ class ReplicatedLogInvariants:
             if what is not None:
                 self._record_violation(node, rule, what, step.index, event)
                 return
-        known.count_step()
+        known.count_step_and_prune()
 
     def _record_violation(
         self, node: Node, rule: Rule, what: str, index: int | None, event: int

@@ -61,22 +61,22 @@ class HistoryUnderCheck(Protocol):
 
 def strict_serializable(analysis: HistoryUnderCheck) -> Result:
     """Check that the transactions have a serial order that respects real time."""
-    return _isolation_checker(analysis).verdict(STRICT)
+    return _cached_isolation_checker(analysis).verdict(STRICT)
 
 
 def serializable(analysis: HistoryUnderCheck) -> Result:
     """Check that the history is equivalent to some serial order of its transactions."""
-    return _isolation_checker(analysis).verdict(SERIALIZABLE)
+    return _cached_isolation_checker(analysis).verdict(SERIALIZABLE)
 
 
 def snapshot_isolation(analysis: HistoryUnderCheck) -> Result:
     """Check that each transaction read from one snapshot and had no write-write conflict."""
-    return _isolation_checker(analysis).verdict(SNAPSHOT)
+    return _cached_isolation_checker(analysis).verdict(SNAPSHOT)
 
 
 def read_committed(analysis: HistoryUnderCheck) -> Result:
     """Check that transactions read only committed data."""
-    return _isolation_checker(analysis).verdict(COMMITTED)
+    return _cached_isolation_checker(analysis).verdict(COMMITTED)
 
 
 def read_uncommitted(analysis: HistoryUnderCheck) -> Result:
@@ -84,7 +84,7 @@ def read_uncommitted(analysis: HistoryUnderCheck) -> Result:
 
     This rules out write cycles (Adya's anomaly G0).
     """
-    return _isolation_checker(analysis).verdict(UNCOMMITTED)
+    return _cached_isolation_checker(analysis).verdict(UNCOMMITTED)
 
 
 def repeatable_read(analysis: HistoryUnderCheck) -> Result:
@@ -92,33 +92,33 @@ def repeatable_read(analysis: HistoryUnderCheck) -> Result:
 
     This rules out Adya's anomalies G1 and G2-item.
     """
-    return _isolation_checker(analysis).verdict(REPEATABLE)
+    return _cached_isolation_checker(analysis).verdict(REPEATABLE)
 
 
 def strong_session_serializable(analysis: HistoryUnderCheck) -> Result:
     """Check serializability, also requiring each client's transactions to keep their order."""
-    return _isolation_checker(analysis).verdict("strong-session-serializable")
+    return _cached_isolation_checker(analysis).verdict("strong-session-serializable")
 
 
 def strong_session_snapshot_isolation(analysis: HistoryUnderCheck) -> Result:
     """Check snapshot isolation, also requiring each client's transactions to keep their order."""
-    return _isolation_checker(analysis).verdict("strong-session-snapshot-isolation")
+    return _cached_isolation_checker(analysis).verdict("strong-session-snapshot-isolation")
 
 
 def strong_session_read_committed(analysis: HistoryUnderCheck) -> Result:
     """Check read committed, also requiring each client's transactions to keep their order."""
-    return _isolation_checker(analysis).verdict("strong-session-read-committed")
+    return _cached_isolation_checker(analysis).verdict("strong-session-read-committed")
 
 
 def strong_session_read_uncommitted(analysis: HistoryUnderCheck) -> Result:
     """Check read uncommitted, also requiring each client's transactions to keep their order."""
-    return _isolation_checker(analysis).verdict("strong-session-read-uncommitted")
+    return _cached_isolation_checker(analysis).verdict("strong-session-read-uncommitted")
 
 
 _CHECKERS: WeakKeyDictionary[HistoryUnderCheck, IsolationChecker] = WeakKeyDictionary()
 
 
-def _isolation_checker(analysis: HistoryUnderCheck) -> IsolationChecker:
+def _cached_isolation_checker(analysis: HistoryUnderCheck) -> IsolationChecker:
     """Return the history's ``IsolationChecker``, cached for reuse across isolation levels."""
     if analysis not in _CHECKERS:
         model = analysis.model
@@ -177,19 +177,19 @@ class IsolationChecker:
         try:
             anomaly = self._find_anomaly(isolation)
         except UncheckableHistory as why:
-            if (reader := self._find_unwritten_empty_read()) is not None:
+            if (reader := self._find_bogus_empty_list_read()) is not None:
                 return build_violation(
                     f"not {title}: a register read [], which was never written", reader
                 )
             return Unknown(str(why))
         if anomaly is None:
-            facts = {"transactions": len(self._history), "keys": len(self._versions.keys)}
+            facts = {"transactions": len(self._history), "keys": len(self._version_index.keys)}
             result = Ok(f"{title}: found no anomaly that this level prohibits", facts)
             return self._downgrade_if_incomplete(isolation, result)
         operations = [self._history.operations[number] for number in anomaly.transactions]
         clients = tuple(dict.fromkeys(operation.client for operation in operations))
         ended = max(operation.end or operation.start for operation in operations)
-        explanation = format_anomaly(anomaly, self._versions, self._history.unit)
+        explanation = format_anomaly(anomaly, self._version_index, self._history.unit)
         sentence = f"not {title}: {anomaly.name}, {describe_anomaly(anomaly.name)}"
         return Violated(
             sentence, Counterexample(clients, ended, (), explanation, tuple(operations))
@@ -214,7 +214,7 @@ class IsolationChecker:
                         return None
         return result
 
-    def _find_unwritten_empty_read(self) -> Operation | None:
+    def _find_bogus_empty_list_read(self) -> Operation | None:
         """Find a transaction that read ``[]`` from a register to which ``[]`` was never written.
 
         The linearizability search accepts such a read, because it treats the key as an empty list.
@@ -236,14 +236,14 @@ class IsolationChecker:
         anomaly = self._worst_anomaly(base)
         if anomaly is not None or "processes" in self._history.missing:
             return anomaly
-        if not (cycle := self._search_for_cycle(base, sessions=True)):
+        if not (cycle := self._build_graph_and_find_cycle(base, sessions=True)):
             return None
         for level in ISOLATIONS[: ISOLATIONS.index(base)]:  # name it after the weakest level
             with suppress(UncheckableHistory):
-                if weaker := self._search_for_cycle(level, sessions=True):
+                if weaker := self._build_graph_and_find_cycle(level, sessions=True):
                     cycle, base = weaker, level
                     break
-        anomaly = classify_cycle(self._versions, cycle, base)
+        anomaly = classify_cycle(self._version_index, cycle, base)
         return anomaly._replace(name=f"{anomaly.name}-process")
 
     def _worst_anomaly(self, isolation: str) -> Anomaly | None:
@@ -263,7 +263,7 @@ class IsolationChecker:
                     return anomaly
             cycle = self._find_prohibited_cycle(name)
             if isinstance(cycle, list) and cycle:
-                return classify_cycle(self._versions, cycle, name)
+                return classify_cycle(self._version_index, cycle, name)
         assert isinstance(cycle, UncheckableHistory)
         raise cycle
 
@@ -272,16 +272,16 @@ class IsolationChecker:
         return ReadWriteSets(self._history, self._model)
 
     @cached_property
-    def _versions(self) -> Versions:
+    def _version_index(self) -> Versions:
         return Versions(self._rw_sets)
 
     @cached_property
     def _non_cycle_anomalies(self) -> list[Anomaly]:
         """The anomalies found without a cycle search, such as aborted reads and lost updates."""
         found = [
-            *self._versions.anomalies,
+            *self._version_index.anomalies,
             *self._rw_sets.anomalies,
-            *find_lost_updates(self._versions),
+            *find_lost_updates(self._version_index),
         ]
         return list(dict.fromkeys(found))
 
@@ -291,13 +291,15 @@ class IsolationChecker:
             if any(self._cycles.get(name) == [] for name in _stronger_levels(isolation)):
                 return []
             try:
-                self._cycles[isolation] = self._search_for_cycle(isolation)
+                self._cycles[isolation] = self._build_graph_and_find_cycle(isolation)
             except UncheckableHistory as why:
                 self._cycles[isolation] = why
         return self._cycles[isolation]
 
-    def _search_for_cycle(self, isolation: str, sessions: bool = False) -> list[Dependency]:
-        versions = self._versions
+    def _build_graph_and_find_cycle(
+        self, isolation: str, sessions: bool = False
+    ) -> list[Dependency]:
+        versions = self._version_index
         keys = []
         if isolation in (UNCOMMITTED, COMMITTED):
             graph = build_write_dependency_graph(versions, reads=isolation == COMMITTED)

@@ -38,10 +38,10 @@ def classify_cycle(versions: Versions, cycle: Sequence[Dependency], isolation: s
         lines.append(f"and so on, until T{len(cycle)} comes before T1")
     if any(dependency.reason.guess is not None for dependency in cycle):
         lines.append(_ASSUMED_ORDER_NOTE)
-    return Anomaly(_anomaly_name(cycle, isolation), "\n".join(lines), numbers)
+    return Anomaly(_anomaly_name_for_cycle(cycle, isolation), "\n".join(lines), numbers)
 
 
-def _anomaly_name(cycle: Sequence[Dependency], isolation: str) -> str:
+def _anomaly_name_for_cycle(cycle: Sequence[Dependency], isolation: str) -> str:
     """Return Adya's name for a cycle, based on its anti-dependency and real-time edges."""
     kinds = [dependency.reason.kind for dependency in cycle]
     if isolation == STRICT:  # even if real time only rules out the alternative version order

@@ -64,7 +64,7 @@ class Versions:
         self.keys: dict[Any, Key] = {}
         self._index_readers(steps)
         for key, (reader, elements) in self._longest_list_reads(steps).items():
-            self._order_list_writers(self._get_or_create_key(key, steps), reader, elements)
+            self._order_list_writers(self._get_or_create_key_record(key, steps), reader, elements)
         self._record_unordered_writers(steps)
 
     # -- writers and readers -----------------------------------------------------------------
@@ -120,7 +120,7 @@ class Versions:
             "ambiguous; make every written value unique"
         )
 
-    def _get_or_create_key(self, name: Any, steps: ReadWriteSets) -> Key:
+    def _get_or_create_key_record(self, name: Any, steps: ReadWriteSets) -> Key:
         key = self.keys.get(name)
         if key is None:
             key = self.keys[name] = Key(name, name in steps.lists)
@@ -129,7 +129,7 @@ class Versions:
     def _index_readers(self, steps: ReadWriteSets) -> None:
         for number, transaction in enumerate(self.transactions):
             for read in dict.fromkeys(transaction.reads):
-                key = self._get_or_create_key(read.key, steps)
+                key = self._get_or_create_key_record(read.key, steps)
                 writer = self._writer_of_version(number, read.key, read.version)
                 if writer == number:
                     why = f"T1 read {self._format_read(read.key, read.version)} before it wrote"
@@ -223,4 +223,4 @@ class Versions:
             if self.happened[number]:
                 for name in transaction.writes:
                     if number not in placed.get(name, ()):
-                        self._get_or_create_key(name, steps).others.append(number)
+                        self._get_or_create_key_record(name, steps).others.append(number)

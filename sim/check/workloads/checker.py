@@ -28,7 +28,7 @@ _CHECKERS: Mapping[str, Callable[[Sequence[Operation], Any], Violated | Unknown 
 """Each takes one key's non-failed operations, by start, and its initial value. None is a pass."""
 
 
-def required_workload_name(history: History, model: Model | str | None) -> str | None:
+def detect_model_free_workload(history: History, model: Model | str | None) -> str | None:
     """Return the name of the Jepsen workload whose checker must be used for this history.
 
     This applies to histories, such as bank transfers, that have no data-type model for checking

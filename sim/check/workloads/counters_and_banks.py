@@ -39,8 +39,8 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Violated | U
     adds = [o for o in operations if o.op == "add"]
     acknowledged = sorted((o for o in adds if o.kind == "ok"), key=end_time_or_start)
     starts, ends = [o.start for o in adds], [end_time_or_start(o) for o in acknowledged]
-    may_rise, may_fall = _running_totals(adds)
-    rose, fell = _running_totals(acknowledged)
+    may_rise, may_fall = _prefix_sums_by_sign(adds)
+    rose, fell = _prefix_sums_by_sign(acknowledged)
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     for read in reads:
         if isinstance(read.result, tuple | frozenset | Map):
@@ -62,7 +62,7 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Violated | U
     )
 
 
-def _running_totals(adds: Sequence[Operation]) -> tuple[list[int], list[int]]:
+def _prefix_sums_by_sign(adds: Sequence[Operation]) -> tuple[list[int], list[int]]:
     """Return the prefix sums of the increments and of the decrements."""
     amounts = list(map(amount_added, adds))
     return (

@@ -37,7 +37,7 @@ def _unknown_if_no_final_read(operations: Sequence[Operation], final_from: int) 
     return None if asked else Unknown("no read began long enough after the last update and fault")
 
 
-def _first_evidence_by_element(operations: Sequence[Operation]) -> dict[Any, Operation]:
+def _first_witness_op_by_element(operations: Sequence[Operation]) -> dict[Any, Operation]:
     """Map each element to the first operation to complete that acknowledged or returned it."""
     known: dict[Any, Operation] = {}
     for o in sorted((o for o in operations if o.kind == "ok"), key=end_time_or_start, reverse=True):
@@ -58,7 +58,10 @@ def check_final_set(operations: Sequence[Operation], final_from: int) -> Result:
             found := check_no_unexpected_elements(read, _elements_of_read(read), attempts)
         ) is not None:
             return found
-    known, final = _first_evidence_by_element(operations), _successful_reads(operations, final_from)
+    known, final = (
+        _first_witness_op_by_element(operations),
+        _successful_reads(operations, final_from),
+    )
     for read in final:
         present = frozenset(_elements_of_read(read))
         if lost := sorted(element for element in known if element not in present):
@@ -71,7 +74,7 @@ def check_final_set(operations: Sequence[Operation], final_from: int) -> Result:
     return Ok(f"every final read has all {len(known):,} elements", {"final_reads": len(final)})
 
 
-def stable_latencies(operations: Sequence[Operation]) -> tuple[list[int], list[Any]]:
+def stable_latencies_and_lost(operations: Sequence[Operation]) -> tuple[list[int], list[Any]]:
     """Return the sorted stable latencies and the lost elements, as Jepsen's ``set-full`` does.
 
     The latency runs from when an element is known to the start of the last read that lacks it.
@@ -80,7 +83,7 @@ def stable_latencies(operations: Sequence[Operation]) -> tuple[list[int], list[A
     added = frozenset(o.value for o in operations if o.op != "read")
     known = {
         element: o
-        for element, o in _first_evidence_by_element(operations).items()
+        for element, o in _first_witness_op_by_element(operations).items()
         if element in added
     }
     reads = _successful_reads(operations)

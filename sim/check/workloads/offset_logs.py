@@ -33,10 +33,10 @@ def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Resul
     unseen = [send for send in sends if (send.key, send.result) not in polled]
     logs: _Logs = {}
     for violation in chain(
-        _record_and_check_entries(logs, done, attempts),
+        _record_and_yield_conflicts(logs, done, attempts),
         _check_send_order(sends),
         _check_poll_order(polls, logs),
-        _check_unpolled_entries(unseen, [poll for poll in polls if poll.start >= final_from]),
+        _find_lost_sends(unseen, [poll for poll in polls if poll.start >= final_from]),
     ):
         return violation
     if unseen:
@@ -56,7 +56,7 @@ def _sent_or_polled_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
             )
 
 
-def _record_and_check_entries(
+def _record_and_yield_conflicts(
     logs: _Logs, done: Sequence[Operation], attempts: dict[tuple[str, Any], Operation]
 ) -> Iterator[Violated]:
     """Record every entry in ``logs``, and yield the entries that contradict earlier ones."""
@@ -107,9 +107,7 @@ def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Viola
             positions[key] = offset + 1
 
 
-def _check_unpolled_entries(
-    unseen: Sequence[Operation], final: Sequence[Operation]
-) -> Iterator[Violated]:
+def _find_lost_sends(unseen: Sequence[Operation], final: Sequence[Operation]) -> Iterator[Violated]:
     # A server may limit the size of a reply, so only an empty one shows that it has nothing more.
     empty = {key: poll for poll in final if not any(poll.result.values()) for key in poll.value}
     for send in unseen:

@@ -42,7 +42,9 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violat
         if end_time_or_start(read) < final.start:
             required.update(dict.fromkeys(elements, read))
     acknowledged = [o for o in adds if o.kind == "ok"]
-    required.update({to_strict_booleans(o.value): o for o in acknowledged if _precedes(o, final)})
+    required.update(
+        {to_strict_booleans(o.value): o for o in acknowledged if _ends_before_start_of(o, final)}
+    )
     present = frozenset(_returned_elements(final))
     if lost := [e for e in dict.fromkeys([*required, *initial]) if e not in present]:
         evidence = sorted((required[e] for e in lost if e in required), key=lambda o: o.start)
@@ -76,7 +78,7 @@ def check_queue(
     if not missing:
         return None
     drains = [o for o in removals if o.op == "drain"]
-    due = [o for o in acknowledged if drains and _precedes(o, drains[-1])]
+    due = [o for o in acknowledged if drains and _ends_before_start_of(o, drains[-1])]
     lost = Counter([*initial, *(to_strict_booleans(o.value) for o in due)]) - delivered
     if not drains or not lost:
         return Unknown(
@@ -113,7 +115,7 @@ def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated 
     )
 
 
-def _precedes(first: Operation, second: Operation) -> bool:
+def _ends_before_start_of(first: Operation, second: Operation) -> bool:
     """Return whether ``first`` ended before ``second`` began; a tie counts as concurrent."""
     return end_time_or_start(first) < second.start
 

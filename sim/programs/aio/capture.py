@@ -19,7 +19,7 @@ _LEVELS = {"debug": 10, "info": 20, "warning": 30, "error": 40, "none": 1000}
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield Patch(builtins, "print", _capture_print, when=_prints_to_terminal)
+    yield Patch(builtins, "print", _capture_print, when=_is_print_to_stdout_or_stderr)
     # Loggers belong to the real process. Their configuration must neither change nor matter.
     yield Patch(logging.Logger, "isEnabledFor", lambda h, _, level: level >= _LEVELS[h.process.log])
     yield Patch(logging.Logger, "handle", _capture_log)
@@ -37,7 +37,9 @@ def _do_nothing(*args: object, **kwargs: object) -> None:
     pass
 
 
-def _prints_to_terminal(host: Host, *values: object, file: Any = None, **options: object) -> bool:
+def _is_print_to_stdout_or_stderr(
+    host: Host, *values: object, file: Any = None, **options: object
+) -> bool:
     return file is None or file is sys.stdout or file is sys.stderr
 
 
@@ -78,12 +80,12 @@ def _mark_socket_encrypted(host: Any, protocol: Any, transport: Any) -> None:
     _TLS_START.original_function(protocol, transport)
 
 
-def _label_and_write_tls(host: Host, protocol: Any, chunks: Any) -> None:
+def _label_plaintext_and_write_tls(host: Host, protocol: Any, chunks: Any) -> None:
     chunks = list(chunks)
     if protocol._transport is not None:
-        host.label_next_write(protocol._transport, summarize_payload(b"".join(chunks)))
+        host.label_next_transport_write(protocol._transport, summarize_payload(b"".join(chunks)))
     _TLS_WRITE.original_function(protocol, chunks)
 
 
 _TLS_START = Patch(sslproto.SSLProtocol, "connection_made", _mark_socket_encrypted)
-_TLS_WRITE = Patch(sslproto.SSLProtocol, "_write_appdata", _label_and_write_tls)
+_TLS_WRITE = Patch(sslproto.SSLProtocol, "_write_appdata", _label_plaintext_and_write_tls)

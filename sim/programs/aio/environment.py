@@ -58,7 +58,7 @@ class Environment:
             for library, module in list(self._pending):
                 if library in sys.modules:
                     self._pending.remove((library, module))
-                    self.patcher.apply(_extension_patches(module))
+                    self.patcher.apply(_load_patches_from_module(module))
             self.patcher.redirect_aliases()
 
     def _suspend_gc(self) -> None:
@@ -87,7 +87,7 @@ def run_cleanup_in_dead_host(host: Any, action: Callable[[], object]) -> None:
     # Not catch_warnings, after which every warning that was shown once would be shown again.
     filters, warnings.filters = warnings.filters, [("ignore", None, Warning, None, 0)]
     try:
-        host.call_in_context(host.loop.run_cleanup, action)
+        host.call_in_context(host.loop.run_finalizers, action)
     finally:
         warnings.filters = filters
         sys.unraisablehook = hook
@@ -120,5 +120,5 @@ def _core_patches() -> list[Patch]:
 
 
 @cache
-def _extension_patches(module: str) -> list[Patch]:
+def _load_patches_from_module(module: str) -> list[Patch]:
     return list(import_module(module).patches())

@@ -33,7 +33,7 @@ class Executors:
         self._start_waiting_jobs(pool)
         return future
 
-    def simulate_sleep(self, seconds: float) -> None:
+    def simulate_sleep_in_job(self, seconds: float) -> None:
         """Simulate ``time.sleep``, which in a job delays the result."""
         if self._slept_s is not None:
             self._slept_s += seconds

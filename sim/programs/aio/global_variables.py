@@ -73,20 +73,20 @@ class Variable(NamedTuple):
     set: Callable[[Any], None]
 
 
-def _make_variable(label: str, owner: Any, name: str) -> Variable:
+def _make_variable_accessor(label: str, owner: Any, name: str) -> Variable:
     base: Any = type(owner)
     if isinstance(owner, type):  # bypass metaclasses, except those written in C, such as ctypes'
         setters = ((cls, vars(cls).get("__setattr__")) for cls in base.__mro__)
         base = next(cls for cls, setter in setters if type(setter) is WrapperDescriptorType)
 
-    def store(value: Any) -> None:
+    def set_or_delete(value: Any) -> None:
         if value is ABSENT:
             base.__delattr__(owner, name)
         else:
             base.__setattr__(owner, name, value)
 
     read = vars(owner).get if isinstance(owner, type | ModuleType) else partial(getattr, owner)
-    return Variable(label, partial(read, name, ABSENT), store)
+    return Variable(label, partial(read, name, ABSENT), set_or_delete)
 
 
 def is_real_writable_file(value: Any) -> bool:
@@ -118,8 +118,10 @@ class GlobalVariables:
         self, root: str, isolate: tuple[str, ...], share: tuple[str, ...], patcher: Patcher
     ) -> None:
         self.patcher = patcher
-        self.found = [_make_variable("os.environ", os.environ, "_data")]
-        self.found += [_make_variable(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)]
+        self.found = [_make_variable_accessor("os.environ", os.environ, "_data")]
+        self.found += [
+            _make_variable_accessor(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)
+        ]
         self.uncopied: dict[str, None] = {}  # stateful objects of packages that are not isolated
         file, package = getattr(sys.modules.get(root), "__file__", None), root.partition(".")[0]
         if file and not _is_user_file(file) and package != "splitbrain":  # an installed program
@@ -188,7 +190,7 @@ class GlobalVariables:
             for target, name in self._names.assigned:
                 local = ("",) if owner is module else ("cls", "__class__")
                 if target == short or (target in local and (target, name) in own.assigned):
-                    self._include_variable(f"{label}.{name}", owner, name)
+                    self._add_isolated_variable(f"{label}.{name}", owner, name)
             for name, value in list(vars(owner).items()):
                 for function in iter_decorator_chain(value):
                     if self.is_module_isolated(function.__module__):
@@ -197,34 +199,34 @@ class GlobalVariables:
                     continue  # ctypes forbids assigning _fields_ again
                 rebound = name in assigned and not hasattr(type(value), "__get__")
                 if name in self._names.used and (rebound or self.needs_copy(value)):
-                    self._include_variable(f"{label}.{name}", owner, name)
+                    self._add_isolated_variable(f"{label}.{name}", owner, name)
                 if (
                     name in self._names.used
                     and _is_cache_or_web_app(value)
                     and not self.needs_copy(value)
                 ):
-                    self._record_uncopied(f"{label}.{name}")
+                    self._record_uncopied_variable(f"{label}.{name}")
             if owner is not module:
                 install_instance_numbering(owner, self.patcher)
 
     def _scan_function(self, label: str, function: FunctionType) -> None:
         defaults = *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()
         if self.needs_copy(defaults):
-            self._include_variable(label, function, "__defaults__")
-            self._include_variable(label, function, "__kwdefaults__")
+            self._add_isolated_variable(label, function, "__defaults__")
+            self._add_isolated_variable(label, function, "__kwdefaults__")
         for cell in function.__closure__ or ():
             with suppress(ValueError):  # an empty cell
                 value = cell.cell_contents
                 ours = self.is_module_isolated(function.__globals__.get("__name__"))
                 if ours and (value is None or type(value) in (int, bool) or self.needs_copy(value)):
-                    self._include_variable(label, cell, "cell_contents")
+                    self._add_isolated_variable(label, cell, "cell_contents")
 
-    def _include_variable(self, label: str, owner: object, name: str) -> None:
+    def _add_isolated_variable(self, label: str, owner: object, name: str) -> None:
         if (id(owner), name) not in self._known and not f"{label}.".startswith(self._share):
             self._known[id(owner), name] = None
-            self.found.append(_make_variable(label, owner, name))
+            self.found.append(_make_variable_accessor(label, owner, name))
 
-    def _record_uncopied(self, label: str) -> None:
+    def _record_uncopied_variable(self, label: str) -> None:
         if not f"{label}.".startswith(self._share):
             self.uncopied[label] = None
 

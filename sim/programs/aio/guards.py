@@ -66,11 +66,11 @@ def _make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch
 def make_passthrough_patch(owner: Any, name: str) -> Patch:
     """Build a patch that runs the real function with all patches and guards suspended."""
 
-    def call(host: Any, /, *args: Any, **kwargs: Any) -> Any:
+    def call_outside_simulation(host: Any, /, *args: Any, **kwargs: Any) -> Any:
         with outside_simulation():
             return patch.original_function(*args, **kwargs)
 
-    patch = Patch(owner, name, call)
+    patch = Patch(owner, name, call_outside_simulation)
     return patch
 
 

@@ -25,7 +25,7 @@ class RecordedCall:
     value: Any
 
 
-def new_invocation_table(host: Host) -> dict[int, asyncio.Future[int]]:
+def new_pending_invocation_table(host: Host) -> dict[int, asyncio.Future[int]]:
     """Create a host's table of the calls that await their operation id, by ``id(call)``."""
     return {}
 
@@ -49,7 +49,7 @@ def frozen_copy(value: Any) -> Any:
     return value
 
 
-async def await_outcome(call: Awaitable[Any], timeout: float | None = None) -> Outcome:
+async def await_call_as_outcome(call: Awaitable[Any], timeout: float | None = None) -> Outcome:
     """Await a call. An I/O error, a library's error or a timeout makes it indeterminate."""
     try:
         async with asyncio.timeout(timeout):
@@ -90,7 +90,7 @@ class NodeHandle:
 
     def ip(self, name: str | None = None) -> str:
         """Return the IPv4 address of the node ``name``, by default of this one."""
-        return self._host.net.resolve(name or self.name)
+        return self._host.net.resolve_hostname(name or self.name)
 
     def observe(self, observation: object) -> None:
         """Emit an instance of an ``@observation`` class, for checks, plots and fault triggers."""
@@ -129,13 +129,13 @@ class NodeHandle:
             )
         if self._host.machine.node.alias:  # a twin is Byzantine, so its results prove nothing
             await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
-            return await await_outcome(call, timeout)
+            return await await_call_as_outcome(call, timeout)
         host, outcome, number = self._host, info("interrupted"), None
         try:
             number = await self._schedule_invocation(
                 RecordedCall(op, frozen_copy(key), frozen_copy(value))
             )
-            outcome = await await_outcome(call, timeout)
+            outcome = await await_call_as_outcome(call, timeout)
         finally:
             if number is None and iscoroutine(call):
                 call.close()
@@ -146,7 +146,7 @@ class NodeHandle:
     def _schedule_invocation(self, call: RecordedCall) -> asyncio.Future[int]:
         """Invoke the operation in a step of its own, as the readers of traces expect."""
         host, node = self._host, self._host.machine.node
-        future = host.get_or_create_component(new_invocation_table)[id(call)] = (
+        future = host.get_or_create_component(new_pending_invocation_table)[id(call)] = (
             host.loop.create_future()
         )
 

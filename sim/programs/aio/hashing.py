@@ -36,7 +36,7 @@ def install_instance_numbering(cls: Any, patcher: Patcher) -> None:
         return
 
     @wraps(init)
-    def numbering_init(self: object, /, *args: Any, **kwargs: Any) -> None:
+    def init_with_creation_number(self: object, /, *args: Any, **kwargs: Any) -> None:
         host, key, kind = running.host, id(self), type(self)
         new = host is not None and key not in _numbers and kind.__weakrefoffset__
         if new and _original_hash_method(kind) is object.__hash__:
@@ -44,5 +44,5 @@ def install_instance_numbering(cls: Any, patcher: Patcher) -> None:
             _numbers[key] = next(host.loop.numbers), weakref.ref(self, lambda _: forget(key))
         init(self, *args, **kwargs)
 
-    patcher.override_attribute(cls, "__init__", numbering_init)
+    patcher.override_attribute(cls, "__init__", init_with_creation_number)
     patcher.override_attribute(cls, "__hash__", _reproducible_hash)

@@ -109,19 +109,19 @@ class Host:
         if task is not None and current_task(loop) is None:
             _enter_task(loop, task)
 
-    def step(self, ctx: Context, event: Callable[..., object], *args: Any) -> None:
+    def run_event_step(self, ctx: Context, event: Callable[..., object], *args: Any) -> None:
         """Call ``event``, run the loop until it is idle, and set a timer for its next deadline."""
         if not self.alive:
             return
         self.ctx, due_us = ctx, None
         try:
-            due_us = self.call_in_context(self._run_event_until_idle, event, args)
+            due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
         except Halt:
             pass
         finally:
             self.ctx = None
         if self._fields:  # the host has halted in this step
-            self.restore_fields()
+            self.restore_crash_snapshot()
         if isinstance(error := self._failure, NotSimulatedError):  # this is no verdict
             place = error_location(error)
             raise self.machine.node.build_run_error(CannotRun, str(error), None, place) from error
@@ -133,7 +133,7 @@ class Host:
             ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
         self.machine.world.collect_garbage_if_due(1)
 
-    def _run_event_until_idle(
+    def _run_event_and_drain_loop(
         self, event: Callable[..., object], args: tuple[Any, ...]
     ) -> int | None:
         event(*args)
@@ -142,7 +142,7 @@ class Host:
             self.process.probe(self.app)
         return due_us
 
-    def clear_wake_timer(self) -> None:
+    def mark_wake_timer_unset(self) -> None:
         """Note that the `Wake` timer is no longer set."""
         self.wake_us = None
 
@@ -185,7 +185,7 @@ class Host:
         text = _ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
         self.observe(Output(stream, text))
 
-    def label_next_write(self, transport: Any, text: str) -> None:
+    def label_next_transport_write(self, transport: Any, text: str) -> None:
         """Describe the transport's next write in the trace, unless it has a description already."""
         wrapper = transport.get_extra_info("socket")
         if wrapper is not None and (sock := self.net.sockets.get(wrapper.fileno())):
@@ -228,17 +228,17 @@ class Host:
         raise NotSimulatedError(text)
 
     @property
-    def crash_pending(self) -> bool:
+    def is_crash_pending(self) -> bool:
         """Whether a crash fault will end the current step."""
         stepping = self.machine.node.stepping
         return stepping is not None and bool(stepping.escapes)
 
-    def save_fields_at_crash(self) -> None:
+    def snapshot_fields_at_crash(self) -> None:
         """Remember the process's declared fields as they are at the moment of a crash."""
         self._fields = {name: getattr(self.process, name) for name in self.machine.node.spec.fields}
 
-    def restore_fields(self) -> None:
-        """Undo the assignments that ``finally`` blocks have made since `save_fields_at_crash`."""
+    def restore_crash_snapshot(self) -> None:
+        """Undo what ``finally`` blocks have assigned since `snapshot_fields_at_crash`."""
         for name, value in self._fields.items():
             if getattr(self.process, name) is not value:
                 setattr(self.process, name, value)
@@ -247,6 +247,6 @@ class Host:
         """Crash in the middle of a step. Unless a fault is the cause, restart after the delay."""
         if self.alive:
             self.alive, self.ctx = False, None
-            self.save_fields_at_crash()
+            self.snapshot_fields_at_crash()
             self.machine.crash_after_step(self, restart_us)
         raise Halt

@@ -119,7 +119,7 @@ class Loop(_Base):  # type: ignore[misc]
             executor or self._default_executor, func, *args
         )
         future = asyncio.wrap_future(job, loop=self)
-        future.add_done_callback(self.on_future_done)
+        future.add_done_callback(self.track_future_failure)
         return future
 
     async def _ensure_resolved(self, address: Any, *, loop: Any, **hints: int) -> Any:
@@ -134,7 +134,7 @@ class Loop(_Base):  # type: ignore[misc]
         elif task._exception is not None:
             self.failed.append(weakref.ref(task))
 
-    def on_future_done(self, future: Any) -> None:
+    def track_future_failure(self, future: Any) -> None:
         """Treat the future of an executor job or of ``gather`` like a task."""
         if future._exception is not None and is_programming_error(future._exception):
             self.failed.append(weakref.ref(future))
@@ -181,7 +181,7 @@ class Loop(_Base):  # type: ignore[misc]
             )
             self.host.report_unhandled_error(error, fatal=not routine)
 
-    def run_cleanup(self, action: Callable[[], object]) -> None:
+    def run_finalizers(self, action: Callable[[], object]) -> None:
         """Run finalizers as if in a task, and drop whatever they schedule.
 
         Outside a task ``asyncio.timeout`` raises, so a retry loop with a bare except would spin.

@@ -30,9 +30,9 @@ class Machine:
 
     def __init__(self, node: Node) -> None:
         self.node, self.rng = node, node.rng
-        self.world = node.cluster.get_or_create_shared(World)
-        self.variables = self.world.global_variables_of(node.process)
-        self.app_usage = node.cluster.get_or_create_shared(AppUsage)
+        self.world = node.cluster.get_or_create_shared_state(World)
+        self.variables = self.world.isolated_globals_of(node.process)
+        self.app_usage = node.cluster.get_or_create_shared_state(AppUsage)
         self.host: Host | None = None
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
@@ -62,7 +62,7 @@ class Machine:
             power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
             self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)
 
-    def run_shutdown_step(self, ctx: Context, power_loss: bool) -> None:
+    def run_final_crash_step(self, ctx: Context, power_loss: bool) -> None:
         """Run the last step. After a kill, the kernel still closes the process's connections."""
         host = self.host
         assert host is not None
@@ -110,6 +110,6 @@ class Machine:
         host, self.host = self.host, None
         if host is not None:
             host.alive = False
-            host.save_fields_at_crash()
+            host.snapshot_fields_at_crash()
             run_cleanup_in_dead_host(host, host.release_program_objects)
-            host.restore_fields()
+            host.restore_crash_snapshot()

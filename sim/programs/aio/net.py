@@ -59,7 +59,7 @@ class Net:
         self.accepted: dict[int, Connection] = {}  # by the peer's id, to ignore a duplicate SYN
         self._port: int = host.rng.randrange(len(_EPHEMERAL))
 
-    def resolve(self, name: str | bytes) -> str:
+    def resolve_hostname(self, name: str | bytes) -> str:
         """Return the IPv4 address of a host name, or raise ``socket.gaierror``."""
         name = name.decode() if isinstance(name, bytes) else name
         if _IPV4.fullmatch(name):
@@ -77,18 +77,18 @@ class Net:
             raise socket.gaierror(socket.EAI_FAMILY, "only IPv4 is simulated")
         if host is None:
             host = ANY if flags & socket.AI_PASSIVE else LOOPBACK
-        address = self.resolve(host), int({"http": 80, "https": 443}.get(port, port) or 0)
+        address = self.resolve_hostname(host), int({"http": 80, "https": 443}.get(port, port) or 0)
         kinds = (socket.SOCK_STREAM, socket.IPPROTO_TCP), (socket.SOCK_DGRAM, socket.IPPROTO_UDP)
         return [(socket.AF_INET, *kind, "", address) for kind in kinds if type in (0, kind[0])]
 
-    def is_local(self, ip: str) -> bool:
+    def is_local_ip(self, ip: str) -> bool:
         """Return whether the address belongs to this host."""
         return ip in (ANY, self.ip) or ip.startswith("127.")
 
     def node_for_ip(self, ip: str) -> str:
         """Return the node that has this address, or raise OSError."""
         node: str | None = (
-            self.host.name if self.is_local(ip) else self.world.program_node_at_ip(ip)
+            self.host.name if self.is_local_ip(ip) else self.world.program_node_at_ip(ip)
         )
         if node is None:
             raise os_error(errno.ENETUNREACH)
@@ -124,17 +124,17 @@ class Net:
             connection.peer_id = sender
             connection.receive_segment(kind, seq, ack, data)
             return
-        listener = self._reachable_socket(src, socket.SOCK_STREAM, packet.port)
+        listener = self._find_reachable_socket(src, socket.SOCK_STREAM, packet.port)
         if kind == "syn" and listener is not None and listener.listening:
             if sender not in self.accepted:
                 self.accepted[sender] = Connection(self, packet.port, src, port, sender)
-                listener.queue_after_handshake(self.accepted[sender])
-        elif kind not in ("rst", "ack") and not self._is_shared_with_twin(receiver):
+                listener.enqueue_when_established(self.accepted[sender])
+        elif kind not in ("rst", "ack") and not self._twin_shares_connection(receiver):
             reset = TcpControl(port, "rst")
             attach_body(reset, ("rst", receiver, sender, packet.port, UNNUMBERED, 0, b""))
             self.send(src, reset)
 
-    def _is_shared_with_twin(self, connection: int) -> bool:
+    def _twin_shares_connection(self, connection: int) -> bool:
         """Return whether the node's other copy has this connection and hears its segments too."""
         cluster, name = self.world.cluster, self.host.name
         if name not in cluster.twins.copies:
@@ -147,7 +147,7 @@ class Net:
                 )
         return False
 
-    def _reachable_socket(self, src: str, kind: int, port: int) -> Any:
+    def _find_reachable_socket(self, src: str, kind: int, port: int) -> Any:
         sock = self.bound.get((kind, port))
         hidden = sock is not None and sock.ip.startswith("127.") and src != self.host.name
         return None if hidden else sock
@@ -155,9 +155,9 @@ class Net:
     def _deliver_datagram(
         self, src: str, port: int, sender: tuple[str, int], data: bytes | None, connected: bool
     ) -> None:
-        if (sock := self._reachable_socket(src, socket.SOCK_DGRAM, port)) and sock.accepts_sender(
-            sender
-        ):
+        if (
+            sock := self._find_reachable_socket(src, socket.SOCK_DGRAM, port)
+        ) and sock.accepts_sender(sender):
             sock.enqueue_datagram(sender, data)
         elif connected:  # other sockets ignore ICMP errors
             error = Udp(sender[1], "(port unreachable)")

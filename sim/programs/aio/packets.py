@@ -55,12 +55,12 @@ def summarize_payload(data: bytes) -> str:
     """Describe a payload by its HTTP start line, its first characters or its size."""
     if line := _HTTP.match(data):
         body = data.partition(b"\r\n\r\n")[2]
-        start = _preview_payload(line[0])
-        return f"{start} {_preview_payload(body)}" if body else start
-    return _preview_payload(data)
+        start = _text_prefix_or_size(line[0])
+        return f"{start} {_text_prefix_or_size(body)}" if body else start
+    return _text_prefix_or_size(data)
 
 
-def _preview_payload(data: bytes) -> str:
+def _text_prefix_or_size(data: bytes) -> str:
     if not _TEXT.fullmatch(data, 0, _PREVIEW):
         return f"{len(data)} bytes"
     return data[:_PREVIEW].decode().rstrip() + ("…" if len(data) > _PREVIEW else "")

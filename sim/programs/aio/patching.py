@@ -47,16 +47,16 @@ class Patch:
         """Return a replacement that falls back to ``real``."""
         simulated, when = self.simulated, self.when
 
-        def dispatch(*args: Any, **kwargs: Any) -> Any:
+        def call_simulated_or_real(*args: Any, **kwargs: Any) -> Any:
             host = running.host
             if host is None or (when is not None and not when(host, *args, **kwargs)):
                 return real(*args, **kwargs)
             return simulated(host, *args, **kwargs)
 
-        update_wrapper(dispatch, real, updated=())
+        update_wrapper(call_simulated_or_real, real, updated=())
         if isinstance(real, FunctionType) or isinstance(self.owner, type):
-            return dispatch
-        return _Builtin(dispatch)
+            return call_simulated_or_real
+        return _Builtin(call_simulated_or_real)
 
 
 class _Builtin(staticmethod):  # type: ignore[type-arg]
@@ -83,7 +83,7 @@ class _Aliases:
         self._sizes = 0, 0, 0
         self._bound: tuple[Any, ...] = ()
 
-    def check_and_record_change(self, patches: int) -> bool:
+    def has_changed_since_last_call(self, patches: int) -> bool:
         """Return whether the module or the number of patches has changed since the last call."""
         names = vars(self.module)
         bound: tuple[Any, ...] = (names.get("__spec__"),)  # a reload replaces it
@@ -131,14 +131,14 @@ class Patcher:
             known = self._aliases.get(name)
             if known is None or known.module is not module:
                 known = self._aliases[name] = _Aliases(name, module)
-            if known.check_and_record_change(
+            if known.has_changed_since_last_call(
                 len(self.replacements)
             ) and not _is_exempt_from_patching(name):
                 # References that are redirected at the moment would not be found again.
-                for owner, key in self._find_references(name, module):
+                for owner, key in self._find_alias_locations(name, module):
                     known.places[id(owner), key] = owner, key
             for owner, key in known.places.values():
-                old = _read_attribute(owner, key)
+                old = _own_attribute_or_absent(owner, key)
                 if (new := self._replacement_for_attribute(owner, old)) is not old:
                     self.override_attribute(owner, key, new)
 
@@ -161,7 +161,7 @@ class Patcher:
             return value
         return dict(zip(value, new, strict=True)) if isinstance(value, dict) else new
 
-    def _find_references(self, name: str, module: ModuleType) -> Iterator[tuple[Any, str]]:
+    def _find_alias_locations(self, name: str, module: ModuleType) -> Iterator[tuple[Any, str]]:
         """Search globals, and in libraries also class attributes, defaults and field factories."""
         library = name.partition(".")[0] not in sys.stdlib_module_names
         for owner in (
@@ -178,7 +178,7 @@ class Patcher:
                     for place in places:
                         if (
                             self._replacement_for_attribute(
-                                place[0], old := _read_attribute(*place)
+                                place[0], old := _own_attribute_or_absent(*place)
                             )
                             is not old
                         ):
@@ -189,7 +189,7 @@ class Patcher:
         self.replacements.clear()
         while self._undo:
             owner, name, old, new = self._undo[-1]
-            if _read_attribute(owner, name) is new:
+            if _own_attribute_or_absent(owner, name) is new:
                 if old is ABSENT:
                     delattr(owner, name)
                 else:
@@ -198,11 +198,11 @@ class Patcher:
 
     def override_attribute(self, owner: Any, name: str, new: Any) -> None:
         """Set an attribute until `revert`."""
-        self._undo.append((owner, name, _read_attribute(owner, name), new))
+        self._undo.append((owner, name, _own_attribute_or_absent(owner, name), new))
         setattr(owner, name, new)
 
 
-def _read_attribute(owner: Any, name: str) -> Any:
+def _own_attribute_or_absent(owner: Any, name: str) -> Any:
     if type(owner) not in (FunctionType, CellType):
         return vars(owner).get(name, ABSENT)
     try:

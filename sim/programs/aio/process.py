@@ -22,7 +22,11 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.spec import spec_of
-from splitbrain.sim.programs.aio.handle import NodeHandle, RecordedCall, new_invocation_table
+from splitbrain.sim.programs.aio.handle import (
+    NodeHandle,
+    RecordedCall,
+    new_pending_invocation_table,
+)
 from splitbrain.sim.programs.aio.host import Host, Wake
 from splitbrain.sim.programs.aio.machine import Machine, Shutdown
 from splitbrain.sim.programs.aio.packets import Packet, Tcp, TcpControl, Udp
@@ -86,7 +90,7 @@ class AsyncioProcess(_HostSlot):
     def on_start(self, ctx: Context) -> None:
         """Boot a new incarnation."""
         host = self._create_host(get_or_create_guest(ctx, Machine))
-        host.step(ctx, host.spawn_supervised_task, self._run_main_after_boot_delay(host))
+        host.run_event_step(ctx, host.spawn_supervised_task, self._run_main_after_boot_delay(host))
 
     async def _run_main_after_boot_delay(self, host: Host) -> None:
         await asyncio.sleep(int(host.rng.random() * self.boot_us) / 1e6)
@@ -95,25 +99,27 @@ class AsyncioProcess(_HostSlot):
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:
         host = self._host
-        host.step(ctx, host.net.receive_packet, src, packet)
+        host.run_event_step(ctx, host.net.receive_packet, src, packet)
 
     @on_timer(Wake)
     def _on_wake_timer(self, ctx: Context, timer: Wake) -> None:
-        self._host.step(ctx, self._host.clear_wake_timer)
+        self._host.run_event_step(ctx, self._host.mark_wake_timer_unset)
 
     @on_timer(Shutdown)
     def _on_shutdown_timer(self, ctx: Context, timer: Shutdown) -> None:
-        self._host.machine.run_shutdown_step(ctx, timer.power_loss)
+        self._host.machine.run_final_crash_step(ctx, timer.power_loss)
 
     @on_operation(RecordedCall)
-    def _begin_operation(self, ctx: Context, number: int, call: RecordedCall) -> None:
-        future = self._host.get_or_create_component(new_invocation_table).pop(id(call), None)
+    def _start_recorded_call(self, ctx: Context, number: int, call: RecordedCall) -> None:
+        future = self._host.get_or_create_component(new_pending_invocation_table).pop(
+            id(call), None
+        )
         if future is None:
             raise ProtocolError("only node.record() can invoke a RecordedCall, not a workload")
         if future.cancelled():
             ctx.reply(number, fail("cancelled"))
         else:
-            self._host.step(ctx, future.set_result, number)
+            self._host.run_event_step(ctx, future.set_result, number)
 
 
 def make_process_class(function: Callable[..., Any]) -> type:

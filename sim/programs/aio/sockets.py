@@ -98,16 +98,16 @@ class Socket(ABC):
 
     def bind(self, address: Address) -> None:
         self._check_open()
-        ip = self.net.resolve(address[0])
+        ip = self.net.resolve_hostname(address[0])
         if not 0 <= address[1] <= 0xFFFF:
             raise OverflowError("bind(): port must be 0-65535.")
-        if self.port or not self.net.is_local(ip):
+        if self.port or not self.net.is_local_ip(ip):
             raise os_error(errno.EINVAL if self.port else errno.EADDRNOTAVAIL)
         self.ip, self.port = ip, self.net.reserve_port(self, address[1])
 
     def connect(self, address: Address) -> None:
         self._check_open()
-        ip = self.net.resolve(address[0])
+        ip = self.net.resolve_hostname(address[0])
         self.ip, self.peer = self._autobind_source_address(ip)[0], (ip, address[1])
 
     def connect_ex(self, address: Address) -> int:
@@ -154,7 +154,7 @@ class Socket(ABC):
     def _release_resources(self) -> None:
         self.queue.clear()
 
-    def _mark_for_polling(self) -> None:
+    def _mark_possibly_ready(self) -> None:
         self.net.active[self.fd] = self
 
     def _autobind_source_address(self, destination: str) -> Address:
@@ -193,7 +193,7 @@ class UdpSocket(Socket):
         if len(data) > _MAX_DATAGRAM or self._error:
             raise os_error(self._take_error() or errno.EMSGSIZE)
         if name not in _BROADCAST:
-            name = net.resolve(name)
+            name = net.resolve_hostname(name)
             nodes = [net.node_for_ip(name)]
         elif self.options.get((socket.SOL_SOCKET, socket.SO_BROADCAST)):
             nodes = net.world.program_node_ids()
@@ -226,7 +226,9 @@ class UdpSocket(Socket):
         """Return whether the socket is unconnected, or connected to this address."""
         if self.peer is None or self.peer == sender:
             return True
-        return self.peer[1] == sender[1] and all(map(self.net.is_local, (self.peer[0], sender[0])))
+        return self.peer[1] == sender[1] and all(
+            map(self.net.is_local_ip, (self.peer[0], sender[0]))
+        )
 
     def enqueue_datagram(self, sender: Address, data: bytes | None) -> None:
         """Queue a datagram. None stands for an ICMP "port unreachable"."""
@@ -234,7 +236,7 @@ class UdpSocket(Socket):
             self._error = errno.ECONNREFUSED
         elif len(self.queue) < _MAX_QUEUED:
             self.queue.append((data, sender))
-        self._mark_for_polling()
+        self._mark_possibly_ready()
 
     def ready_events(self) -> int:
         return EVENT_WRITE | (EVENT_READ if self.queue or self._error else 0)
@@ -256,7 +258,7 @@ class TcpSocket(Socket):
         self._autobind_source_address(ANY)
         self.listening = True
 
-    def queue_after_handshake(self, connection: Connection) -> None:
+    def enqueue_when_established(self, connection: Connection) -> None:
         """Queue an incoming connection once its handshake completes."""
         connection.changed = partial(self._on_handshake_done, connection)
 
@@ -266,7 +268,7 @@ class TcpSocket(Socket):
             connection.reset()
         elif not connection.ended:
             self.queue.append(connection)
-            self._mark_for_polling()
+            self._mark_possibly_ready()
 
     def accept(self) -> tuple[TcpSocket, Address]:
         self._check_open()
@@ -290,13 +292,13 @@ class TcpSocket(Socket):
             state = errno.EISCONN if self.connection.established else errno.EALREADY
             raise os_error(self._take_error() or state)
         if self.timeout == 0:
-            node = self.net.node_for_ip(self.net.resolve(address[0]))
+            node = self.net.node_for_ip(self.net.resolve_hostname(address[0]))
             super().connect(address)
             self._attach_connection(Connection(self.net, self.port, node, address[1]))
         self._raise_would_block(errno.EINPROGRESS)
 
     def _attach_connection(self, connection: Connection) -> None:
-        self.connection, connection.changed = connection, self._mark_for_polling
+        self.connection, connection.changed = connection, self._mark_possibly_ready
         self._configure_keepalive()
 
     def setsockopt(self, level: int, option: int, value: Any) -> None:
@@ -364,7 +366,7 @@ class TcpSocket(Socket):
         if how != socket.SHUT_RD:
             connection.shutdown()
         self._read_shut |= how != socket.SHUT_WR
-        self._mark_for_polling()
+        self._mark_possibly_ready()
 
     def ready_events(self) -> int:
         connection = self.connection

@@ -50,7 +50,7 @@ def patches() -> Iterator[Patch]:
 def _track_gather_exception(host: Any, future: Any, error: BaseException) -> None:
     """Follow the exception that ``gather`` takes from a task, which then counts as awaited."""
     asyncio.Future.set_exception(future, error)
-    host.loop.on_future_done(future)
+    host.loop.track_future_failure(future)
 
 
 def _time_patches() -> Iterator[Patch]:
@@ -58,7 +58,7 @@ def _time_patches() -> Iterator[Patch]:
         yield Patch(time, name, lambda *args: read_us(*args) / 1e6)
         yield Patch(time, f"{name}_ns", lambda *args: read_us(*args) * 1000)
 
-    def default_to_now(name: str, position: int, now: Callable[[], object]) -> Patch:
+    def make_default_time_patch(name: str, position: int, now: Callable[[], object]) -> Patch:
         return Patch(
             time,
             name,
@@ -73,13 +73,15 @@ def _time_patches() -> Iterator[Patch]:
         "clock_gettime", lambda h, id: h.clock.monotonic_us() if id else h.clock.wall_us()
     )
     for name in ("gmtime", "localtime", "ctime"):
-        yield default_to_now(name, 0, _unix_time)
+        yield make_default_time_patch(name, 0, _unix_time)
     for position, name in enumerate(("asctime", "strftime")):
-        yield default_to_now(name, position, lambda: time.localtime(_unix_time()))
+        yield make_default_time_patch(name, position, lambda: time.localtime(_unix_time()))
     yield Patch(
         time,
         "sleep",
-        lambda host, seconds: host.get_or_create_component(Executors).simulate_sleep(seconds),
+        lambda host, seconds: host.get_or_create_component(Executors).simulate_sleep_in_job(
+            seconds
+        ),
     )
 
 
@@ -120,18 +122,18 @@ def patch_datetime_clock() -> Iterator[None]:
             set_builtin_method(one.owner, one.name, real)
 
 
-def _new_random_state(host: Any) -> Random:
+def _new_global_rng(host: Any) -> Random:
     """Create the state of the ``random`` module, which the program may seed as it likes."""
     generator: Random = host.machine.world.cluster.streams.new_child_stream(host.rng)
     return generator
 
 
 def _random_patches() -> Iterator[Patch]:
-    def make_draw_patch(name: str) -> Patch:
+    def make_random_function_patch(name: str) -> Patch:
         return Patch(
             random,
             name,
-            lambda h, *a, **k: getattr(h.get_or_create_component(_new_random_state), name)(*a, **k),
+            lambda h, *a, **k: getattr(h.get_or_create_component(_new_global_rng), name)(*a, **k),
         )
 
     def seeded_urandom(host: Any, size: int, flags: int = 0) -> bytes:
@@ -141,7 +143,7 @@ def _random_patches() -> Iterator[Patch]:
         while True:
             yield seeded_urandom(host, 4).hex()
 
-    yield from map(make_draw_patch, filter(str.islower, vars(random)["__all__"]))
+    yield from map(make_random_function_patch, filter(str.islower, vars(random)["__all__"]))
     yield Patch(os, "urandom", seeded_urandom)
     yield Patch(os, "getrandom", seeded_urandom)
     yield Patch(
@@ -164,20 +166,20 @@ def _uuid1(host: Any, node: int | None = None, clock_seq: int | None = None) -> 
 
 
 def _network_patches() -> Iterator[Patch]:
-    def lookup_host(host: Any, name: str) -> tuple[str, list[str], list[str]]:
-        ip = host.net.resolve(name)
+    def lookup_host_entry(host: Any, name: str) -> tuple[str, list[str], list[str]]:
+        ip = host.net.resolve_hostname(name)
         return "localhost" if ip.startswith("127.") else host.net.node_for_ip(ip), [], [ip]
 
     def simulated_getnameinfo(host: Any, address: sockets.Address, flags: int) -> tuple[str, str]:
         numeric = flags & socket.NI_NUMERICHOST
-        return address[0] if numeric else lookup_host(host, address[0])[0], str(address[1])
+        return address[0] if numeric else lookup_host_entry(host, address[0])[0], str(address[1])
 
     yield Patch(socket.socket, "__new__", create_socket)
     yield Patch(socket, "getaddrinfo", lambda h, /, *a, **k: h.net.getaddrinfo(*a, **k))
     yield Patch(socket, "gethostname", lambda host: host.name)
-    yield Patch(socket, "gethostbyname", lambda host, name: host.net.resolve(name))
-    yield Patch(socket, "gethostbyname_ex", lookup_host)
-    yield Patch(socket, "gethostbyaddr", lookup_host)
+    yield Patch(socket, "gethostbyname", lambda host, name: host.net.resolve_hostname(name))
+    yield Patch(socket, "gethostbyname_ex", lookup_host_entry)
+    yield Patch(socket, "gethostbyaddr", lookup_host_entry)
     yield Patch(socket, "getnameinfo", simulated_getnameinfo)
     yield Patch(select, "select", polling.select_sockets)
     yield Patch(select, "poll", polling.Poll)

@@ -55,7 +55,7 @@ class Connection:
         """Take received data, which may reopen the window."""
         data = bytes(self.received[:size])
         del self.received[:size]
-        if self._early and self._reassemble():
+        if self._early and self._deliver_in_order_segments():
             self._send_segment("ack")
         return data
 
@@ -72,7 +72,7 @@ class Connection:
             self.reset()
         elif not self.ended:
             self.shutdown()
-            self._end_orphan_when_drained()
+            self._finish_close_when_acked()
 
     def reset(self) -> None:
         """Abort the connection."""
@@ -106,7 +106,7 @@ class Connection:
         self.established, self._probes, self._heard_us = True, 0, self.net.host.clock.now_us
         self._on_ack(ack)
         if seq != UNNUMBERED:
-            self._accept_segment(kind, seq, data)
+            self._buffer_and_ack_segment(kind, seq, data)
         elif kind == "zero-window":  # a slow reader is alive, however long it takes
             self._silences = 0
         elif kind == "keepalive":
@@ -114,7 +114,7 @@ class Connection:
         if self.changed is not None:
             self.changed()
         elif self.orphan:
-            self._end_orphan_when_drained()
+            self._finish_close_when_acked()
 
     def stop_timer(self, timer: str) -> None:
         """Cancel the timer of this name, if it is running."""
@@ -127,11 +127,11 @@ class Connection:
         self.stop_timer(timer)
         self._timers[timer] = self.net.host.loop.call_later(delay_s, callback, *args)
 
-    def _accept_segment(self, kind: str, seq: int, data: bytes) -> None:
+    def _buffer_and_ack_segment(self, kind: str, seq: int, data: bytes) -> None:
         duplicate = seq < self._expected
         if not duplicate:
             self._early[seq] = kind, data
-            self._reassemble()
+            self._deliver_in_order_segments()
         if self._expected in self._early:
             self._send_segment("zero-window")
         elif duplicate or not data or len(data) > _FIRST_BYTES or self._expected > self._acked + 16:
@@ -139,7 +139,7 @@ class Connection:
         elif "ack" not in self._timers:
             self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
 
-    def _reassemble(self) -> bool:
+    def _deliver_in_order_segments(self) -> bool:
         """Accept segments in order. Those that do not fit stay unacknowledged: back-pressure."""
         before = self._expected
         while self._expected in self._early and len(self.received) < BUFFER_BYTES:
@@ -202,7 +202,7 @@ class Connection:
                 self.net.send(self.peer, segment)
         self._start_retransmit_timer()
 
-    def _end_orphan_when_drained(self) -> None:
+    def _finish_close_when_acked(self) -> None:
         if self.eof and not self._unacked:
             self._terminate(0)
         elif not self._unacked:

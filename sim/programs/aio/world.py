@@ -49,7 +49,7 @@ class World:
         """Return the nodes that run an asyncio program."""
         return [name for name, node in self.cluster.nodes.items() if Udp in node.spec.handlers]
 
-    def global_variables_of(self, process: Any) -> GlobalVariables:
+    def isolated_globals_of(self, process: Any) -> GlobalVariables:
         """Return the global variables of which each incarnation of ``process`` needs a copy."""
         key = type(process).__module__, process.isolate, process.share
         if key not in self._variables:

@@ -90,7 +90,7 @@ class Child:
         self.group.add_process(self.process)
         pipes = self.process.stdin, self.process.stdout, self.process.stderr
         self.stdin, self.stdout, self.stderr = (
-            _make_selectable(cast(RawIOBase, one), after_kill) for one in pipes
+            _make_pipe_selectable(cast(RawIOBase, one), after_kill) for one in pipes
         )
 
     def has_unread_input(self) -> bool:
@@ -112,7 +112,7 @@ def process_cpu_s(pid: int) -> float:
     return 0.0
 
 
-def _make_selectable(pipe: RawIOBase, cleanup: ExitStack) -> RawIOBase:
+def _make_pipe_selectable(pipe: RawIOBase, cleanup: ExitStack) -> RawIOBase:
     """Make a pipe non-blocking. Windows selects only on sockets, so a thread copies to one."""
     if _SELECTABLE_PIPES:
         os.set_blocking(pipe.fileno(), False)

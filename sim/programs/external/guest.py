@@ -53,19 +53,19 @@ class _RunState:
 
 def runtime_used_by_run(cluster: Cluster) -> Runtime | None:
     """Return the runtime that a run used, or None if it ran no executable."""
-    return cluster.get_or_create_shared(_RunState).runtime
+    return cluster.get_or_create_shared_state(_RunState).runtime
 
 
-def _use_real_time(runtime: Runtime, cluster: Cluster) -> None:
-    cluster.get_or_create_shared(_RunState).runtime = runtime
+def _switch_run_to_real_time(runtime: Runtime, cluster: Cluster) -> None:
+    cluster.get_or_create_shared_state(_RunState).runtime = runtime
     recorder = cluster.recorder
     if recorder is not None and not recorder.amend_header({NOT_REPLAYABLE: runtime.reason}):
-        raise _restart_in_real_time_error(runtime)
+        raise _make_real_time_restart_error(runtime)
 
 
-def _restart_in_real_time_error(runtime: Runtime) -> RestartRun:
+def _make_real_time_restart_error(runtime: Runtime) -> RestartRun:
     error = RestartRun(f"this command needs virtual time, but {runtime.reason}")
-    error.prepare = partial(_use_real_time, runtime)
+    error.prepare = partial(_switch_run_to_real_time, runtime)
     return error
 
 
@@ -84,12 +84,12 @@ class ExternalGuest:
 
     def __init__(self, node: Node, program: Program, wake: object) -> None:
         self._node, self._program, self._wake = node, program, wake
-        self._run = run = node.cluster.get_or_create_shared(_RunState)
+        self._run = run = node.cluster.get_or_create_shared_state(_RunState)
         self.runtime = choose_runtime(program)
         if run.runtime is None or run.runtime.is_replayable:
             run.runtime = self.runtime
             if not self.runtime.is_replayable:
-                _use_real_time(self.runtime, node.cluster)
+                _switch_run_to_real_time(self.runtime, node.cluster)
         elif self.runtime.name == "ptrace" and program.runtime == "auto":
             self.runtime = run.runtime
         self._instance: Instance | None = None
@@ -122,7 +122,7 @@ class ExternalGuest:
         except Misbehaviour as found:
             raise self.make_program_error(str(found), kind=found.kind) from None
         except Unsupported as reason:
-            raise self._cannot_continue_error(str(reason)) from None
+            raise self._make_restart_or_abort_error(str(reason)) from None
         if wake_ns is None:
             return Output(stdout, stderr, None)
         return Output(stdout, stderr, now_us + max(1, -(-wake_ns // 1000) - monotonic_us))
@@ -172,10 +172,10 @@ class ExternalGuest:
                 budget = f"the run's CPU budget of {self._program.cpu_s:g} s"
                 raise Misbehaviour("budget", f"exhausted {budget}; shorten the run or raise it")
 
-    def _cannot_continue_error(self, reason: str) -> CannotRun:
+    def _make_restart_or_abort_error(self, reason: str) -> CannotRun:
         reason = f"node {self._node.id} {reason}"
         if self.runtime.name == "ptrace" and self._program.runtime == "auto":
-            return _restart_in_real_time_error(Runtime("real", reason))
+            return _make_real_time_restart_error(Runtime("real", reason))
         return CannotRun(
             f"the runtime {self.runtime.name} cannot continue: {reason}. "
             "With the runtime auto, a native executable falls back to real time"
@@ -186,7 +186,7 @@ class ExternalGuest:
         """The text on stdout that still lacks its newline."""
         return self._instance.stdout.data.decode(errors="replace") if self._instance else ""
 
-    def overdue_reply_error(self, expected: str) -> ProgramError:
+    def make_overdue_reply_error(self, expected: str) -> ProgramError:
         """Build the error for an overdue reply, with its likely cause."""
         if self.unterminated_output:
             hint = "its output lacks a newline; end each message with one"

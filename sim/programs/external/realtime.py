@@ -39,7 +39,7 @@ class RealInstance(Instance):
     def __init__(self, program: Program, node: Node, wake: object) -> None:
         super().__init__(program)
         self.node, self._wake = node, Fire(wake)
-        self._pacer = node.cluster.get_or_create_shared(Pacer)
+        self._pacer = node.cluster.get_or_create_shared_state(Pacer)
         self._cleanup = ExitStack()
         self._failure: Misbehaviour | None = None
         self._paused = self._notified = False
@@ -72,7 +72,7 @@ class RealInstance(Instance):
             with suppress(KeyError):
                 self._pacer.selector.unregister(self._streams.popitem()[0])
 
-    def sync_pause_and_stdin(self) -> None:
+    def forward_pause_state_and_stdin(self) -> None:
         """Pass the node's pause state and as much input as fits to the process."""
         if self._paused != bool(self.node.paused):
             self._paused = not self._paused
@@ -80,7 +80,7 @@ class RealInstance(Instance):
         if self.stdin:
             try:
                 del self.stdin[: self._child.stdin.write(self.stdin) or 0]
-            except OSError:  # it closed stdin; `check_liveness` reports an exit
+            except OSError:  # it closed stdin; `detect_exit_or_cpu_spin` reports an exit
                 self.stdin.clear()
 
     def collect_output(self, stream: RawIOBase) -> None:
@@ -95,7 +95,7 @@ class RealInstance(Instance):
         elif not self._streams:
             with suppress(subprocess.TimeoutExpired):
                 self._child.process.wait(1)
-            self.check_liveness()
+            self.detect_exit_or_cpu_spin()
 
     def _read_output_chunk(self, stream: RawIOBase) -> bool:
         data = stream.read(CHUNK)
@@ -108,7 +108,7 @@ class RealInstance(Instance):
             self._pacer.selector.unregister(stream)
         return bool(data)
 
-    def check_liveness(self) -> None:
+    def detect_exit_or_cpu_spin(self) -> None:
         """Detect an exit or a spin, and update the CPU time."""
         child, before_s = self._child, self._cpu_s
         if (code := child.process.poll()) is not None:
@@ -174,10 +174,10 @@ class Pacer:
         if _real_clock_us() >= self._inspection_us:
             self._inspection_us = _real_clock_us() + _INSPECTION_US
             for instance in filter(None, self._instances.values()):
-                instance.check_liveness()
+                instance.detect_exit_or_cpu_spin()
         due = int(min(engine.peek(), engine.now + _TICK_US))
         for instance in filter(None, self._instances.values()):
-            instance.sync_pause_and_stdin()
+            instance.forward_pause_state_and_stdin()
             if instance.stdin:
                 due = min(due, engine.now + MS)
         if self.booting and self._is_waiting_for_boot():

@@ -85,7 +85,7 @@ class File(Inode):
             write.apply(data)
         return data
 
-    def reload_after_crash(self) -> None:
+    def invalidate_cached_data(self) -> None:
         """Derive `data` again after a crash."""
         vars(self).pop("data", None)
 

@@ -11,7 +11,7 @@ from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.running import os_error
 from splitbrain.sim.programs.files.descriptors import Descriptors
 from splitbrain.sim.programs.files.inodes import File
-from splitbrain.sim.programs.files.objects import is_owner_running
+from splitbrain.sim.programs.files.objects import is_owning_host_running
 
 _MAP_SHARED, _PROT_READ, _PROT_WRITE = 1, 1, 2  # absent from the module on Windows
 
@@ -71,7 +71,7 @@ class MemoryMap:
     def _write_or_truncate(self, offset: int, data: bytes | None) -> None:
         if not self._writable:
             raise TypeError("mmap can't modify a readonly memory map.")
-        if is_owner_running(self._files.host):
+        if is_owning_host_running(self._files.host):
             self._files.write_or_truncate(self._file, offset, data)
 
     def size(self) -> int:
@@ -86,7 +86,7 @@ class MemoryMap:
             self._files.host.report_unmodelled_option(
                 "the range of mmap.flush (the whole file is synced)"
             )
-        if is_owner_running(self._files.host):
+        if is_owning_host_running(self._files.host):
             self._files.fsync(self._fd)
 
     def tell(self) -> int:

@@ -23,7 +23,7 @@ _CREATION_FLAGS = {
 }
 
 
-def is_owner_running(owner: Host) -> bool:
+def is_owning_host_running(owner: Host) -> bool:
     """Return whether an open file's owner is running. Finalizers of dead hosts change nothing."""
     host = running.host
     if host is not None and host is not owner and host.alive and owner.alive:
@@ -64,20 +64,20 @@ class RawFile(io.RawIOBase):
         return self._files.readinto(self.fileno(), buffer)
 
     def write(self, data: Any) -> int:
-        if self._check_can_write():
+        if self._should_apply_write():
             return self._files.write(self.fileno(), data)
         return memoryview(data).nbytes
 
     def truncate(self, size: int | None = None) -> int:
         size = self.tell() if size is None else size
-        if self._check_can_write():
+        if self._should_apply_write():
             self._files.ftruncate(self.fileno(), size)
         return size
 
-    def _check_can_write(self) -> bool:
+    def _should_apply_write(self) -> bool:
         if not self.writable():
             raise io.UnsupportedOperation("File not open for writing")
-        return is_owner_running(self._files.host)
+        return is_owning_host_running(self._files.host)
 
     def close(self) -> None:
         if not self.closed:

@@ -40,22 +40,22 @@ def patches() -> Iterator[Patch]:
             when = None if name == "umask" else _is_path_or_simulated_fd
             yield Patch(os, name, _wrap_syscall(FileSystem, name), when)
     for name in _FD_CALLS:
-        applies = _check_write_is_simulated if name in _FD_WRITES else _is_simulated_fd
+        applies = _should_simulate_write if name in _FD_WRITES else _is_simulated_fd
         yield Patch(os, name, _wrap_syscall(Descriptors, name), applies)
     with contextlib.suppress(ImportError):
         for name in ("fcntl", "flock", "lockf"):
             call = _wrap_syscall(Descriptors, name)
             yield Patch(import_module("fcntl"), name, call, _is_simulated_fd)
     for name in ("readv", "preadv", "pwritev"):
-        yield Patch(os, name, _make_unsupported_stub(name), _check_write_is_simulated)
+        yield Patch(os, name, _make_unsupported_stub(name), _should_simulate_write)
     yield Patch(os, "scandir", _scandir, _is_path_or_simulated_fd)
     yield Patch(builtins, "open", open_file, _is_path_or_simulated_fd)
     yield Patch(io, "open", open_file, _is_path_or_simulated_fd)
     yield Patch(mmap, "mmap", MemoryMap, _is_simulated_fd)
-    yield from _stdlib_patches_bypassing_os()
+    yield from _patches_outside_os_module()
 
 
-def _stdlib_patches_bypassing_os() -> Iterator[Patch]:
+def _patches_outside_os_module() -> Iterator[Patch]:
     """Patch the places where the standard library does not go through module ``os``."""
     closer = vars(tempfile)["_TemporaryFileCloser"]
     method = "cleanup" if hasattr(closer, "cleanup") else "close"
@@ -83,7 +83,7 @@ class _StaticPatch(Patch):
 def _wrap_syscall(table: Any, name: str) -> Callable[..., Any]:
     method = getattr(table, name)
 
-    def call(host: Host, *args: Any, **kwargs: Any) -> Any:
+    def call_simulated_syscall(host: Host, *args: Any, **kwargs: Any) -> Any:
         if not host.alive:
             raise Halt
         try:
@@ -95,7 +95,7 @@ def _wrap_syscall(table: Any, name: str) -> Callable[..., Any]:
                     error.filename2 = os.fspath(args[1])
             raise error.with_traceback(None) from None  # the caller's line is the one to show
 
-    return call
+    return call_simulated_syscall
 
 
 def _scandir(host: Host, path: Any = None) -> DirectoryScan:
@@ -118,7 +118,7 @@ def _is_simulated_fd(host: Host, fd: Any = None, *args: Any, **kwargs: Any) -> b
     return isinstance(fd, int) and fd >= FIRST_FD
 
 
-def _check_write_is_simulated(host: Host, fd: Any, *args: Any, **kwargs: Any) -> bool:
+def _should_simulate_write(host: Host, fd: Any, *args: Any, **kwargs: Any) -> bool:
     """Like `_is_simulated_fd`, but end the run if ``fd`` is a file on the real disk."""
     if _is_simulated_fd(host, fd):
         return True

@@ -61,7 +61,7 @@ class FileSystem:
     def __init__(self, host: Host) -> None:
         self._host = host
         self.descriptors = host.get_or_create_component(Descriptors)
-        self._volume = self.descriptors.storage.mount()
+        self._volume = self.descriptors.storage.volume_for_new_incarnation()
         self._root: Trail = (("", self._volume.root),)
         self._cwd: Trail = ()  # resolved on first use
         self._umask = 0o022

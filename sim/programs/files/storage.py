@@ -35,7 +35,7 @@ class Storage:
         volume.crash(twin.rng, power_loss=False)
         twin.get_or_create_component(Storage).volume = volume
 
-    def mount(self) -> Volume:
+    def volume_for_new_incarnation(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
         disk = self._machine.node.disk
         # Later writes store `file_changes` again, but not `has_files`, which does not change.
@@ -46,15 +46,15 @@ class Storage:
 
     def apply_change(self, host: Host, change: Change) -> None:
         """Apply and record a change. A crash inside this step may strike before or after it."""
-        was_pending = host.crash_pending
+        was_pending = host.is_crash_pending
         if was_pending and self._machine.rng.random() < _HALT_PROBABILITY:
             host.crash_mid_step()
         self.volume.apply_change(change)
         process = self._machine.node.process
         process.has_files, process.file_changes = True, self.volume.changes
         self._mark_changes_complete()
-        host.observe(_to_observation(change))
-        if host.crash_pending and not was_pending:  # this change triggered the crash
+        host.observe(_change_to_observation(change))
+        if host.is_crash_pending and not was_pending:  # this change triggered the crash
             host.crash_mid_step()
 
     def _mark_changes_complete(self) -> None:
@@ -68,7 +68,7 @@ class Storage:
             self._machine.add_crash_note(_escape_surrogates(loss))
 
 
-def _to_observation(change: Change) -> object:
+def _change_to_observation(change: Change) -> object:
     if isinstance(change, Relink):
         return DirectoryChange(_escape_surrogates(change.description))
     if not isinstance(change, Write):

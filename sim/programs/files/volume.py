@@ -79,7 +79,7 @@ class Volume:
             change = self._journal.popleft()
             if isinstance(change, Write):
                 change.file.unsynced_writes.append(change)
-                _write_back(change.file, keep=MAX_UNSYNCED)
+                _persist_unsynced_writes(change.file, keep=MAX_UNSYNCED)
             elif isinstance(change, Relink):
                 self._unsynced.append(change)
                 if len(self._unsynced) > MAX_UNSYNCED:
@@ -94,7 +94,7 @@ class Volume:
             for found in self._walk_inodes(durable=True):
                 self._sync(found)
         elif isinstance(inode, File):
-            _write_back(inode)
+            _persist_unsynced_writes(inode)
         elif isinstance(inode, Directory):
             # A rename is atomic, so it takes along the earlier changes of its other directory.
             needed, changes, synced = {inode}, self._unsynced, []
@@ -128,7 +128,7 @@ class Volume:
                     and (loss := _lose_unsynced_writes(inode, rng))
                 ):
                     losses.append(f"power loss: {inode.label}: {loss}")
-                inode.reload_after_crash()
+                inode.invalidate_cached_data()
         return losses
 
     def _lose_unsynced_entries(self, rng: Random) -> Iterator[str]:
@@ -170,7 +170,7 @@ class Volume:
                 queue += (entries[name] for name in sorted(entries))
 
 
-def _write_back(file: File, keep: int = 0) -> None:
+def _persist_unsynced_writes(file: File, keep: int = 0) -> None:
     while len(file.unsynced_writes) > keep:
         file.unsynced_writes.popleft().apply(file.durable)
 
@@ -180,13 +180,13 @@ def _lose_unsynced_writes(file: File, rng: Random) -> str | None:
     outcome = rng.choice(("lost", "lost", "prefix", "torn", "reordered", "kept"))
     loss = None
     if outcome == "kept":
-        _write_back(file)
+        _persist_unsynced_writes(file)
     elif outcome == "reordered":
         if sectors := _lose_sectors(file, rng):
             loss = f"lost {sectors} sector(s) of {count} unsynced write(s)"
     else:
         lost = count if outcome == "lost" else 1 + rng.randrange(count)
-        _write_back(file, keep=lost)
+        _persist_unsynced_writes(file, keep=lost)
         loss = f"lost the last {lost} of {count} unsynced write(s)"
         if outcome == "torn" and (kept := _tear_write(file.unsynced_writes[0], rng)):
             loss += f", except for {kept} byte(s) of a torn write"

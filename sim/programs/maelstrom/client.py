@@ -15,8 +15,8 @@ from splitbrain.sim.programs.maelstrom.messages import (
     Message,
     message_from_body,
     record_received_message,
-    send,
-    to_json,
+    send_and_count_message,
+    to_json_text,
 )
 from splitbrain.sim.programs.maelstrom.operations import OPERATIONS, WORKLOADS, Cas, Read, Rpc, Txn
 
@@ -52,7 +52,7 @@ class MaelstromClient:
             {"type": rpc.name, "msg_id": msg_id, **rpc.request_fields(call)}
         )
         self.pending = self.pending.set(msg_id, call)
-        send(ctx, self.me, self.servers[0], request)
+        send_and_count_message(ctx, self.me, self.servers[0], request)
         ctx.set_timer(Timeout(msg_id), after=self.timeout_us)
 
     @on(Message, Forwarded)
@@ -81,7 +81,7 @@ def outcome_of_reply(rpc: Rpc, call: Any, reply: Message) -> Outcome:
     if reply.type == "error":
         return _error_outcome(call, reply)
     if problem := _find_reply_schema_error(rpc, call, reply):
-        return info(f"{MALFORMED}: {problem}, in {reply.type} {to_json(reply.body)[:_QUOTED]}")
+        return info(f"{MALFORMED}: {problem}, in {reply.type} {to_json_text(reply.body)[:_QUOTED]}")
     result = next((reply.body[key] for key in rpc.reply), None)
     if result is None and call == Read():  # an empty set
         return ok(())
@@ -103,7 +103,7 @@ def _error_outcome(call: Any, reply: Message) -> Outcome:
     text = f": {str(reply.body['text'])[:_QUOTED]}" if reply.body.get("text") else ""
     if type(code) is int and code in _DEFINITE:
         return fail(f"{_DEFINITE[code]}{text}")
-    return _indeterminate_outcome(call, f"error {to_json(code)[:_QUOTED]}{text}")
+    return _indeterminate_outcome(call, f"error {to_json_text(code)[:_QUOTED]}{text}")
 
 
 def _find_reply_schema_error(rpc: Rpc, call: Any, reply: Message) -> str:
@@ -122,7 +122,9 @@ def _find_reply_schema_error(rpc: Rpc, call: Any, reply: Message) -> str:
     if isinstance(call, Txn):
         requested = tuple((f, key, None if f == "r" else v) for f, key, v in reply.body["txn"])
         if requested != call.steps:
-            return f"expected the micro-operations {to_json(call.steps)} with the reads filled in"
+            return (
+                f"expected the micro-operations {to_json_text(call.steps)} with the reads filled in"
+            )
         lists = rpc is WORKLOADS["txn-list-append"][Txn]
         if lists and any(f == "r" and type(v) is int for f, _, v in reply.body["txn"]):
             return "expected each read to return a list or null"

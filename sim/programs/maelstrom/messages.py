@@ -104,7 +104,7 @@ _encode = msgspec.json.Encoder(enc_hook=_map_to_sorted_dict).encode
 _decode = msgspec.json.Decoder(_Line).decode
 
 
-def to_json(value: Any) -> str:
+def to_json_text(value: Any) -> str:
     """Encode a frozen value. Unlike ``==``, the result distinguishes 1, 1.0 and true."""
     return _encode(value).decode()
 
@@ -113,7 +113,7 @@ def format_message_line(number: int, sender: NodeId, dest: NodeId, message: Mess
     """Encode a message for a program's stdin, without the newline."""
     body = _map_to_sorted_dict(message.body)
     body = {"type": message.type, **body} if message.type else body
-    return to_json(
+    return to_json_text(
         {"id": number, "src": apparent_sender(sender, message), "dest": dest, "body": body}
     )
 
@@ -146,9 +146,9 @@ def _traffic_category(src: NodeId, dest: NodeId) -> str:
     return "clients" if src.startswith("c") or dest.startswith("c") else "servers"
 
 
-def send(ctx: Context, me: NodeId, dest: NodeId, message: Message) -> None:
+def send_and_count_message(ctx: Context, me: NodeId, dest: NodeId, message: Message) -> None:
     """Send a message and count it."""
-    counts = node_of_context(ctx).cluster.get_or_create_shared(MessageCounts)
+    counts = node_of_context(ctx).cluster.get_or_create_shared_state(MessageCounts)
     counts.sent[_traffic_category(apparent_sender(me, message), dest)] += 1
     if counts.log_sent is not None:
         counts.log_sent(format_message_line(counts.sent.total(), me, dest, message))
@@ -157,7 +157,7 @@ def send(ctx: Context, me: NodeId, dest: NodeId, message: Message) -> None:
 
 def record_received_message(ctx: Context, sender: NodeId, me: NodeId, message: Message) -> int:
     """Count a delivered message and return its number."""
-    counts = node_of_context(ctx).cluster.get_or_create_shared(MessageCounts)
+    counts = node_of_context(ctx).cluster.get_or_create_shared_state(MessageCounts)
     counts.received[_traffic_category(apparent_sender(sender, message), me)] += 1
     number = counts.received.total()
     if counts.log_received is not None:

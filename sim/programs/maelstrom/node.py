@@ -20,13 +20,13 @@ from splitbrain.sim.programs.maelstrom.messages import (
     node_of_context,
     parse_message_line,
     record_received_message,
-    send,
-    to_json,
+    send_and_count_message,
+    to_json_text,
 )
 from splitbrain.sim.programs.maelstrom.services import SERVICES
 from splitbrain.sim.programs.maelstrom.topologies import Shape, neighbours
 from splitbrain.sim.programs.output import Output
-from splitbrain.sim.programs.program_files import TRUST_VARIABLE, is_trusted
+from splitbrain.sim.programs.program_files import TRUST_VARIABLE, is_command_trusted
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
@@ -91,7 +91,7 @@ class MaelstromNode(ProgramNode):
             resolve_command(self.program)
         except CannotRun as error:
             raise FieldError(self.bin, "a program", path=("bin",), hint=str(error)) from None
-        if not is_trusted(command := (self.bin, *self.args)):
+        if not is_command_trusted(command := (self.bin, *self.args)):
             allowed = "a command that you have passed to `splitbrain maelstrom test` before"
             hint = f"review `{shell.join(command)}`, then pass --trust or set {TRUST_VARIABLE}=1"
             raise FieldError(self.bin, allowed, path=("bin",), hint=hint)
@@ -117,7 +117,7 @@ class MaelstromNode(ProgramNode):
         cluster = node_of_context(ctx).cluster
         if not cluster.lifecycle or self._get_or_create_guest(ctx).unterminated_output:
             limit = format_duration(self.init_timeout_us)
-            raise self._get_or_create_guest(ctx).overdue_reply_error(
+            raise self._get_or_create_guest(ctx).make_overdue_reply_error(
                 f"{self.phase}_ok within {limit}"
             )
 
@@ -183,13 +183,13 @@ class MaelstromNode(ProgramNode):
                 "endless exchange, or raise --max-messages (in a scenario: max_messages)",
                 kind="budget",
             )
-        send(ctx, self.me, dest, message)
+        send_and_count_message(ctx, self.me, dest, message)
 
     def _continue_setup(self, ctx: Context, reply: Message) -> None:
         if self.phase == "ready" or reply.body.get("in_reply_to") != _SETUP_IDS[self.phase]:
             return
         if reply.type != f"{self.phase}_ok":
-            given = f"{reply.type} {to_json(reply.body)[:200]}"
+            given = f"{reply.type} {to_json_text(reply.body)[:200]}"
             what = f"answered {self.phase} with {given}; expected {self.phase}_ok"
             raise self._get_or_create_guest(ctx).make_program_error(what)
         if self.phase == "init" and self.topology is not None:

@@ -15,8 +15,8 @@ from splitbrain.sim.programs.maelstrom.messages import (
     apparent_sender,
     message_from_body,
     record_received_message,
-    send,
-    to_json,
+    send_and_count_message,
+    to_json_text,
 )
 
 Body = dict[str, Any]
@@ -53,18 +53,18 @@ def _apply_kv_request(
             return cell, _error_reply(ErrorCode.KEY_DOES_NOT_EXIST, "key does not exist")
     elif request.type == "read":
         return cell, {"type": "read_ok", "value": cell[0]}
-    elif (current := to_json(cell[0])) != (expected := to_json(body.get("from"))):
+    elif (current := to_json_text(cell[0])) != (expected := to_json_text(body.get("from"))):
         text = f"current value {current} is not {expected}"
         return cell, _error_reply(ErrorCode.PRECONDITION_FAILED, text)
     return (body.get("to"),), {"type": "cas_ok"}
 
 
-def _lookup_optional_value(data: Mapping[str, Any], key: str) -> Cell:
+def _lookup_value_or_empty(data: Mapping[str, Any], key: str) -> Cell:
     return (data[key],) if key in data else ()
 
 
 def _format_optional_value(cell: Cell) -> str:
-    return to_json(cell[0]) if cell else "no value"
+    return to_json_text(cell[0]) if cell else "no value"
 
 
 @process
@@ -79,7 +79,7 @@ class Service(ABC):
         record_received_message(ctx, src, self.me, request)
         caller = apparent_sender(src, request)
         reply = self.execute(ctx, caller, request)
-        send(
+        send_and_count_message(
             ctx,
             self.me,
             caller,
@@ -98,8 +98,8 @@ class LinearizableStore(Service):
     data: Map[str, Any] = volatile(Map())
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
-        key = to_json(request.body.get("key"))
-        before = _lookup_optional_value(self.data, key)
+        key = to_json_text(request.body.get("key"))
+        before = _lookup_value_or_empty(self.data, key)
         after, reply = _apply_kv_request(before, request)
         if after and after is not before:
             self.data = self.data.set(key, after[0])
@@ -119,11 +119,11 @@ class SequentialStore(Service):
     seen: Map[NodeId, int] = volatile(Map())
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
-        key = to_json(request.body.get("key"))
+        key = to_json_text(request.body.get("key"))
         oldest = max(self.seen.get(caller, 0), self.version - len(self.undo))
         version = ctx.choose(range(oldest, self.version + 1))
         later = (self.undo[one] for one in range(version + 1, self.version + 1))
-        latest = _lookup_optional_value(self.data, key)
+        latest = _lookup_value_or_empty(self.data, key)
         old = next((cell for changed, cell in later if changed == key), latest)
         after, reply = _apply_kv_request(old, request)
         if _format_optional_value(after) != _format_optional_value(old):
@@ -152,7 +152,7 @@ class LastWriteWinsStore(Service):
     data: Map[tuple[int, str], tuple[int, int, Any]] = volatile(Map())
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
-        key = to_json(request.body.get("key"))
+        key = to_json_text(request.body.get("key"))
         source, target, replica = (ctx.choose((0, 1)) for _ in range(3))
         offered = self.data.get((source, key))
         if offered and offered[:2] > self.data.get((target, key), ())[:2]:

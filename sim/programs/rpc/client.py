@@ -139,9 +139,9 @@ class Call(Stream):
                 metadata += (("grpc-previous-rpc-attempts", str(self._attempts)),)
             self.attach(subchannel.connection, next(subchannel.stream_ids))
             timeout_us = None if remaining is None else round(min(remaining, 1e9) * 1e6)
-            self.send("open", number=timeout_us, metadata=metadata)
+            self.send_frame("open", number=timeout_us, metadata=metadata)
             for kind, data in self._replay:
-                self.send(kind, data)
+                self.send_frame(kind, data)
             self.notify()
         elif subchannel.state is State.SHUTDOWN:
             self._cancel_with_status("CANCELLED", "Channel closed!")
@@ -180,9 +180,9 @@ class Call(Stream):
         self._sent_bytes += len(data)
         if self.connection is None or (self._policy and not self._is_committed_to_attempt()):
             self._replay.append((kind, data))
-        self.send(kind, data)
+        self.send_frame(kind, data)
 
-    def receive(self, frame: Frame) -> None:
+    def handle_frame(self, frame: Frame) -> None:
         if frame.kind == "headers":
             self._initial_metadata = frame.metadata
         elif frame.kind == "status" and not self._try_schedule_retry(frame.code, frame.metadata):
@@ -191,14 +191,14 @@ class Call(Stream):
             if self.deadline is not None:
                 self.deadline.cancel()
             self._finish_if_drained()
-        super().receive(frame)
+        super().handle_frame(frame)
 
     def fail(self, code: str, details: str) -> None:
         if code != "UNAVAILABLE" or not self._try_schedule_retry(code):
             self._cancel_with_status(code, details)
 
     def _cancel_with_status(self, code: str, details: str) -> None:
-        self.send("cancel")
+        self.send_frame("cancel")
         self.detach()
         self.inbox.clear()
         self._trailers, self.input_ended = Frame("status", code=code, details=details), True
@@ -264,7 +264,7 @@ class Call(Stream):
         await asyncio.sleep(0)
 
     async def receive_serialized_message(self) -> Any:
-        data = await self.next_message()
+        data = await self.wait_for_message()
         self._finish_if_drained()
         return cygrpc.EOF if data is None else data
 

@@ -12,7 +12,7 @@ from typing import Any, cast
 from msgspec import DecodeError
 
 from splitbrain.sim.programs.aio.running import running
-from splitbrain.sim.programs.rpc.frames import Frame, Metadata, encode, pop_complete_frames
+from splitbrain.sim.programs.rpc.frames import Frame, Metadata, encode_frame, pop_complete_frames
 from splitbrain.sim.programs.rpc.options import Options
 
 _WINDOW_BYTES = 4 << 20
@@ -116,7 +116,7 @@ class Connection(asyncio.Protocol):
             return
         for frame in frames:
             if frame.stream in self.streams:
-                self.streams[frame.stream].receive(frame)
+                self.streams[frame.stream].handle_frame(frame)
             elif frame.kind == "ping":
                 self.send(Frame("pong"))
             elif frame.kind == "pong":
@@ -134,7 +134,7 @@ class Connection(asyncio.Protocol):
         output, self._output = self._output, []
         if output and not self.transport.is_closing():
             self._options.environment.label(self.transport, output)
-            self.transport.write(b"".join(map(encode, output)))
+            self.transport.write(b"".join(map(encode_frame, output)))
 
     def remove_stream(self, stream: int) -> None:
         """Forget a finished stream."""
@@ -220,7 +220,7 @@ class Stream(Waitable, ABC):
             connection.remove_stream(self._id)
         self.notify()
 
-    def send(self, kind: str, data: bytes = b"", **fields: Any) -> None:
+    def send_frame(self, kind: str, data: bytes = b"", **fields: Any) -> None:
         """Send a frame, unless the stream is detached."""
         if kind in ("request", "response"):
             self._check_message_size(data, "Sent", self.options["max_send_message_length"])
@@ -228,7 +228,7 @@ class Stream(Waitable, ABC):
         if self.connection is not None:
             self.connection.send(Frame(kind, self._id, self.method, data, **fields))
 
-    def receive(self, frame: Frame) -> None:
+    def handle_frame(self, frame: Frame) -> None:
         """Handle a frame of this stream."""
         if frame.kind in ("request", "response"):
             self.inbox.append(frame.data)
@@ -249,7 +249,7 @@ class Stream(Waitable, ABC):
         await asyncio.sleep(0)
         await self.wait_until(lambda: self._window > 0 or self.connection is None)
 
-    async def next_message(self) -> bytes | None:
+    async def wait_for_message(self) -> bytes | None:
         """Wait for a message, or return None at the end of the input."""
         if self.inbox or self.input_ended:
             await asyncio.sleep(0)  # a real read always suspends, which lets other tasks interleave
@@ -259,6 +259,6 @@ class Stream(Waitable, ABC):
         data = self.inbox.popleft()
         self._consumed += len(data) + _PREFIX_BYTES
         if self._consumed >= _WINDOW_BYTES // 2:
-            self.send("window", number=self._consumed)
+            self.send_frame("window", number=self._consumed)
             self._consumed = 0
         return data

@@ -32,7 +32,7 @@ class Frame(Struct, array_like=True, omit_defaults=True):
 _decoder = msgpack.Decoder(Frame)
 
 
-def encode(frame: Frame) -> bytes:
+def encode_frame(frame: Frame) -> bytes:
     """Serialize a frame with its header."""
     body = msgpack.encode(frame)
     return _MAGIC + len(body).to_bytes(4) + body
@@ -64,10 +64,10 @@ def describe_frames(frames: list[Frame]) -> str:
     streams: dict[int, list[Frame]] = {}
     for frame in frames:
         streams.setdefault(frame.stream, []).append(frame)
-    return "; ".join(map(_describe_stream, streams.values()))
+    return "; ".join(map(_describe_frames_of_stream, streams.values()))
 
 
-def _describe_stream(frames: list[Frame]) -> str:
+def _describe_frames_of_stream(frames: list[Frame]) -> str:
     first = frames[0]
     words = []
     for frame in frames:

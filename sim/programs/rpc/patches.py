@@ -55,7 +55,7 @@ def _make_grpc_environment(host: Host) -> Environment:
     def label_next_write(transport: asyncio.Transport, frames: list[Frame]) -> None:
         with outside_simulation():  # even without a trace, because faults can match a packet's text
             text = describe_frames(frames)
-        host.label_next_write(transport, text)
+        host.label_next_transport_write(transport, text)
 
     return Environment(
         host.rng, host.report_unmodelled_option, host.raise_not_simulated, label_next_write

@@ -193,7 +193,7 @@ class Server(Waitable):
             response = await self._run_in_executor(call, function, request)
         if not handler.response_streaming:
             if call.status_code_name() == "OK":
-                call.respond(response)
+                call.send_response(response)
             elif not call.headers_sent:
                 call.send_headers(())  # unlike an abort, this rules out a retry
 

@@ -42,16 +42,16 @@ class ServerCall(Stream):
         self.headers_sent = self.status_sent = self.aborted = False
         self.callbacks: list[Callable[[], None]] = []
 
-    def receive(self, frame: Frame) -> None:
+    def handle_frame(self, frame: Frame) -> None:
         if frame.kind == "half-close":
             self.input_ended = True
         elif frame.kind == "cancel":
             self.detach()
             self.fail("CANCELLED", "")
-        super().receive(frame)
+        super().handle_frame(frame)
 
     def fail(self, code: str, details: str) -> None:
-        self.send("status", code=code, details=details)
+        self.send_frame("status", code=code, details=details)
         if code == "RESOURCE_EXHAUSTED":
             self.inbox.clear()
         self._close()
@@ -64,7 +64,9 @@ class ServerCall(Stream):
     def finish(self) -> None:
         """Send the status that the handler has set."""
         trailers = normalize_metadata(self.trailers)
-        self.send("status", code=self.status_code_name(), details=self.details, metadata=trailers)
+        self.send_frame(
+            "status", code=self.status_code_name(), details=self.details, metadata=trailers
+        )
         self.status_sent = True
         self._close()
 
@@ -92,17 +94,17 @@ class ServerCall(Stream):
         self.check_not_ended()
         if self.headers_sent:
             raise aio.UsageError("Send initial metadata failed: already sent")
-        self.send("headers", metadata=normalize_metadata(metadata))
+        self.send_frame("headers", metadata=normalize_metadata(metadata))
         self.headers_sent = True
 
-    def respond(self, message: Any) -> None:
+    def send_response(self, message: Any) -> None:
         """Serialize and send a response."""
         self.check_not_ended()
         serializer = self.handler.response_serializer
         data = serializer(message) if serializer else message
         if not self.headers_sent:
             self.send_headers(())
-        self.send("response", validate_serialized_message(data))
+        self.send_frame("response", validate_serialized_message(data))
 
     def abort(self, code: Any, details: str, trailers: Any) -> None:
         """End the call with an error status."""
@@ -118,7 +120,7 @@ class ServerCall(Stream):
 
     async def __anext__(self) -> Any:
         self.check_not_ended()
-        data = await self.next_message()
+        data = await self.wait_for_message()
         if data is None:
             raise StopAsyncIteration
         deserializer = self.handler.request_deserializer
@@ -168,7 +170,7 @@ class ServicerContext(_Context):
         return await anext(self._call, aio.EOF)
 
     async def write(self, message: Any) -> None:
-        self._call.respond(message)
+        self._call.send_response(message)
         await self._call.wait_until_writable()
         if self._call.connection is None and not self._call.status_sent:
             for _ in range(2):  # let a pending cancellation arrive first

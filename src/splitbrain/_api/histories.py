@@ -17,7 +17,7 @@ from splitbrain.sim.check.consistency.linearizability import analyse_linearizabi
 from splitbrain.sim.check.consistency_models import stronger_models, strongest_models
 from splitbrain.sim.check.linearizable import Analysis, Budget, Model, select_model
 from splitbrain.sim.check.result import Result, combine_results
-from splitbrain.sim.check.workloads.checker import check_workload, required_workload_name
+from splitbrain.sim.check.workloads.checker import check_workload, detect_model_free_workload
 from splitbrain.sim.check.workloads.registry import WORKLOADS
 from splitbrain.sim.history import UNSAID, History, Operation, history_from_records, read_history
 from splitbrain.sim.history.from_simulation import Record, as_history
@@ -155,7 +155,7 @@ def _check(
     budget: Budget,
     within: int | str | None,
 ) -> HistoryResult:
-    required = required_workload_name(history, model)
+    required = detect_model_free_workload(history, model)
     if consistency is None:
         consistency = required or "linearizable"
     names = [consistency] if isinstance(consistency, str) else list(consistency)

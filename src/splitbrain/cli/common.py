@@ -118,9 +118,9 @@ _json_flag = click.option(
 def trust_programs(ctx: click.Context, parameter: click.Parameter, trust: bool) -> bool:
     """Extend ``--trust`` to the programs that the command's scenario names."""
     if trust:
-        from splitbrain.sim.programs.program_files import program_trust_scope
+        from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
-        ctx.find_root().with_resource(program_trust_scope())
+        ctx.find_root().with_resource(trust_all_commands_scope())
     return trust
 
 

@@ -200,7 +200,7 @@ def test_command(
     from splitbrain.cli.maelstrom_runs import Reporting, run_tests
     from splitbrain.cli.maelstrom_scenario import Options, scenario_data
     from splitbrain.scenarios.loader import scenario_of
-    from splitbrain.sim.programs.program_files import mark_command_trusted, program_trust_scope
+    from splitbrain.sim.programs.program_files import mark_command_trusted, trust_all_commands_scope
 
     logs = [name for name in ("stderr", "net_send", "net_recv") if given.pop(f"log_{name}")]
     if node_count is not None:
@@ -211,7 +211,7 @@ def test_command(
         if word.startswith(("\N{EN DASH}", "\N{EM DASH}", "\N{MINUS SIGN}")):
             text = f"{word} starts with a typographic dash, so it is passed to the program"
             warnings.warn(f"{text}; for the option, write --{word[1:].lstrip('-')}", stacklevel=1)
-    with program_trust_scope():
+    with trust_all_commands_scope():
         scenario = scenario_of(scenario_data(options), parse_overrides(changes))
         mark_command_trusted((options.bin, *options.args))
         seeds = range(seed, seed + test_count)

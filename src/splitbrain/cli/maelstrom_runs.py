@@ -90,7 +90,7 @@ def _attach_logs(logs: Collection[str], cluster: Cluster) -> None:
         if isinstance(observation, Output):
             log(node, observation.text)
 
-    counts = cluster.get_or_create_shared(MessageCounts)
+    counts = cluster.get_or_create_shared_state(MessageCounts)
     if "stderr" in logs:
         cluster.observers.append(log_output)
     if "net_send" in logs:

@@ -102,10 +102,10 @@ def _divergence(
     As an optimization, the raw lines of both traces are compared before any events are parsed.
     """
     from splitbrain.sim.trace.diff import diff
-    from splitbrain.sim.trace.read import iter_lines, parse_trace, read_trace
+    from splitbrain.sim.trace.read import iter_raw_lines, parse_trace, read_trace
 
     if not trace.events:
-        pairs = zip(recorder.lines(), iter_lines(path), strict=False)
+        pairs = zip(recorder.lines(), iter_raw_lines(path), strict=False)
         if events == recorder.next_id and all(
             one == other for one, other in islice(pairs, 1, None)
         ):

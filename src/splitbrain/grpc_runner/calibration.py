@@ -70,7 +70,7 @@ class Machine:
             raw["disk"] = {"sync": self.sync.to_value()}
         if "service" in parts and self.service is not None:
             raw["service"] = self.service.to_value()
-        link = scenario.topology.uniform_link
+        link = scenario.topology.common_link_spec
         if "transport" in parts and self.transport is not None and link is not None:
             slower = replace(link, latency=_sum(link.latency, self.transport))
             raw["link"] = slower.to_value()
@@ -79,7 +79,7 @@ class Machine:
 
 def _sum(one: Latency, other: Latency) -> Latency:
     """Approximate the sum of two latency distributions by sampling."""
-    draws = one.sampler(Random(1)), other.sampler(Random(2))
+    draws = one.make_sampler(Random(1)), other.make_sampler(Random(2))
     return Empirical(tuple(sorted(draws[0]() + draws[1]() for _ in range(SAMPLES))))
 
 
@@ -96,8 +96,8 @@ def read_machine(path: Path) -> Machine:
             str(path), f"a file with {', '.join(PARTS)}, as written by `splitbrain calibrate`"
         )
     fields = Fields(document.value, PARTS, "a calibration file")
-    found = {name: fields.require(name, parse_latency, MISSING) for name in PARTS}
+    found = {name: fields.read_required(name, parse_latency, MISSING) for name in PARTS}
     try:
-        return fields.build(lambda: Machine(**found))
+        return fields.build_or_raise_errors(lambda: Machine(**found))
     except FieldError as error:
         raise error.with_path_prefix(path.name) from None

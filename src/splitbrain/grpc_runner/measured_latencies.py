@@ -34,7 +34,7 @@ def calibration_scenario(scenario: Scenario) -> Scenario:
     """
     left_out = ("faults", "nemesis", "workload", "checks", "metrics", "topology", "clocks", "draw")
     raw = {key: value for key, value in scenario.raw.items() if key not in left_out}
-    link = scenario.topology.uniform_link
+    link = scenario.topology.common_link_spec
     usual_us = 0 if link is None else round(link.latency.expected_us)
     raw |= {"duration": "9s", "link": {"latency": f"{usual_us}us"}, "name": f"{scenario.name}-calm"}
     made = from_value(raw, scenario.source)
@@ -96,7 +96,7 @@ def _transports(run: RealRun) -> Iterator[int]:
     Messages that waited for an fsync are skipped.
     """
     steps, syncs = run.story.steps, run.story.syncs
-    link = run.scenario.topology.uniform_link
+    link = run.scenario.topology.common_link_spec
     usual_us = 0 if link is None else round(link.latency.expected_us)
     for sender, _, taker in run.fates.delays_us:
         sent = steps[sender]

@@ -189,12 +189,12 @@ class _RunReplay:
                 self._replay_fault_event(one)
             elif isinstance(one.record, IncarnationRecord):
                 cause = self.recovery_causes.pop(one.node, -1)
-                self.replayer.boot(one.node, one.record.process, one.at_us, cause)
+                self.replayer.boot_node(one.node, one.record.process, one.at_us, cause)
             else:
                 self._step(one, one.record)
             if self.progress is not None and not number % 1000:
                 self.progress(one.at_us, self.run.end_us)
-        self.replayer.advance_to(self.run.end_us)
+        self.replayer.advance_clock_to(self.run.end_us)
         if self.violation is not None:
             return self.violation
         if not self.events:
@@ -205,7 +205,7 @@ class _RunReplay:
         return Ok(why, {"steps": len(self.events), "processes": len(self.cluster.nodes)})
 
     def _replay_fault_event(self, one: FaultEvent) -> None:
-        self.replayer.advance_to(one.at_us)
+        self.replayer.advance_clock_to(one.at_us)
         cause = self.causes.get(one.fault, -1)
         if not one.node:
             recorder = self.cluster.recorder
@@ -224,7 +224,7 @@ class _RunReplay:
     def _step(self, line: TimelineEntry, record: StepRecord) -> None:
         number = len(self.events)
         sender, index = self.run.fates.source.get(number, (-1, 0))
-        effects = self.replayer.step(
+        effects = self.replayer.replay_step(
             line.node,
             RecordedStep(
                 line.at_us,

@@ -25,8 +25,8 @@ def link_rules(topology: Topology) -> tuple[WireRule, ...]:
 
     A sender uses a single rule for all destinations whose routes have the same properties.
     """
-    if topology.uniform_link is not None:
-        return (_link_rule((topology.uniform_link,), None, None),)
+    if topology.common_link_spec is not None:
+        return (_link_rule((topology.common_link_spec,), None, None),)
     by_route: dict[tuple[LinkSpec, ...] | None, dict[NodeId, list[NodeId]]] = {}
     for src in topology.nodes:
         for dst in topology.nodes:
@@ -43,7 +43,7 @@ def link_rules(topology: Topology) -> tuple[WireRule, ...]:
 
 def client_rule(topology: Topology) -> WireRule:
     """Return the rule that emulates the links between clients and servers."""
-    return _link_rule((topology.uniform_link or DEFAULT_LINK,), None, None)
+    return _link_rule((topology.common_link_spec or DEFAULT_LINK,), None, None)
 
 
 def _link_rule(
@@ -87,14 +87,14 @@ def _delays(latencies: Sequence[Latency]) -> tuple[tuple[int, int], tuple[int, .
         return (latencies[0].us, latencies[0].us), ()
     if len(latencies) == 1 and isinstance(latencies[0], Uniform):
         return (latencies[0].low_us, latencies[0].high_us), ()
-    draws = [latency.sampler(Random(1)) for latency in latencies]
+    draws = [latency.make_sampler(Random(1)) for latency in latencies]
     return (0, 0), tuple(sum(draw() for draw in draws) for _ in range(SAMPLES))
 
 
 def all_links(topology: Topology) -> tuple[LinkSpec, ...]:
     """Return the distinct link specifications in the topology."""
-    if topology.uniform_link is not None:
-        return (topology.uniform_link,)
+    if topology.common_link_spec is not None:
+        return (topology.common_link_spec,)
     pairs = ((src, dst) for src in topology.nodes for dst in topology.nodes if src != dst)
     found = (topology.link(src, dst) for src, dst in pairs)
     return tuple(dict.fromkeys(link for link in found if link is not None))

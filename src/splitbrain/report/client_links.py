@@ -10,7 +10,7 @@ from splitbrain.scenarios.traffic.spec import Traffic
 
 def client_links(scenario: Scenario) -> Iterator[str]:
     """Note that clients bypass ``link``, which may leave their retries untested."""
-    link = scenario.topology.uniform_link
+    link = scenario.topology.common_link_spec
     # Maelstrom traffic, a subclass, has client links of its own.
     if (
         type(scenario.traffic) is Traffic

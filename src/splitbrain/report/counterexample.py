@@ -81,14 +81,16 @@ def _lines(run: RunResult, name: str, found: Violated, folder: str) -> Iterator[
 
 def _leaders(run: RunResult, from_us: int, to_us: int) -> Iterator[str]:
     """List the nodes that were leader during a time interval; yield nothing if none ever led."""
-    from splitbrain.sim.check.elections import leader_events, summarize_elections
+    from splitbrain.sim.check.elections import extract_leader_events, summarize_elections
 
-    found = summarize_elections(leader_events(run.observations), run.cluster.lifecycle, run.end_us)
+    found = summarize_elections(
+        extract_leader_events(run.observations), run.cluster.lifecycle, run.end_us
+    )
     if found is None:
         return
     views = any(hasattr(run.cluster.nodes[node].process, "view") for node in run.scenario.nodes)
     term = "view" if views else "term"
-    led = [f"{one.node} ({term} {one.term})" for one in found.tenures_overlapping(from_us, to_us)]
+    led = [f"{one.node} ({term} {one.term})" for one in found.tenures_during(from_us, to_us)]
     yield f"  leader at that time: {', '.join(led) or 'none'}"
 
 

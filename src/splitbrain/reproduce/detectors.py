@@ -9,16 +9,16 @@ from collections.abc import Iterator
 from math import exp
 
 from splitbrain.protocols.detectors.chen_qos import (
-    configure_known_distribution,
-    configure_unknown_distribution,
-    qos_nfd_s,
+    compute_nfd_s_qos,
+    tune_for_delay_distribution,
+    tune_for_delay_moments,
 )
 from splitbrain.protocols.detectors.estimator import feed_heartbeats
 from splitbrain.protocols.detectors.phi_accrual import (
     Form,
     PhiAccrual,
     PhiOptions,
-    inverse_phi,
+    normalized_time_at_phi,
     phi,
 )
 from splitbrain.protocols.detectors.phi_presets import akka, cassandra, greptime, pekko_remote_watch
@@ -78,7 +78,7 @@ def histories() -> Iterator[Row]:
     for size, samples, mean, variance in _HISTORIES:
         window = Window(size)
         for sample in samples:
-            window = window.append(sample)
+            window = window.with_sample(sample)
         name = f"of {samples}, window {size}"
         yield _PEKKO.row(f"mean {name}", mean, window.mean, 5e-5)
         yield _PEKKO.row(f"variance {name}", variance, window.variance, 5e-5)
@@ -128,7 +128,7 @@ def thresholds() -> Iterator[Row]:
     for threshold, *published in _THRESHOLDS:
         for form, y in zip(_FORMS, published, strict=True):
             name = f"{form} y at phi {threshold:g}"
-            yield COMPUTED.row(name, y, inverse_phi(form, threshold), 5.01e-5)
+            yield COMPUTED.row(name, y, normalized_time_at_phi(form, threshold), 5.01e-5)
 
 
 def silence_ms(detector: PhiAccrual, beats: int) -> float:
@@ -221,7 +221,7 @@ def chen_quality() -> Iterator[Row]:
     """
     source = Source(f"{_CHEN}, theorem 5 at the parameters of §7")
     for delta, recurrence, duration, accuracy, digits in QUALITY:
-        q = qos_nfd_s(1.0, delta, _LOSS, exponential_delay)
+        q = compute_nfd_s_qos(1.0, delta, _LOSS, exponential_delay)
         name = f"NFD-S delta {delta:.2f}"
         yield source.row(f"{name}: T_D bound", 1 + delta, q.detection_max, relative=1e-12)
         yield source.row(f"{name}: E(T_MR)", recurrence, q.recurrence, relative=1e-3)
@@ -236,8 +236,8 @@ def chen_configuration() -> Iterator[Row]:
     correct a false suspicion within a minute.
     """
     month = 30 * 86400.0
-    known = configure_known_distribution(30, month, 60, _LOSS, exponential_delay)
-    unknown = configure_unknown_distribution(30, month, 60, _LOSS, _DELAY, _DELAY)
+    known = tune_for_delay_distribution(30, month, 60, _LOSS, exponential_delay)
+    unknown = tune_for_delay_moments(30, month, 60, _LOSS, _DELAY, _DELAY)
     about_known = "delay distribution known: exponential, mean 0.02 s"
     about_unknown = "delay distribution unknown: mean 0.02 s, variance 0.02 s²"
     paper = Source(_CHEN)

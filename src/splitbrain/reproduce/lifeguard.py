@@ -34,7 +34,7 @@ class StallRule(Rule):
     def __init__(self, cluster: Cluster, members: frozenset[NodeId], busy_us: int) -> None:
         self.cluster, self.members, self.busy_us = cluster, members, busy_us
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "due" or self.members.isdisjoint((envelope.src, envelope.dst)):
             return PASS
         left_us = self.busy_us - self.cluster.now % (self.busy_us + _FREE_S * SECOND)

@@ -30,7 +30,7 @@ class FirstProbe(Rule):
         self.cluster, self.member = cluster, member
         self.at_us: int | None = None
 
-    def decide(self, envelope: Envelope, stage: str) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: str) -> Verdict:
         if self.at_us is None and envelope.dst == self.member and type(envelope.message) is Ping:
             self.at_us = self.cluster.now
         return PASS

@@ -101,7 +101,7 @@ class Receipts(Rule):
         self.heard: dict[NodeId, list[NodeId]] = {}
         self.done_us: int | None = None
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         heartbeat = stage == "due" and type(envelope.message) is AppendEntries
         if heartbeat and self.done_us is None:
             self._note(envelope.src, envelope.dst)

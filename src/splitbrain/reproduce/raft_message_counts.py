@@ -56,7 +56,7 @@ class MessageCounter(Rule):
         self.sent: Counter[type] = Counter()
         self.bytes = 0
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "sent" and envelope.src in self.servers and envelope.dst in self.servers:
             self.sent[type(envelope.message)] += 1
             self.bytes += message_size(envelope.message)

@@ -131,7 +131,7 @@ class CrashPointRule(Rule):
         for node in cluster.nodes.values():
             add_after_step_callback(node, self.after_step)
 
-    def decide(self, envelope: Envelope, stage: Stage) -> Verdict:
+    def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         """Count the moment before this send as a possible crash point.
 
         Drop the message if its sender has crashed.

@@ -387,7 +387,7 @@ def test_write_at_a_deposed_leader_is_indeterminate() -> None:
 
 
 @pytest.mark.parametrize("outcome", [info(STEPPED_DOWN), fail(NO_QUORUM), fail("bad request")])
-def test_a_read_that_is_given_up_has_no_effect(outcome: Outcome) -> None:
+def test_a_read_that_is_given_up_is_command_read_only(outcome: Outcome) -> None:
     c = client(changed(attempts_max=1))
     step(c, Invoke(1, Read()))
     assert outcome_of(answer(c, "n1", outcome)) == fail(outcome.value)
@@ -526,7 +526,7 @@ def test_subclass_can_add_operations() -> None:
         def look(self, ctx: Context, id: int, op: Look) -> None:
             self.invoke(ctx, id, op)
 
-        def has_no_effect(self, command: Any) -> bool:
+        def is_command_read_only(self, command: Any) -> bool:
             return isinstance(command, Look)
 
     c = Looker(me="c1", servers=("n1",), options=OPTIONS)

@@ -9,13 +9,13 @@ from splitbrain.protocols.values import MS, SECOND
 
 def test_nfd_s_suspects_until_the_first_beat() -> None:
     fd = NfdS(eta_us=SECOND, delta_us=SECOND)
-    assert fd.suspects(0) and fd.suspects(10 * SECOND)
+    assert fd.is_peer_suspected(0) and fd.is_peer_suspected(10 * SECOND)
 
 
 def test_nfd_s_trusts_in_an_interval_iff_its_beat_or_a_later_one_has_come() -> None:
     """Figure 6: beat 3 makes everything fresh up to τ_4 = 4η + δ."""
     fd = NfdS(eta_us=SECOND, delta_us=500 * MS).heartbeat(3, 3 * SECOND + 20 * MS)
-    assert not fd.suspects(4_500_000 - 1) and fd.suspects(4_500_000)
+    assert not fd.is_peer_suspected(4_500_000 - 1) and fd.is_peer_suspected(4_500_000)
 
 
 def test_nfd_s_is_not_moved_by_an_overtaken_beat() -> None:
@@ -26,7 +26,7 @@ def test_nfd_s_is_not_moved_by_an_overtaken_beat() -> None:
 def test_nfd_s_stays_suspicious_when_a_beat_comes_after_its_interval() -> None:
     """Beat 1, due to be fresh until τ_2 = 2.5 s, comes at 2.6 s."""
     fd = NfdS(eta_us=SECOND, delta_us=500 * MS).heartbeat(1, 2_600_000)
-    assert fd.suspects(2_600_000)
+    assert fd.is_peer_suspected(2_600_000)
 
 
 @given(st.integers(1, 10**6), st.integers(0, 10**7), st.integers(1, 1000), st.integers(0, 10**9))

@@ -78,9 +78,9 @@ def test_unguarded_formula(quiet_s: int, error: type[Exception]) -> None:
     right = feed_heartbeats(akka(), arrivals)
     wrong = feed_heartbeats(UnguardedFormula(right.options), arrivals)
     now = 99 * SECOND + quiet_s * SECOND
-    assert right.suspects(now) is (quiet_s == 30)
+    assert right.is_peer_suspected(now) is (quiet_s == 30)
     with pytest.raises(error):
-        wrong.suspects(now)
+        wrong.is_peer_suspected(now)
 
 
 def silence_s(detector: PhiAccrual) -> float:
@@ -103,7 +103,7 @@ def suspicions(detector: PhiAccrual, arrivals: Iterable[int]) -> list[bool]:
     """Whether the peer was suspected just before each arrival after the first."""
     found = []
     for number, now in enumerate(arrivals, start=1):
-        found.append(detector.suspects(now))
+        found.append(detector.is_peer_suspected(now))
         detector = detector.heartbeat(number, now)
     return found[1:]
 
@@ -119,9 +119,9 @@ def test_skips_suspected_gaps() -> None:
 def test_waits_for_second_beat() -> None:
     right = akka().heartbeat(1, 0)
     wrong = WaitsForSecondBeat(right.options).heartbeat(1, 0)
-    assert right.suspects(10 * SECOND)
-    assert not wrong.suspects(10**15) and wrong.deadline_us() is None
-    assert wrong.heartbeat(2, SECOND).suspects(60 * SECOND)
+    assert right.is_peer_suspected(10 * SECOND)
+    assert not wrong.is_peer_suspected(10**15) and wrong.deadline_us() is None
+    assert wrong.heartbeat(2, SECOND).is_peer_suspected(60 * SECOND)
 
 
 def test_wrong_unit() -> None:

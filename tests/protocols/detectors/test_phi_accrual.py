@@ -26,7 +26,7 @@ def after(detector: PhiAccrual, beats_ms: Sequence[int]) -> PhiAccrual:
 
 
 def available(detector: PhiAccrual, now_ms: int) -> bool:
-    return not detector.suspects(now_ms * MS)
+    return not detector.is_peer_suspected(now_ms * MS)
 
 
 # --- scenarios of Pekko's AccrualFailureDetectorSpec (times in ms) -------------------------------
@@ -103,7 +103,7 @@ def test_hazelcast_preset_matches_its_upstream_test() -> None:
         acceptable_pause_us=SECOND,
         first_heartbeat_estimate_us=100 * MS,
     )
-    assert not fresh.suspects(0) and fresh.phi(0) == 0.0
+    assert not fresh.is_peer_suspected(0) and fresh.phi(0) == 0.0
     fd = fresh.heartbeat(1, 0)
     # The JVM's 1 - 1/(1 + e) rounds to 0 here; ours keeps the tail, 10^-48.
     assert fd.phi(0) < 1e-40
@@ -124,11 +124,11 @@ def test_cassandra_ignores_intervals_above_its_cap() -> None:
 
 def test_chitchat_is_dead_until_an_interval_is_known() -> None:
     fresh = chitchat()
-    assert fresh.suspects(0) and fresh.phi(0) == 8.0 and fresh.level(0) is None
+    assert fresh.is_peer_suspected(0) and fresh.phi(0) == 8.0 and fresh.suspicion_level(0) is None
     once = fresh.heartbeat(1, 0)
-    assert once.suspects(0) and once.suspects(10**9) and once.deadline_us() == 0
+    assert once.is_peer_suspected(0) and once.is_peer_suspected(10**9) and once.deadline_us() == 0
     twice = once.heartbeat(2, SECOND)
-    assert not twice.suspects(SECOND)
+    assert not twice.is_peer_suspected(SECOND)
     # The smoothed mean is (1 + 5·5)/6 s, and the deadline is 8 times that.
     assert twice.deadline_us() == SECOND + 34_666_667
 
@@ -136,8 +136,8 @@ def test_chitchat_is_dead_until_an_interval_is_known() -> None:
 def test_chitchat_needs_two_more_beats_after_a_death() -> None:
     alive = after(chitchat(), [0, 1000, 2000])
     back = alive.heartbeat(4, 60 * SECOND)
-    assert back.suspects(60 * SECOND) and back.window.count == 0
-    assert not back.heartbeat(5, 61 * SECOND).suspects(61 * SECOND)
+    assert back.is_peer_suspected(60 * SECOND) and back.window.count == 0
+    assert not back.heartbeat(5, 61 * SECOND).is_peer_suspected(61 * SECOND)
 
 
 def test_greptime_drops_a_beat_from_the_past() -> None:
@@ -156,7 +156,7 @@ def test_pekko_remote_watch() -> None:
 
 def test_identical_intervals_give_no_variance_and_no_nan() -> None:
     fd = feed_heartbeats(akka(min_std_us=0), range(0, 1000 * 123_456, 123_456))
-    assert isfinite(fd.phi(fd.last_us or 0)) and not fd.suspects(1000 * 123_456)
+    assert isfinite(fd.phi(fd.last_us or 0)) and not fd.is_peer_suspected(1000 * 123_456)
 
 
 def test_a_node_that_dies_after_one_beat_is_suspected() -> None:
@@ -169,7 +169,11 @@ def test_a_node_that_dies_after_one_beat_is_suspected() -> None:
 
 def test_phi_is_undefined_after_one_heartbeat_without_an_estimate() -> None:
     fd = akka(first_heartbeat_estimate_us=None).heartbeat(1, 0)
-    assert fd.deadline_us() is None and fd.level(10**9) is None and not fd.suspects(10**9)
+    assert (
+        fd.deadline_us() is None
+        and fd.suspicion_level(10**9) is None
+        and not fd.is_peer_suspected(10**9)
+    )
     assert fd.heartbeat(2, SECOND).deadline_us() is not None
 
 
@@ -187,10 +191,10 @@ def test_queued_heartbeats_do_not_cause_permanent_suspicion() -> None:
     40 simultaneous beats fill a window of 20. Three false suspicions follow, at 1 beat a second.
     """
     fd = feed_heartbeats(PhiAccrual(PhiOptions(window=20)), [0, *[60 * SECOND] * 40])
-    assert fd.suspects(61 * SECOND)
+    assert fd.is_peer_suspected(61 * SECOND)
     for second in range(61, 65):
         fd = fd.heartbeat(second, second * SECOND)
-    assert not fd.suspects(65 * SECOND)
+    assert not fd.is_peer_suspected(65 * SECOND)
 
 
 def test_a_gap_below_suspicion_is_always_recorded() -> None:
@@ -202,7 +206,7 @@ def test_time_that_stands_still_is_harmless() -> None:
     for detector in (akka(), akka(min_std_us=0), cassandra(), chitchat()):
         fd = feed_heartbeats(detector, [5] * 50)
         assert isfinite(fd.phi(5)) and isfinite(fd.phi(10**12))
-        assert fd.suspects(10**12)
+        assert fd.is_peer_suspected(10**12)
 
 
 def test_a_guess_may_be_a_single_sample() -> None:
@@ -286,7 +290,7 @@ def test_the_deadline_is_the_first_microsecond_of_suspicion(
     deadline = fd.deadline_us()
     assume(fd.due_us is not None)
     assert deadline is not None
-    assert fd.suspects(deadline) and not fd.suspects(deadline - 1)
+    assert fd.is_peer_suspected(deadline) and not fd.is_peer_suspected(deadline - 1)
 
 
 @given(st.lists(st.integers(-(2**62), 2**62), min_size=1, max_size=30), options)

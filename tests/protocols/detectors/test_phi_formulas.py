@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 from splitbrain.protocols.detectors.phi_accrual import (
     FORMS,
     Form,
-    inverse_phi,
     logistic_phi,
     normal_phi,
+    normalized_time_at_phi,
     phi,
 )
 
@@ -106,7 +106,7 @@ def test_no_deviation_at_all_is_a_step() -> None:
 
 @given(st.sampled_from(FORM_NAMES), st.floats(1e-6, 1e6))
 def test_y_at_is_the_least_float_that_reaches_the_threshold(form: Form, threshold: float) -> None:
-    y = inverse_phi(form, threshold)
+    y = normalized_time_at_phi(form, threshold)
     assert FORMS[form](y) >= threshold > FORMS[form](nextafter(y, -99.0))
 
 

@@ -13,13 +13,13 @@ from splitbrain.protocols.values import MS, SECOND
 def test_fixed_timeout_is_alive_while_last_plus_timeout_lies_ahead() -> None:
     fd = FixedTimeout(3 * SECOND).heartbeat(1, 10)
     assert fd.deadline_us() == 10 + 3 * SECOND
-    assert not fd.suspects(3 * SECOND + 9) and fd.suspects(3 * SECOND + 10)
+    assert not fd.is_peer_suspected(3 * SECOND + 9) and fd.is_peer_suspected(3 * SECOND + 10)
 
 
 def test_deadline_allows_one_interval_more_than_the_pause() -> None:
     """Akka #17567: last + pause alone is one heartbeat interval too short."""
     fd = Deadline(interval_us=SECOND, acceptable_pause_us=4 * SECOND).heartbeat(1, 0)
-    assert not fd.suspects(5 * SECOND - 1) and fd.suspects(5 * SECOND)
+    assert not fd.is_peer_suspected(5 * SECOND - 1) and fd.is_peer_suspected(5 * SECOND)
 
 
 def test_deadline_defaults_are_pekkos_between_datacenters() -> None:
@@ -28,12 +28,16 @@ def test_deadline_defaults_are_pekkos_between_datacenters() -> None:
 
 def test_no_beat_no_suspicion() -> None:
     for fd in (FixedTimeout(1), Deadline()):
-        assert fd.deadline_us() is None and fd.level(5) is None and not fd.suspects(10**15)
+        assert (
+            fd.deadline_us() is None
+            and fd.suspicion_level(5) is None
+            and not fd.is_peer_suspected(10**15)
+        )
 
 
 def test_level_is_the_share_of_the_timeout() -> None:
     fd = FixedTimeout(2 * SECOND).heartbeat(1, SECOND)
-    assert [fd.level(t * SECOND) for t in (1, 2, 3, 5)] == [0.0, 0.5, 1.0, 2.0]
+    assert [fd.suspicion_level(t * SECOND) for t in (1, 2, 3, 5)] == [0.0, 0.5, 1.0, 2.0]
 
 
 def test_a_timeout_must_be_positive() -> None:
@@ -73,15 +77,15 @@ def test_every_estimator_satisfies_the_interface_contract(
         fd = fd.heartbeat(sequence, now)
         assert repr(before) == digest
     deadline = fd.deadline_us()
-    levels = [fd.level(now) for now in sorted(probes)]
+    levels = [fd.suspicion_level(now) for now in sorted(probes)]
     if all(level is not None for level in levels):
         assert levels == sorted(levels)  # type: ignore[type-var]
     if deadline is not None:
-        assert fd.suspects(deadline) and fd.suspects(deadline + 10**12)
+        assert fd.is_peer_suspected(deadline) and fd.is_peer_suspected(deadline + 10**12)
 
 
 @pytest.mark.parametrize("fresh", ALL, ids=lambda e: type(e).__name__)
 def test_a_peer_that_goes_silent_is_suspected_in_the_end(fresh: Estimator) -> None:
     fd = feed_heartbeats(fresh, range(SECOND, 100 * SECOND, SECOND))
-    assert not fd.suspects(99 * SECOND)
-    assert fd.suspects(99 * SECOND + 20 * SECOND)
+    assert not fd.is_peer_suspected(99 * SECOND)
+    assert fd.is_peer_suspected(99 * SECOND + 20 * SECOND)

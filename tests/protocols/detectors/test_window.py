@@ -13,7 +13,7 @@ samples = st.lists(st.integers(-(10**13), 10**13), min_size=1, max_size=200)
 def test_holds_the_last_samples_and_their_exact_statistics(given_: list[int], size: int) -> None:
     window = Window(size)
     for sample in given_:
-        window = window.append(sample)
+        window = window.with_sample(sample)
     kept = given_[-size:]
     assert window.samples() == tuple(kept)
     assert (window.count, window.total) == (len(kept), sum(kept))
@@ -24,8 +24,8 @@ def test_holds_the_last_samples_and_their_exact_statistics(given_: list[int], si
 
 
 def test_an_append_leaves_the_old_value_alone() -> None:
-    first = Window(2).append(1).append(2)
-    second = first.append(3)
+    first = Window(2).with_sample(1).with_sample(2)
+    second = first.with_sample(3)
     assert (first.samples(), second.samples()) == ((1, 2), (2, 3))
 
 
@@ -33,13 +33,13 @@ def test_equal_beats_have_no_variance_at_all() -> None:
     """1000 times 0.123456 s: E[x²] - E[x]² in floating point gives -3.5e-18."""
     window = Window(1000)
     for _ in range(1000):
-        window = window.append(123_456)
+        window = window.with_sample(123_456)
     assert window.variance == 0.0
 
 
 def test_evicted_chunks_are_released() -> None:
     window = Window(10)
     for sample in range(1000):
-        window = window.append(sample)
+        window = window.with_sample(sample)
     assert window.samples() == tuple(range(990, 1000))
     assert sum(map(len, window.chunks)) + len(window.tail) <= 10 + 2 * 32

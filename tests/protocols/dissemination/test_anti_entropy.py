@@ -24,7 +24,12 @@ from splitbrain.protocols.dissemination.anti_entropy import (
     Request,
     Updated,
 )
-from splitbrain.protocols.dissemination.entries import Death, Entry, digest_of, newer_entries
+from splitbrain.protocols.dissemination.entries import (
+    Death,
+    Entry,
+    newer_entries,
+    version_stamps_by_key,
+)
 from splitbrain.protocols.step import (
     Fire,
     Invoke,
@@ -144,7 +149,7 @@ def test_digest_sends_the_versions_first(mode: Any, push: bool, pull: bool) -> N
 
 def test_digest_exchange_transfers_only_differences() -> None:
     made = site({"same": NEW, "mine": NEW, "theirs": OLD})
-    versions = digest_of({"same": NEW, "mine": OLD, "theirs": NEW, "unheard": OLD})
+    versions = version_stamps_by_key({"same": NEW, "mine": OLD, "theirs": NEW, "unheard": OLD})
     ours = Send("n2", Entries(Map({"mine": NEW})))
     wanted = Send("n2", Request(("theirs", "unheard")))
     assert receive(made, Digest(versions, push=True, pull=False)) == (wanted,)
@@ -153,7 +158,10 @@ def test_digest_exchange_transfers_only_differences() -> None:
 
 
 def test_digest_of_sites_that_agree_ends_there() -> None:
-    assert receive(site({"x": NEW}), Digest(digest_of({"x": NEW}), push=True, pull=True)) == ()
+    assert (
+        receive(site({"x": NEW}), Digest(version_stamps_by_key({"x": NEW}), push=True, pull=True))
+        == ()
+    )
 
 
 def test_digest_the_requested_entries_are_sent() -> None:
@@ -198,7 +206,9 @@ def test_entries_are_ordered_by_version_writer_and_activation(low: Entry, high: 
 
 def test_newer_lists_what_the_other_lacks() -> None:
     mine = {"x": NEW, "y": OLD, "z": OLD}
-    assert newer_entries(mine, digest_of({"x": OLD, "y": OLD})) == Map({"x": NEW, "z": OLD})
+    assert newer_entries(mine, version_stamps_by_key({"x": OLD, "y": OLD})) == Map(
+        {"x": NEW, "z": OLD}
+    )
 
 
 # -- deletion and death certificates (§2) ----------------------------------------------------------
@@ -273,7 +283,7 @@ def test_a_dormant_certificate_that_meets_an_obsolete_copy_is_activated_again() 
 
 def test_digest_with_an_obsolete_copy_reactivates_the_certificate() -> None:
     made = site({"x": CERTIFICATE}, **KEEPING)
-    receive(made, Digest(digest_of({"x": OLD}), push=True, pull=False), now_us=2 * DAY)
+    receive(made, Digest(version_stamps_by_key({"x": OLD}), push=True, pull=False), now_us=2 * DAY)
     assert made.store["x"].death == Death(2 * DAY, ("n1",))
 
 

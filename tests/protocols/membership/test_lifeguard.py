@@ -42,7 +42,7 @@ def test_awareness_stays_within_its_limits() -> None:
         scores.append(member.awareness)
     assert scores == [0, 0, 0, 1, 0, 7, 6, 5, 4, 3, 2, 1, 0, 0]
     member.adjust_local_health(2)
-    assert (member.period_us(), member.probe_timeout_us()) == (3 * SECOND, 1500 * MS)
+    assert (member.protocol_period_us(), member.probe_timeout_us()) == (3 * SECOND, 1500 * MS)
 
 
 @pytest.mark.parametrize(

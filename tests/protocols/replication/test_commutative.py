@@ -58,7 +58,7 @@ class Repeats(FifoBroadcast):
 
     @on(Data)
     def receive_data(self, ctx: Context, src: NodeId, m: Data) -> None:
-        self.accept_in_order(ctx, m.sender, m.content)
+        self.accept_next_message(ctx, m.sender, m.content)
 
 
 @process

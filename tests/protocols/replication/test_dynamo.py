@@ -158,7 +158,7 @@ def test_two_nodes_find_their_difference_by_hashes() -> None:
     one, two = node(A, depth=2), node(B, depth=2)
     one.copies, two.copies = Map({"x": NEW}), Map({"x": OLD})
     source, target = one, two
-    message: Any = Compare(one.merkle_tree_for(B).hashes_at((1,)))
+    message: Any = Compare(one.build_shared_keys_merkle_tree(B).hashes_at((1,)))
     seen = []
     while True:
         seen.append(type(message))

@@ -19,8 +19,8 @@ def test_omitted_keys_take_defaults() -> None:
     assert scenario.nodes == ("n1", "n2")
     assert scenario.duration_us == 10 * SECOND
     assert scenario.seeds == (1,)
-    assert scenario.topology.uniform_link is not None
-    assert scenario.topology.uniform_link.latency == Constant(1_000)
+    assert scenario.topology.common_link_spec is not None
+    assert scenario.topology.common_link_spec.latency == Constant(1_000)
     assert (scenario.text, scenario.parameters, scenario.workload) == ("", {}, ())
     assert (scenario.checks, scenario.metrics, len(scenario.faults)) == ((), (), 0)
     assert (scenario.service, scenario.disk_sync, scenario.nemesis) == (None, None, None)

@@ -13,11 +13,11 @@ from splitbrain.protocols.client import Outcome, fail, info, ok
 from splitbrain.sim.check.availability import (
     ClientOperation,
     Gap,
-    client_operations,
     find_outages,
     gaps_between_successes,
     latency_percentiles,
     summarize_operations,
+    to_client_operations,
 )
 
 
@@ -55,7 +55,7 @@ def test_records_convert_to_client_operations() -> None:
         Record("c2", Put("x"), 7, 9, info("crashed")),
         Record("c3", Put("x"), 8),
     ]
-    assert client_operations(
+    assert to_client_operations(
         records, [(4, "c3", "crash"), (20, "c3", "crash"), (30, "c3", "crash")]
     ) == [
         ClientOperation("c1", "put", 1, 5, "ok"),

@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.protocols.commit.messages import Began, Counted, Decided, InDoubt, Voted
 from splitbrain.protocols.consensus.paxos import Chosen, Proposed
-from splitbrain.sim.check.agreement import agreement
+from splitbrain.sim.check.agreement import check_agreement_and_validity
 from splitbrain.sim.check.commit import (
     MAY_BLOCK,
     check_commit_properties,
@@ -122,7 +122,9 @@ def test_in_doubt_period_lasts_until_the_decision() -> None:
 def test_agreement_and_validity() -> None:
     red, blue = (0, "n1", Proposed("red"), -1), (0, "n2", Proposed("blue"), -1)
     one, other = (1, "n1", Chosen("red", (1, "n1")), -1), (2, "n2", Chosen("blue", (2, "n2")), -1)
-    assert agreement([red, blue, one]).verdict == "ok"
-    assert agreement([red, blue, one, other]).why.startswith("agreement: n1 chose 'red', n2")
-    assert agreement([blue, one]).why.startswith("validity: n1 chose 'red'")
-    assert agreement([red]).verdict == "unknown"
+    assert check_agreement_and_validity([red, blue, one]).verdict == "ok"
+    assert check_agreement_and_validity([red, blue, one, other]).why.startswith(
+        "agreement: n1 chose 'red', n2"
+    )
+    assert check_agreement_and_validity([blue, one]).why.startswith("validity: n1 chose 'red'")
+    assert check_agreement_and_validity([red]).verdict == "unknown"

@@ -13,7 +13,7 @@ from splitbrain.sim.check.elections import (
     Elections,
     LeaderEvent,
     Leadership,
-    leader_events,
+    extract_leader_events,
     leader_tenures,
     summarize_elections,
 )
@@ -39,7 +39,7 @@ def test_a_leadership_lasts_until_its_leader_steps_down_or_the_run_ends() -> Non
         Leadership(1, "a", 10, 40, "stepped down"),
         Leadership(2, "b", 50, 100, ""),
     )
-    assert found.leaderless == [(0, 10), (40, 50)]
+    assert found.leaderless_intervals == [(0, 10), (40, 50)]
     assert found.multi_leader_intervals == []
 
 
@@ -47,7 +47,7 @@ def test_a_leadership_lasts_until_its_leader_steps_down_or_the_run_ends() -> Non
 def test_crash_or_leave_ends_a_leadership(what: str, ended: str) -> None:
     found = of((10, "a", UP, 1), lifecycle=((30, "a", what), (60, "a", "recover")))
     assert found.leaderships == (Leadership(1, "a", 10, 30, ended),)
-    assert found.leaderless == [(0, 10), (30, 100)]
+    assert found.leaderless_intervals == [(0, 10), (30, 100)]
 
 
 def test_pause_does_not_end_a_leadership() -> None:
@@ -64,9 +64,9 @@ def test_deposed_leader_overlaps_its_successor_until_stepping_down() -> None:
     found = of((10, "a", UP, 1), (30, "b", UP, 2), (45, "a", DOWN, 1))
     a, b = found.leaderships
     assert found.multi_leader_intervals == [((30, 45), (a, b))]
-    assert found.tenures_overlapping(40) == [a, b]
-    assert found.tenures_overlapping(46) == [b]
-    assert found.tenures_overlapping(0, 20) == [a]
+    assert found.tenures_during(40) == [a, b]
+    assert found.tenures_during(46) == [b]
+    assert found.tenures_during(0, 20) == [a]
 
 
 def test_step_down_for_another_term_is_ignored() -> None:
@@ -131,7 +131,7 @@ def test_observations_are_matched_by_class_name() -> None:
         term: int
 
     seen = [(7, "a", BecameLeader(4), 1), (8, "a", Committed(4), 2)]
-    assert leader_events(seen) == [(7, "a", UP, 4)]
+    assert extract_leader_events(seen) == [(7, "a", UP, 4)]
 
 
 events = st.lists(

@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.sim.check.invariants import to_failure_message
+from splitbrain.sim.check.invariants import failure_message_or_none
 
 
 def pair(state):
@@ -29,9 +29,11 @@ def test_false_with_a_message_is_a_violation(check):
 
 
 def test_flag_of_a_pair_decides_whatever_the_message():
-    assert to_failure_message((True, "two leaders")) is None
-    assert all(to_failure_message((False, why)) for why in ("", None, ["two leaders"]))
-    assert all(to_failure_message((flag, "no leader")) == "no leader" for flag in (0, None, []))
+    assert failure_message_or_none((True, "two leaders")) is None
+    assert all(failure_message_or_none((False, why)) for why in ("", None, ["two leaders"]))
+    assert all(
+        failure_message_or_none((flag, "no leader")) == "no leader" for flag in (0, None, [])
+    )
 
 
 @pytest.mark.parametrize("check", ["always", "finally"])
@@ -44,4 +46,4 @@ def test_lazy_result_is_an_error(check, that, fix):
 @pytest.mark.parametrize("answer", [["two leaders"], [False, False], {"n1"}])
 def test_collection_is_true_with_a_warning(answer):
     with pytest.warns(UserWarning, match="counts as true"):
-        assert to_failure_message(answer) is None
+        assert failure_message_or_none(answer) is None

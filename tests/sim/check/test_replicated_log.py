@@ -300,8 +300,8 @@ class AppliesLate(RaftServer):
         self.last_applied = self.commit_index
         super().on_follower_reply(ctx, peer, number)
 
-    def resume_waiting_work(self, ctx):
-        super().resume_waiting_work(ctx)
+    def resume_work_awaiting_apply(self, ctx):
+        super().resume_work_awaiting_apply(ctx)
         if self.role is Role.LEADER and self.snapshot_index == self.commit_index == self.last_index:
             self.last_applied -= 1
 

@@ -25,7 +25,7 @@ def test_lose_unsynced_disk_loses_acknowledged_writes_until_settled() -> None:
     assert disk.lose_power() == 2
     assert disk.stored == {}
     disk = written(lying=1)
-    disk.persist_falsely_synced()
+    disk.persist_falsely_synced_writes()
     assert disk.lose_power() == 1
     assert disk.stored == {"term": 1, "vote": 1}
 

@@ -48,14 +48,16 @@ def told() -> tuple[Cluster, Replayer]:
 
 def test_replay_uses_recorded_choices_delays_and_clocks() -> None:
     cluster, retold = told()
-    retold.boot("n1", Subject(me="n1"), 0)
-    effects = retold.step("n1", RecordedStep(5, Start(), drawn=(33 * MS,)))
+    retold.boot_node("n1", Subject(me="n1"), 0)
+    effects = retold.replay_step("n1", RecordedStep(5, Start(), drawn=(33 * MS,)))
     assert SetTimer(Alarm("drawn"), 33 * MS) in effects
-    assert retold.step("n1", RecordedStep(6, Invoke(1, Pick()), chosen=(2,))) == (Reply(1, ok(30)),)
-    (*_, reply) = retold.step("n1", RecordedStep(7, Invoke(2, Burst("n2", 1)), now_us=1234))
+    assert retold.replay_step("n1", RecordedStep(6, Invoke(1, Pick()), chosen=(2,))) == (
+        Reply(1, ok(30)),
+    )
+    (*_, reply) = retold.replay_step("n1", RecordedStep(7, Invoke(2, Burst("n2", 1)), now_us=1234))
     assert reply == Reply(2, ok(1234))
     assert cluster.nodes["n1"].local_time() == 1234
-    retold.advance_to(17)
+    retold.advance_clock_to(17)
     assert cluster.nodes["n1"].local_time() == 1244
 
 
@@ -65,9 +67,9 @@ def test_observers_and_watchers_see_each_step() -> None:
     heard: list[int] = []
     cluster.observers.append(lambda now, node, what: seen.append((now, node, what)))
     cluster.nodes["n2"].watch = lambda node: heard.append(node.process.heard)
-    retold.boot("n2", Subject(me="n2"), 0)
-    retold.step("n2", RecordedStep(5, Start(), drawn=(20 * MS,)))
-    retold.step("n2", RecordedStep(9, Receive("n1", Note(1))))
+    retold.boot_node("n2", Subject(me="n2"), 0)
+    retold.replay_step("n2", RecordedStep(5, Start(), drawn=(20 * MS,)))
+    retold.replay_step("n2", RecordedStep(9, Receive("n1", Note(1))))
     assert seen == [(5, "n2", Saw("start", 1)), (9, "n2", Saw("n1", 1))]
     assert heard == [0, 1]
 
@@ -75,18 +77,18 @@ def test_observers_and_watchers_see_each_step() -> None:
 def test_trace_records_causes_drops_and_incarnations() -> None:
     cluster, retold = told()
     for node in ("n1", "n2"):
-        retold.boot(node, Subject(me=node), 0)
-        retold.step(node, RecordedStep(1, Start(), drawn=(20 * MS,)))
-    effects = retold.step("n1", RecordedStep(10, Invoke(0, Tell("n2", 7)), lost={0: "loss"}))
+        retold.boot_node(node, Subject(me=node), 0)
+        retold.replay_step(node, RecordedStep(1, Start(), drawn=(20 * MS,)))
+    effects = retold.replay_step("n1", RecordedStep(10, Invoke(0, Tell("n2", 7)), lost={0: "loss"}))
     assert isinstance(effects[0], Send)
-    retold.step("n1", RecordedStep(11, Invoke(1, Tell("n2", 8))))
+    retold.replay_step("n1", RecordedStep(11, Invoke(1, Tell("n2", 8))))
     sender = cluster.nodes["n1"].step_cause
-    retold.step("n2", RecordedStep(12, Receive("n1", Note(8)), cause=sender, index=0))
-    retold.step("n1", RecordedStep(15, Fire(Alarm("told 8"))))
+    retold.replay_step("n2", RecordedStep(12, Receive("n1", Note(8)), cause=sender, index=0))
+    retold.replay_step("n1", RecordedStep(15, Fire(Alarm("told 8"))))
     retold.crash("n1", 20)
     process = cluster.nodes["n1"].process
-    retold.boot("n1", recover_process(process, durable_state(process)), 30)
-    retold.step("n1", RecordedStep(31, Start(), drawn=(20 * MS,)))
+    retold.boot_node("n1", recover_process(process, durable_state(process)), 30)
+    retold.replay_step("n1", RecordedStep(31, Start(), drawn=(20 * MS,)))
     assert cluster.network.drop_counts_by_reason() == {"loss": 1}
     assert [what for _, _, what in cluster.lifecycle] == ["crash", "recover"]
     recorder = cluster.recorder
@@ -113,11 +115,13 @@ def test_data_lost_by_the_disk_is_not_a_violation() -> None:
     for node in ("n1", "n2"):
         cluster.add(node, RaftServer(me=node, members=("n1", "n2")))
     retold, invariants = Replayer(cluster), ReplicatedLogInvariants(cluster)
-    retold.boot("n1", RaftServer(me="n1", members=("n1", "n2")), 0)
-    retold.step("n1", RecordedStep(1, Start(), drawn=(200 * MS,)))
-    retold.step("n1", RecordedStep(2, Receive("n2", AppendReply(7, False, 0)), drawn=(200 * MS,)))
+    retold.boot_node("n1", RaftServer(me="n1", members=("n1", "n2")), 0)
+    retold.replay_step("n1", RecordedStep(1, Start(), drawn=(200 * MS,)))
+    retold.replay_step(
+        "n1", RecordedStep(2, Receive("n2", AppendReply(7, False, 0)), drawn=(200 * MS,))
+    )
     assert cluster.nodes["n1"].process.current_term == 7
     retold.crash("n1", 10)
-    retold.boot("n1", RaftServer(me="n1", members=("n1", "n2")), 20)
-    retold.step("n1", RecordedStep(21, Start(), drawn=(200 * MS,)))
+    retold.boot_node("n1", RaftServer(me="n1", members=("n1", "n2")), 20)
+    retold.replay_step("n1", RecordedStep(21, Start(), drawn=(200 * MS,)))
     assert not isinstance(invariants.result(), Violated)

@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.properties import always, on_step
-from splitbrain.sim.explore.random_walks import event_source
+from splitbrain.sim.explore.random_walks import event_source_key
 from splitbrain.sim.explore.steps import Step
 from tests.sim.explore.models.raft_election import election
 from tests.sim.explore.models.small import notes
@@ -73,6 +73,6 @@ def test_walk_stops_at_the_depth_limit() -> None:
 
 
 def test_steps_map_to_event_sources() -> None:
-    assert event_source(Step("crash", "n1", None, cost=0)) == ("crash", "n1")
-    assert event_source(Step("recover", "n1", None)) == ("recover", "n1")
-    assert event_source(Step("partition", "", None)) == ("network", "partition")
+    assert event_source_key(Step("crash", "n1", None, cost=0)) == ("crash", "n1")
+    assert event_source_key(Step("recover", "n1", None)) == ("recover", "n1")
+    assert event_source_key(Step("partition", "", None)) == ("network", "partition")

@@ -33,7 +33,7 @@ def run(
     injector = Injector(cluster, plan)
     cluster.start()
     cluster.run_until(until)
-    return cluster, [usage.touched for usage in injector.collect_fault_hit_counts()]
+    return cluster, [usage.touched for usage in injector.collect_fault_usage()]
 
 
 def process(cluster: Cluster, node: str) -> Any:
@@ -349,7 +349,7 @@ def test_role_rack_zone_region_and_random_targets() -> None:
         "n2": {"region": "eu", "zone": "a", "rack": "r2"},
         "n3": {"region": "us", "zone": "b", "rack": "r3"},
     }
-    topology = Topology.full_mesh(nodes(3), mesh(3).uniform_link, attributes=places)  # type: ignore[arg-type]
+    topology = Topology.full_mesh(nodes(3), mesh(3).common_link_spec, attributes=places)  # type: ignore[arg-type]
 
     def hit(*targets: f.Target) -> set[str]:
         cluster, _ = run(f.Crash(at_us=SECOND, targets=targets), topology=topology)
@@ -374,7 +374,7 @@ def test_disk_lose_unsynced_torn_full_wipe_corrupt_slow() -> None:
         cluster.run_until(10 * SECOND)
         return (
             cluster,
-            [u.touched for u in injector.collect_fault_hit_counts()],
+            [u.touched for u in injector.collect_fault_usage()],
             process(cluster, "n1").boots,
         )
 
@@ -415,7 +415,7 @@ def test_a_disk_is_wiped_while_its_node_is_down() -> None:
     cluster.run_until(4 * SECOND - 1)
     assert cluster.nodes["n1"].ensure_disk().stored["boots"] == 1
     cluster.run_until(10 * SECOND)
-    assert all(usage.touched for usage in injector.collect_fault_hit_counts())
+    assert all(usage.touched for usage in injector.collect_fault_usage())
     assert process(cluster, "n1").boots == 1  # counted from 0 again
 
 

@@ -109,7 +109,7 @@ def up_at(end: int, *plan: f.Fault) -> tuple[Cluster, list[int]]:
     injector = Injector(cluster, plan)
     cluster.start()
     cluster.run_until(end)
-    return cluster, [usage.touched for usage in injector.collect_fault_hit_counts()]
+    return cluster, [usage.touched for usage in injector.collect_fault_usage()]
 
 
 def test_the_end_of_one_crash_does_not_undo_another() -> None:
@@ -366,7 +366,7 @@ def test_a_message_fault_is_over_when_it_is_used_up() -> None:
     injector = Injector(cluster, (lost, never))
     cluster.start()
     cluster.run_until(3 * SECOND)
-    first, second = injector.collect_fault_hit_counts()
+    first, second = injector.collect_fault_usage()
     assert first.used_up_us is not None and SECOND < first.used_up_us < 2 * SECOND
     assert second.used_up_us is None
     assert cluster.recorder is not None

@@ -35,7 +35,7 @@ def test_active_faults_end_as_planned_and_pending_ones_are_replaced() -> None:
         (3 * SECOND, "n4", "crash"),
         (4 * SECOND, "n1", "recover"),
     ]
-    usage = injector.collect_fault_hit_counts()
+    usage = injector.collect_fault_usage()
     assert [one.index for one in usage] == [0, 1, 2]
     assert all(one.touched for one in usage)  # messages that the partition stopped, too
     with pytest.raises(ValueError, match="time must be at least"):

@@ -8,19 +8,19 @@ import pytest
 from hypothesis import given
 
 from splitbrain.sim.faults.faults import FAULTS
-from splitbrain.sim.faults.plan import Plan, plan_schema, serialize_plan
+from splitbrain.sim.faults.plan import Plan, plan_entry_schema, serialize_plan
 from tests.sim.faults.test_plan import FORMS, load, mistakes, plans
 
 
 @pytest.fixture(scope="module")
 def schema_says() -> Any:
     jsonschema = pytest.importorskip("jsonschema")
-    jsonschema.Draft202012Validator.check_schema(plan_schema())
-    return jsonschema.Draft202012Validator(plan_schema()).is_valid
+    jsonschema.Draft202012Validator.check_schema(plan_entry_schema())
+    return jsonschema.Draft202012Validator(plan_entry_schema()).is_valid
 
 
 def test_the_schema_has_a_described_branch_for_every_fault() -> None:
-    branches = plan_schema()["oneOf"]
+    branches = plan_entry_schema()["oneOf"]
     assert [branch["title"] for branch in branches] == list(FAULTS)
     assert all(branch["description"] for branch in branches)
 

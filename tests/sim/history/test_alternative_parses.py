@@ -10,7 +10,7 @@ from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.history import History, HistoryError, Operation, parse_history
 from splitbrain.sim.history.alternative_parses import (
     has_keys_in_values,
-    normalize_types,
+    normalize_value_types,
     split_keys_from_values,
 )
 
@@ -72,7 +72,7 @@ def test_keyed_cas_is_split_into_key_and_arguments(value: Any, read: Any) -> Non
 
 def test_untyped_coerces_strings() -> None:
     operation = Operation(0, "c", 0, 1, "ok", "write", ":k", ("3", ":a", "x1"), "2.5")
-    (read,) = normalize_types(History((operation,)))
+    (read,) = normalize_value_types(History((operation,)))
     assert (read.key, read.value, read.result) == ("k", (3, "a", "x1"), 2.5)
 
 

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.sim.history import HistoryError, Operation, parse_history, parse_literal
-from splitbrain.sim.history.csv_format import format_shell_literal
+from splitbrain.sim.history.csv_format import format_shell_quoted_literal
 from splitbrain.sim.history.operations import MixedKeyMap
 
 OPERATIONS = """\
@@ -117,7 +117,7 @@ scalars = st.one_of(st.none(), st.booleans(), st.integers(), st.text("ab1 .:\"'\
 def test_shell_literals_round_trip(value: Any) -> None:
     import shlex
 
-    (typed,) = shlex.split(format_shell_literal(value))
+    (typed,) = shlex.split(format_shell_quoted_literal(value))
     assert parse_literal(typed) == value
 
 

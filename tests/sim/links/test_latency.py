@@ -48,7 +48,7 @@ LAWS = [
 
 
 def draws(law: Latency, n: int = N, seed: int = 7) -> list[int]:
-    draw = law.sampler(random.Random(seed))
+    draw = law.make_sampler(random.Random(seed))
     return [draw() for _ in range(n)]
 
 
@@ -185,7 +185,7 @@ def test_samples_are_pinned() -> None:
 def test_one_draw_of_the_stream_per_sample() -> None:
     for law in (Uniform(1, 9), Exponential(5), Pareto(5, 2.0), Empirical((1, 2, 3))):
         ours, plain = random.Random(3), random.Random(3)
-        law.sampler(ours)()
+        law.make_sampler(ours)()
         plain.random()
         assert ours.getstate() == plain.getstate()
 
@@ -215,5 +215,5 @@ def test_truncated_normal_returns_its_bound_after_32_draws() -> None:
             return mu - 1
 
     rng = AlwaysBelow()
-    assert Normal(10, 1, min_us=10).sampler(rng)() == 10
+    assert Normal(10, 1, min_us=10).make_sampler(rng)() == 10
     assert rng.calls == 32

@@ -22,7 +22,7 @@ LINK = LinkSpec(Constant(7))
 def test_full_mesh_shares_one_link_and_never_lists_pairs() -> None:
     mesh = Topology.full_mesh(nodes(100_000), LINK)  # 10^10 pairs
     assert mesh.link("n1", "n99999") is LINK
-    assert mesh.uniform_link is LINK
+    assert mesh.common_link_spec is LINK
     assert mesh.path("n5", "n2") == ("n5", "n2")
     assert mesh.links_on_route("n5", "n2") == (LINK,)
     assert len(mesh.neighbours("n2")) == 99_999
@@ -40,7 +40,9 @@ def test_unknown_and_repeated_nodes_are_refused() -> None:
     for topology in (
         Topology.full_mesh(nodes(3)),
         parse_topology({"ring": None, "mode": "hops"}, nodes(3)),
-        Topology.regions(dict.fromkeys(nodes(3), "Dallas"), parse_rtt_matrix("ibm-cloud-2024")),
+        Topology.from_regions(
+            dict.fromkeys(nodes(3), "Dallas"), parse_rtt_matrix("ibm-cloud-2024")
+        ),
     ):
         for ask in (topology.link, topology.path, topology.links_on_route):
             for pair in (("n1", "n9"), ("n9", "n1"), ("n9", "n9")):
@@ -59,7 +61,7 @@ def test_mode_links_lets_only_neighbours_talk() -> None:
     for ask in (topology.link, topology.path, topology.links_on_route):
         assert ask("0", "2") is None
     assert topology.neighbours("1") == ("0", "2")
-    assert topology.uniform_link is None
+    assert topology.common_link_spec is None
 
 
 def test_attributes_of_graphs() -> None:
@@ -116,7 +118,7 @@ def test_domains_in_node_order() -> None:
 
 def test_zones_with_the_same_name_are_distinguished_by_region() -> None:
     placement = {"a": "Dallas/z1/r1", "b": "Dallas/z1/r2", "c": "London/z1", "d": "London"}
-    topology = Topology.regions(placement, parse_rtt_matrix("ibm-cloud-2024"))
+    topology = Topology.from_regions(placement, parse_rtt_matrix("ibm-cloud-2024"))
     assert topology.nodes_in_domain("region", "Dallas") == ("a", "b")
     assert topology.nodes_in_domain("zone", "z1") == ("a", "b", "c")
     assert topology.nodes_in_domain("zone", "Dallas/z1") == ("a", "b")
@@ -129,7 +131,7 @@ def test_zones_with_the_same_name_are_distinguished_by_region() -> None:
 
 def test_region_delays_are_half_the_round_trips() -> None:
     placement = {"a": "Frankfurt/z1", "b": "Frankfurt/z1", "c": "Frankfurt/z2", "d": "Osaka"}
-    topology = Topology.regions(
+    topology = Topology.from_regions(
         placement | {"e": "Osaka"}, parse_rtt_matrix("ibm-cloud-2024"), link=LINK
     )
     one_way_us = {

@@ -76,7 +76,7 @@ def child_setup(traced: Collection[int], absent: Collection[int]) -> Callable[[]
     # Symbol lookup takes a lock, which another thread may hold at the fork.
     personality, trace, prctl = libc().personality, libc().ptrace, libc().prctl
 
-    def setup() -> None:
+    def enable_tracing_in_child() -> None:
         program = pack("HP", len(rules), ctypes.addressof(code))
         if (
             prctl(_PR_SET_PDEATHSIG, int(signal.SIGKILL), 0, 0, 0)
@@ -87,4 +87,4 @@ def child_setup(traced: Collection[int], absent: Collection[int]) -> Callable[[]
         ):
             raise PermissionError
 
-    return setup
+    return enable_tracing_in_child

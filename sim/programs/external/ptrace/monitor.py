@@ -19,7 +19,7 @@ class _Monitor:
         self._lock = threading.Lock()
 
     @contextmanager
-    def check_periodically(self, check: Callable[[], None]) -> Iterator[None]:
+    def poll_in_background(self, check: Callable[[], None]) -> Iterator[None]:
         """Call ``check`` periodically. The thread ends with the last check, so forks stay safe."""
         with self._lock:
             if not self._checks:

@@ -75,7 +75,7 @@ class SystemCalls:
         self.now_ns = self.memory.now_ns()
         return self.now_ns
 
-    def _read_clock(self, clock: int) -> int:
+    def _tick_and_read_clock(self, clock: int) -> int:
         now, offset = self.now() + CLOCK_TICK_NS, self.memory.wall_offset_ns
         self.memory.set_clock(now, offset)
         return now + offset * (clock in WALL_CLOCKS)
@@ -99,16 +99,16 @@ class SystemCalls:
         return 0
 
     def clock_gettime(self, thread: Thread, clock: int, out: int, *_: int) -> int:
-        self.memory.write(out, pack("qq", *divmod(self._read_clock(clock), _NS)))
+        self.memory.write(out, pack("qq", *divmod(self._tick_and_read_clock(clock), _NS)))
         return 0
 
     def gettimeofday(self, thread: Thread, out: int, *_: int) -> int:
         if out:
-            self.memory.write(out, pack("qq", *divmod(self._read_clock(0) // 1000, 10**6)))
+            self.memory.write(out, pack("qq", *divmod(self._tick_and_read_clock(0) // 1000, 10**6)))
         return 0
 
     def time(self, thread: Thread, out: int, *_: int) -> int:
-        seconds = self._read_clock(0) // _NS
+        seconds = self._tick_and_read_clock(0) // _NS
         if out:
             self.memory.write(out, pack("q", seconds))
         return seconds
@@ -116,7 +116,7 @@ class SystemCalls:
     def times(self, thread: Thread, out: int, *_: int) -> int:
         if out:
             self.memory.write(out, bytes(32))
-        return self._read_clock(1) // 10**7
+        return self._tick_and_read_clock(1) // 10**7
 
     def getrusage(self, thread: Thread, who: int, out: int, *_: int) -> int:
         self.memory.write(out, bytes(144))
@@ -140,7 +140,7 @@ class SystemCalls:
 
     # -- file descriptors -----------------------------------------------------------------
 
-    def _watch_fds_and_check_blocked(
+    def _watch_fds_and_test_none_ready(
         self, thread: Thread, wanted: Sequence[tuple[int, int]]
     ) -> bool:
         """Watch (descriptor, events) pairs, and return whether all are open and none is ready."""
@@ -153,22 +153,22 @@ class SystemCalls:
             thread.poller.register(copy, events)
         return not thread.poller.poll(0)
 
-    def _poll(
+    def _block_unless_fds_ready(
         self,
         thread: Thread,
         wanted: Sequence[tuple[int, int]],
         timeout_ns: float,
         cleared: Sequence[tuple[int, int]] = (),
     ) -> int | None:
-        if self._watch_fds_and_check_blocked(thread, wanted):
+        if self._watch_fds_and_test_none_ready(thread, wanted):
             thread.cleared = cleared
             return self._sleep(thread, timeout_ns)
         thread.empty_polls = 0
         thread.wake(None)
         return None
 
-    def _wait_until_readable(self, thread: Thread, descriptor: int, flags: int = 0) -> int | None:
-        if not self._watch_fds_and_check_blocked(thread, [(descriptor, select.POLLIN)]):
+    def _block_unless_readable(self, thread: Thread, descriptor: int, flags: int = 0) -> int | None:
+        if not self._watch_fds_and_test_none_ready(thread, [(descriptor, select.POLLIN)]):
             thread.empty_polls, thread.poller = 0, None
             return None
         blocks = os.get_blocking(thread.descriptors[0]) and not flags & socket.MSG_DONTWAIT
@@ -176,7 +176,7 @@ class SystemCalls:
         return -errno.EAGAIN
 
     def read(self, thread: Thread, descriptor: int, out: int, size: int, *_: int) -> int | None:
-        result, copies = self._wait_until_readable(thread, descriptor), thread.descriptors
+        result, copies = self._block_unless_readable(thread, descriptor), thread.descriptors
         if descriptor and copies and os.fstat(copies[0]).st_rdev in _RANDOM_DEVICES:
             return self.getrandom(thread, out, size)
         return result
@@ -185,20 +185,24 @@ class SystemCalls:
         return self.read(thread, descriptor, *unpack("qq", self.memory.read(vectors, 16)))
 
     def recvfrom(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
-        return self._wait_until_readable(thread, descriptor, flags=rest[2])
+        return self._block_unless_readable(thread, descriptor, flags=rest[2])
 
     def recvmsg(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
-        return self._wait_until_readable(thread, descriptor, flags=rest[1])
+        return self._block_unless_readable(thread, descriptor, flags=rest[1])
 
     def epoll_wait(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
-        return self._poll(thread, [(descriptor, select.POLLIN)], _timeout_ms_to_ns(rest[2]))
+        return self._block_unless_fds_ready(
+            thread, [(descriptor, select.POLLIN)], _timeout_ms_to_ns(rest[2])
+        )
 
     def _poll_pollfd_array(
         self, thread: Thread, array: int, count: int, timeout_ns: float
     ) -> int | None:
         entries = iter_unpack("iH2x", self.memory.read(array, 8 * count))
         revents = [(array + 8 * index + 6, 2) for index in range(count)]
-        return self._poll(thread, [one for one in entries if one[0] >= 0], timeout_ns, revents)
+        return self._block_unless_fds_ready(
+            thread, [one for one in entries if one[0] >= 0], timeout_ns, revents
+        )
 
     def poll(self, thread: Thread, array: int, count: int, timeout: int, *_: int) -> int | None:
         return self._poll_pollfd_array(thread, array, count, _timeout_ms_to_ns(timeout))
@@ -215,7 +219,9 @@ class SystemCalls:
                 bits = int.from_bytes(self.memory.read(address, size), "little")
                 wanted += [(number, events) for number in range(count) if bits >> number & 1]
         cleared = [(address, size) for address in sets if address] + [(timeout, 16)]
-        return self._poll(thread, wanted, self._read_duration(timeout, unit_ns), cleared)
+        return self._block_unless_fds_ready(
+            thread, wanted, self._read_duration(timeout, unit_ns), cleared
+        )
 
     def select(self, thread: Thread, *arguments: int) -> int | None:
         return self.pselect(thread, *arguments, unit_ns=1000)

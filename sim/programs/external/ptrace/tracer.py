@@ -100,7 +100,7 @@ class TracedInstance(Instance):
         self._calls.pidfd = kernel.open_pidfd(self._pid)
         self._cleanup.callback(os.close, self._calls.pidfd)
         self._set_up_after_exec(0)
-        self._cleanup.enter_context(MONITOR.check_periodically(self._check_for_hang))
+        self._cleanup.enter_context(MONITOR.poll_in_background(self._check_for_hang))
 
     def _set_up_after_exec(self, wall_offset_ns: int) -> None:
         calls, executable = self._calls, Path(f"/proc/{self._pid}/exe")

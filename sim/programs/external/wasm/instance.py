@@ -81,12 +81,12 @@ def _compile(path: str, version: object) -> CompiledModule:
 def _make_wasi_host_function(name: str) -> Callable[..., int]:
     method = None if name.startswith("_") else vars(Wasi).get(name)
 
-    def call(*arguments: int) -> int:
+    def call_wasi_method(*arguments: int) -> int:
         if method is None:
             raise Unsupported(f"calls the WASI function {name}, which is not simulated")
         return method(_current.wasi, *arguments) or 0
 
-    return call
+    return call_wasi_method
 
 
 class WasmInstance(Instance):

@@ -63,7 +63,7 @@ class Wasi:
     def _iovec_buffers(self, vectors: int, count: int) -> list[memoryview]:
         return [self._view(*one) for one in iter_unpack("<II", self._view(vectors, 8 * count))]
 
-    def _suspend_until(self, deadline_ns: int | None) -> None:
+    def _wait_for_input_or_deadline(self, deadline_ns: int | None) -> None:
         self._empty_polls = 0
         self._suspend(deadline_ns)
 
@@ -107,7 +107,7 @@ class Wasi:
         while not (
             ready := [w for w in wanted if (stdin if w[2] is None else w[2] <= self.now_ns)]
         ):
-            self._suspend_until(deadline_ns)
+            self._wait_for_input_or_deadline(deadline_ns)
         for index, (tag, kind, _) in enumerate(ready):
             self._pack_into_memory(events + 32 * index, "QHB5xQH6x", tag, 0, kind, len(stdin), 0)
         self._pack_into_memory(out, "I", len(ready))
@@ -122,7 +122,7 @@ class Wasi:
             if self._stdin_flags & _NONBLOCK:
                 self._back_off_after_empty_poll()
                 return _AGAIN
-            self._suspend_until(None)
+            self._wait_for_input_or_deadline(None)
         before, self._empty_polls = len(stdin), 0
         for buffer in self._iovec_buffers(vectors, count):
             size = min(len(buffer), len(stdin))

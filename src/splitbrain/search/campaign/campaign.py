@@ -113,7 +113,7 @@ def run_campaign(
             return True
         if stop.failures is None or len(folder.bad) < stop.failures:
             return False
-        before_this = [seed for seed in folder.bad if seed < drive.next_key]
+        before_this = [seed for seed in folder.bad if seed < drive.next_key_to_submit]
         return len(before_this) >= stop.failures  # higher seeds are from an earlier campaign
 
     new: list[int] = []

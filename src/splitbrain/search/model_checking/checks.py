@@ -34,7 +34,7 @@ from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property, always, at_end, witness
 from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.steps import Step
-from splitbrain.sim.history.from_simulation import split_call
+from splitbrain.sim.history.from_simulation import call_to_op_key_value
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
@@ -107,7 +107,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             for call in calls
             if _is_data_operation(call)
         ]
-        names = tuple(dict.fromkeys(split_call(call)[0] for call in calls))
+        names = tuple(dict.fromkeys(call_to_op_key_value(call)[0] for call in calls))
         sequential_spec = model_of(scenario.traffic, str(spec.parameters.get("model", "")), names)
         if spec.id == "linearizable":
             yield linearizable(sequential_spec, read=_read)

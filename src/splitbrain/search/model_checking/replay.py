@@ -162,14 +162,14 @@ class _PathReplayer:
             first = self.space.locals.startup_transitions(slot)
             number = self.space.locals.intern
             done = next(d for d in first if number(d.local) == before[1][slot])
-            self.replayer.boot(name, self.space.locals.new_process(name), 0)
+            self.replayer.boot_node(name, self.space.locals.new_process(name), 0)
             self._take(Step("start", name, Start(), done.effects, chosen=done.chosen), 0, 0)
         for position, (step, after) in enumerate(steps[1:], 1):
             assert step is not None
-            self.replayer.advance_to(position * STEP_US)
+            self.replayer.advance_clock_to(position * STEP_US)
             self._step(step, before, after, position * STEP_US)
             before = after
-        self.replayer.advance_to(self.run.end_us)
+        self.replayer.advance_clock_to(self.run.end_us)
 
     def _step(self, step: Step, before: EncodedState, after: EncodedState, at_us: int) -> None:
         node = step.node
@@ -194,7 +194,7 @@ class _PathReplayer:
             image = dict(known[before[1][slot]].images[0])
             self._fault(node, "heal")
             process = recovered(self.space.model.nodes[node], image)
-            self.replayer.boot(node, process, at_us, self.causes[node])
+            self.replayer.boot_node(node, process, at_us, self.causes[node])
             step = step._replace(event=Start())
         if step.event is not None:
             self._take(step, at_us, known[after[1][slot]].now_us)
@@ -217,11 +217,11 @@ class _PathReplayer:
         }
         assert step.event is not None
         recorded = RecordedStep(at_us, step.event, now_us, step.chosen, drawn, event, index, lost)
-        self.replayer.step(step.node, recorded)
+        self.replayer.replay_step(step.node, recorded)
         number = self.cluster.nodes[step.node].step_cause
         for position, effect in effects:
             if type(effect) is Send and position not in lost:
-                for dst in self.space.outcomes.recipients(step.node, effect.dst):
+                for dst in self.space.outcomes.recipients_including_twin(step.node, effect.dst):
                     in_flight = Envelope(step.node, dst, effect.message)
                     self.sent.setdefault(in_flight, []).append((number, position))
             elif type(effect) is Reply and id(effect) in out and effect.id in self.calls:

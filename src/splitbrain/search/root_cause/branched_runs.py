@@ -113,7 +113,7 @@ def advance(run: ActiveRun, moment: int) -> None:
         return
     if not engine.events_processed:
         cluster.start()
-    with cluster.converting_to_run_errors():
+    with cluster.wrap_timeout_and_exit_errors():
         left = moment - 1 - engine.events_processed
         engine.run_until_us(run.scenario.duration_us, max_events=left)
 

@@ -45,7 +45,7 @@ def event_before(run: FailingRun, moment: int) -> Event:
         recorder, engine = active.cluster.recorder, active.cluster.engine
         assert recorder is not None
         first = recorder.next_id
-        with active.cluster.converting_to_run_errors():
+        with active.cluster.wrap_timeout_and_exit_errors():
             engine.run_until_us(run.scenario.duration_us, max_events=1)
     new = [event for event in recorder.events() if event["id"] >= first]
     if not new:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.commit import parse_vote
+from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView, Span, spans
 from splitbrain.views.plots.style import COLOURS, time_figure
@@ -34,7 +34,9 @@ def doubt_intervals(run: RunView) -> dict[str, list[Span]]:
         if kind == "Decided":
             decided.add((node, tx))
             undecided.discard(tx)
-        elif kind == "InDoubt" or (parse_vote(fields["yes"]) and (node, tx) not in decided):
+        elif kind == "InDoubt" or (
+            parse_vote_or_decision(fields["yes"]) and (node, tx) not in decided
+        ):
             undecided.add(tx)
         if kind != "Decided" or node in changes:
             changes.setdefault(node, []).append((t, "doubt" if undecided else "certain"))

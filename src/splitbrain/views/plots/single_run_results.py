@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
-from splitbrain.sim.check.availability import ClientOperation, client_operations
+from splitbrain.sim.check.availability import ClientOperation, to_client_operations
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
@@ -193,7 +193,7 @@ def _from_result(run: RunResult) -> RunView:
         ),
         operations=tuple(
             one
-            for one in client_operations(run.history, run.cluster.lifecycle)
+            for one in to_client_operations(run.history, run.cluster.lifecycle)
             if one.reason != f"{one.client} is down"  # rejected operations are not in traces
         ),
         recorded=lambda: () if run.cluster.recorder is None else run.cluster.recorder.events(),

@@ -23,7 +23,7 @@ from splitbrain.sim.check.linearizable import Analysis, Budget, Model, ModelErro
 from splitbrain.sim.check.linearizable.explain import Failure
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.history.errors import HistoryError
-from splitbrain.sim.history.from_simulation import history_from_records, split_traced_call
+from splitbrain.sim.history.from_simulation import history_from_records, traced_call_to_op_key_value
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.validation import FieldError
 
@@ -52,9 +52,13 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
             return None
         records = [_Record(index, one) for index, one in enumerate(operations)]
         known = [
-            one for one in records if not model.ops or split_traced_call(one.call)[0] in model.ops
+            one
+            for one in records
+            if not model.ops or traced_call_to_op_key_value(one.call)[0] in model.ops
         ]
-        history = history_from_records(known, model=model.name, describe=split_traced_call)
+        history = history_from_records(
+            known, model=model.name, describe=traced_call_to_op_key_value
+        )
         found = analyse_history(
             history, model, Budget(steps=SEARCH_STEPS, explain=EXPLAIN_STEPS), orders=True
         )
@@ -96,7 +100,9 @@ def _model(raw: object, operations: Sequence[Mapping[str, Any]]) -> Model | None
             from splitbrain.scenarios.checks.commit import TRANSACTIONS
 
             return TRANSACTIONS
-        names = tuple(dict.fromkeys(split_traced_call(one["call"])[0] for one in operations))
+        names = tuple(
+            dict.fromkeys(traced_call_to_op_key_value(one["call"])[0] for one in operations)
+        )
         return model_of(traffic, str(check.parameters.get("model", "")), names)
     return None
 

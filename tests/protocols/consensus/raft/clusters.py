@@ -64,7 +64,7 @@ class Raft:
             )
             added = self.cluster.add(node, process)
             if disks is not None:
-                added.ensure_disk().sync_us = disks.sampler(self.cluster.streams["disk"])
+                added.ensure_disk().sync_us = disks.make_sampler(self.cluster.streams["disk"])
         for node in self.clients:
             client = SessionClient(me=node, servers=self.servers, options=patience)
             self.cluster.add(node, client)

@@ -146,7 +146,7 @@ def run(seed: int, *, admin: bool = False, **options: Any) -> Raft:
 class AnswersReadsAtOnce(RaftServer):
     """A buggy server that serves reads without confirming its leadership."""
 
-    def serve_read(self, ctx: Context, request: Request) -> None:
+    def answer_or_queue_read(self, ctx: Context, request: Request) -> None:
         self.answer_read(ctx, request)
 
 

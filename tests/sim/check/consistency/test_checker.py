@@ -11,7 +11,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.consistency import CONSISTENCIES, check_consistency
-from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis, checker_for
+from splitbrain.sim.check.consistency.analysis import (
+    ConsistencyAnalysis,
+    import_consistency_checker,
+)
 from splitbrain.sim.check.consistency.program_order import build_program_order
 from splitbrain.sim.check.consistency.search import Search
 from splitbrain.sim.check.consistency_models import strongest_models, weaker_models
@@ -96,7 +99,9 @@ def test_every_model_matches_its_definition(seed: int, histories: int) -> None:
             continue
         expected = {name: WORDS[holds(operations)] for name, holds in DEFINITIONS.items()}
         alone = ConsistencyAnalysis(History.of(operations), KV, Budget())
-        assert {name: checker_for(name)(alone).verdict for name in DEFINITIONS} == expected
+        assert {
+            name: import_consistency_checker(name)(alone).verdict for name in DEFINITIONS
+        } == expected
         if not number % 10:
             found = check_consistency(operations, "kv", [*DEFINITIONS])
             assert {name: result.verdict for name, result in found.items()} == expected

@@ -16,7 +16,7 @@ from splitbrain.sim.check.linearizable import (
     analyse_history,
     check,
     guess_model,
-    model_named,
+    lookup_builtin_model,
 )
 from splitbrain.sim.history import History, Operation
 
@@ -193,7 +193,7 @@ def test_empty_history_is_not_reported_as_ambiguous() -> None:
 
 def test_a_misspelt_model_gets_a_hint() -> None:
     with pytest.raises(ModelError, match=r"unknown model 'register_'.*did you mean 'register'\?"):
-        model_named("register_")
+        lookup_builtin_model("register_")
 
 
 @pytest.mark.parametrize(

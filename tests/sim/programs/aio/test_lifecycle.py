@@ -165,7 +165,14 @@ def test_ctrl_c_in_a_step_or_in_cleanup_restores_the_environment(delay):
 
 
 @pytest.mark.parametrize(
-    ("function", "number"), [("enter", 3), ("leave", 3), ("store", 3), ("store", 4), ("revert", 1)]
+    ("function", "number"),
+    [
+        ("install_host_values", 3),
+        ("restore_originals", 3),
+        ("store", 3),
+        ("store", 4),
+        ("revert", 1),
+    ],
 )
 def test_ctrl_c_while_switching_hosts_restores_the_environment(function, number):
     calls = []

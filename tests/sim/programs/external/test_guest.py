@@ -73,7 +73,7 @@ def test_early_exit_names_the_node_and_quotes_the_output(runtime):
 def test_missing_newline_is_diagnosed(runtime):
     with session(python("print('{}', end='', flush=True)"), runtime) as node:
         node.wait_for(lambda: node.guest.unterminated_output)
-        text = str(node.guest.overdue_reply_error("init_ok"))
+        text = str(node.guest.make_overdue_reply_error("init_ok"))
     assert "lacks a newline" in text and text.endswith("stdout: {}")
 
 
@@ -82,7 +82,7 @@ def test_missing_flush_is_diagnosed(runtime, monkeypatch):
     monkeypatch.setattr(realtime, "_BOOT_WALL_US", 0)
     with session(python("print('{}')"), runtime) as node:
         node.cluster.run_until(200_000)
-        assert "flush stdout" in str(node.guest.overdue_reply_error("init_ok"))
+        assert "flush stdout" in str(node.guest.make_overdue_reply_error("init_ok"))
 
 
 @linux_only

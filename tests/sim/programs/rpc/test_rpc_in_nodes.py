@@ -11,7 +11,12 @@ from msgspec import DecodeError
 from splitbrain.grpc_demo.protos.splitbrain.v1 import transport_pb2
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.programs.rpc.frames import Frame, describe_frames, encode, pop_complete_frames
+from splitbrain.sim.programs.rpc.frames import (
+    Frame,
+    describe_frames,
+    encode_frame,
+    pop_complete_frames,
+)
 from tests.sim.programs.aio.harness import cluster_of, simulate
 from tests.sim.programs.rpc.cases import OPTIONS, Gate, echo, outcome, serving, start
 
@@ -156,7 +161,7 @@ def test_frames_survive_any_segmentation_and_damage_is_a_decode_error():
     rng = Random(0)
     for _ in range(200):
         frames = [Frame("request", n, "/a/b", rng.randbytes(rng.randrange(9))) for n in range(3)]
-        data = bytearray(b"".join(map(encode, frames)))
+        data = bytearray(b"".join(map(encode_frame, frames)))
         cut = rng.randrange(len(data))
         buffer = data[:cut]
         assert pop_complete_frames(buffer) + pop_complete_frames(buffer + data[cut:]) == frames
