@@ -169,8 +169,8 @@ def test_ctrl_c_in_a_step_or_in_cleanup_restores_the_environment(delay):
     [
         ("install_host_values", 3),
         ("restore_originals", 3),
-        ("store", 3),
-        ("store", 4),
+        ("set_or_delete", 3),
+        ("set_or_delete", 4),
         ("revert", 1),
     ],
 )
