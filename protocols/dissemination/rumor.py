@@ -258,17 +258,17 @@ class RumorMongering:
                 self.hot = self.hot.delete(rumor)
                 ctx.observe(Removed(rumor))
             else:
-                self.hot = self.hot.set(rumor, Heat(self.updated_fruitless_cycle_count(heat)))
+                self.hot = self.hot.set(rumor, Heat(self.next_unneeded_cycle_count(heat)))
 
     def should_stop_spreading(self, ctx: Context, heat: Heat) -> bool:
         """Decide whether to stop spreading a rumor, by its counter or by a random coin flip."""
         if self.k is None:
             return False
         if self.counting == "counter":
-            return self.updated_fruitless_cycle_count(heat) >= self.k
+            return self.next_unneeded_cycle_count(heat) >= self.k
         return not heat.needed and ctx.choose(range(self.k)) == 0
 
-    def updated_fruitless_cycle_count(self, heat: Heat) -> int:
+    def next_unneeded_cycle_count(self, heat: Heat) -> int:
         """Return the updated count of consecutive cycles in which a rumor reached no new site.
 
         The count is reset if the rumor was new to a site contacted in this cycle, and incremented

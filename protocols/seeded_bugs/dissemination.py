@@ -16,7 +16,7 @@ class NeverSetsBack(RumorMongering):
     traffic and, for k ≥ 2, about 1.3 to 1.5 times the published residue.
     """
 
-    def updated_fruitless_cycle_count(self, heat: Heat) -> int:
+    def next_unneeded_cycle_count(self, heat: Heat) -> int:
         return heat.counter + (not heat.needed)
 
 
@@ -27,7 +27,7 @@ class CountsNeeded(RumorMongering):
     Sites stop spreading a rumor while it is still new, and spread it forever once all know it.
     """
 
-    def updated_fruitless_cycle_count(self, heat: Heat) -> int:
+    def next_unneeded_cycle_count(self, heat: Heat) -> int:
         return heat.counter + 1 if heat.needed else 0
 
 

@@ -102,9 +102,9 @@ class StateSpace:
         queues: dict[tuple[int, int], list[int]] = {}
         for e in net:
             queues.setdefault(self.outcomes.src_and_dst_indexes(e), []).append(e)
-        return sum(self._queue_hash(tuple(queue)) for queue in queues.values())
+        return sum(self._hash_of_queue(tuple(queue)) for queue in queues.values())
 
-    def _queue_hash(self, queue: tuple[int, ...]) -> int:
+    def _hash_of_queue(self, queue: tuple[int, ...]) -> int:
         found = self._queue_hashes.get(queue)
         if found is None:
             parts = tuple(self.outcomes.hashes[e] for e in queue)

@@ -82,7 +82,7 @@ def _one_way_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return st.sampled_from(ends).map(lambda groups: {"shape": "one_way", "groups": groups})
 
 
-def _twin_strategy(targets: _TargetStrategies) -> AnyStrategy:
+def _twin_fault_strategy(targets: _TargetStrategies) -> AnyStrategy:
     """Generate Byzantine faults in which a second copy of a node (its twin) talks to one peer.
 
     In some of the faults, the remaining peers talk to both copies.
@@ -142,7 +142,7 @@ _FAULTS: Mapping[str, tuple[type[f.Fault], Draw]] = {
         f.Disk,
         _node_fault_strategy_factory(kind=st.just("slow"), delay_us=st.just(20 * MS)),
     ),
-    "twin": (f.Twin, _twin_strategy),
+    "twin": (f.Twin, _twin_fault_strategy),
 }
 FAULT_WORDS = tuple(_FAULTS)
 """The fault kinds that `fault_plans` can generate, as ``keyword`` or ``keyword:variant``."""

@@ -143,7 +143,7 @@ class Forgetful(RaftServer):
 
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: str, m: AppendEntries) -> None:
-        self.record_leader_contact(ctx)
+        self.postpone_election(ctx)
 
 
 def test_another_protocol_does_not_replay(tmp_path: Path) -> None:

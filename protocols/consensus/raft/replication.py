@@ -35,7 +35,7 @@ class Replication(Election):
         # Only the leader of a term sends AppendEntries in it, so a candidate gives way too.
         if m.term > self.current_term or self.leader != src or self.role is not FOLLOWER:
             self.become_follower(ctx, m.term, src)
-        self.record_leader_contact(ctx)
+        self.postpone_election(ctx)
         if not self.log_matches(m.prev_log_index, m.prev_log_term):  # step 2
             self.reject_log_mismatch(ctx, src, m)
             return
@@ -56,8 +56,8 @@ class Replication(Election):
         # mistake the old index or heartbeat round for an acknowledgement of a new message.
         ctx.send(src, AppendReply(self.current_term, False, 0))
 
-    def record_leader_contact(self, ctx: Context) -> None:
-        """Postpone the next election, because the current leader is alive (§5.2)."""
+    def postpone_election(self, ctx: Context) -> None:
+        """Reset the election timer, because the current leader is alive (§5.2)."""
         self.reset_election_timer(ctx)
 
     def log_matches(self, index: int, term: int) -> bool:

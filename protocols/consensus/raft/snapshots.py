@@ -145,7 +145,7 @@ class Snapshots(Membership):
             return
         if m.term > self.current_term or self.leader != src or self.role is not FOLLOWER:
             self.become_follower(ctx, m.term, src)
-        self.record_leader_contact(ctx)
+        self.postpone_election(ctx)
         received, done = len(self.store_chunk(m).chunks), False
         # Step 6. Installing a snapshot that the log already covers would discard later entries,
         # which this server may have acknowledged. The snapshot only shows what is committed.

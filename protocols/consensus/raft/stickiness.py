@@ -38,9 +38,9 @@ class LeaderStickiness(Replication):
             return False
         return 0 <= ctx.now() - self.heard_us < self.options.election_timeout_us[0]
 
-    def record_leader_contact(self, ctx: Context) -> None:
+    def postpone_election(self, ctx: Context) -> None:
         """Remember that the leader was alive just now."""
-        super().record_leader_contact(ctx)
+        super().postpone_election(ctx)
         if self.options.reads == "lease":
             self.promise_not_to_vote(ctx)
         elif self.options.sticky_leader or self.options.pre_vote:

@@ -89,4 +89,4 @@ class StaleLeaderHeard(RaftServer):
     @on(AppendEntries)
     def receive_append_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
         super().receive_append_entries(ctx, src, m)
-        self.record_leader_contact(ctx)
+        self.postpone_election(ctx)

@@ -188,7 +188,7 @@ def _find_unsatisfiable_reads(
     order: TopologicalSorter[int] = TopologicalSorter()
     for earlier, later in [*pairs, *_overwrite_edges(registers, own)]:
         order.add(later, earlier)
-    for earlier, later in _program_order_edges(
+    for earlier, later in _program_order_write_edges(
         registers, [*pairs, *_overwrite_edges(registers, own)]
     ):
         order.add(later, earlier)
@@ -220,7 +220,7 @@ def _is_completed(registers: Registers, number: int) -> bool:
     return task is not None and task.end is not None
 
 
-def _program_order_edges(
+def _program_order_write_edges(
     registers: Registers, pairs: Iterable[tuple[int, int]]
 ) -> Iterator[tuple[int, int]]:
     """Yield program-order edges among the writes in ``pairs``, separately for each object."""

@@ -62,7 +62,7 @@ class ModuleState:
             self._values += [
                 self._copy_variable(variable) for variable in found[len(self._values) :]
             ]
-            self._redirect_aliases_in_copies()
+            self._patch_references_in_copies()
             for name in self._variables.uncopied:
                 self._report_uncopyable(name)
         values, originals = self._values, self.originals
@@ -88,7 +88,7 @@ class ModuleState:
         self._values.clear()
         self._copies.clear()
 
-    def _redirect_aliases_in_copies(self) -> None:
+    def _patch_references_in_copies(self) -> None:
         """Give patched functions to the copies of objects such as ``Lease(clock=time.time)``."""
         redirected = self._variables.patcher.replacement_for
         for original, copy in self._copies.items():

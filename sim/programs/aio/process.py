@@ -40,7 +40,7 @@ class _HostSlot(AsyncioNode):
 
     __slots__ = ("_host",)
 
-    def _create_host(self, machine: Machine) -> Host:
+    def _attach_new_host(self, machine: Machine) -> Host:
         self._host = machine.host = Host(machine)
         return self._host
 
@@ -89,7 +89,7 @@ class AsyncioProcess(_HostSlot):
 
     def on_start(self, ctx: Context) -> None:
         """Boot a new incarnation."""
-        host = self._create_host(get_or_create_guest(ctx, Machine))
+        host = self._attach_new_host(get_or_create_guest(ctx, Machine))
         host.run_event_step(ctx, host.spawn_supervised_task, self._run_main_after_boot_delay(host))
 
     async def _run_main_after_boot_delay(self, host: Host) -> None:
