@@ -41,7 +41,7 @@ def idle_raft() -> Job:
             cluster.add(node, RaftServer(me=node, members=nodes, options=options))
         cluster.start()
         cluster.run_until(10 * SECOND)
-        return cluster.delivered_count
+        return cluster.delivered  # the name that older commits have too
 
     return job
 
@@ -57,7 +57,7 @@ def library_run(name: str, *, trace: bool) -> Job:
         run = run_scenario(scenario, seed, trace=trace)
         assert run.verdict.verdict == "ok", run.verdict.why
         assert bool(run.digest) == trace
-        return run.cluster.delivered_count
+        return run.cluster.delivered  # the name that older commits have too
 
     return job
 

@@ -18,7 +18,7 @@ from splitbrain.protocols.consensus.raft.messages import AppendEntries
 from splitbrain.protocols.machines import MACHINES
 from splitbrain.protocols.machines.kv import Put
 from splitbrain.protocols.replication.crdts import AddWinsSet
-from splitbrain.protocols.values import make_signed
+from splitbrain.protocols.values import signed
 from splitbrain.scenarios.live.keep import Keeper
 from splitbrain.scenarios.live.session import Session
 from splitbrain.scenarios.loader import load
@@ -36,7 +36,7 @@ WIRE_SAMPLES: dict[str, list[Any]] = {
         Map({"b": frozenset({"n1"}), "a": (range(1, 9, 2), -1)}),
         *(machine() for machine in MACHINES.values()),
     ],
-    "pbft": [make_signed("c1", PUT)],
+    "pbft": [signed("c1", PUT)],
     "crdt": [AddWinsSet().add("n1", "milk")],
 }
 
