@@ -27,6 +27,7 @@ from __future__ import annotations
 import base64
 import gzip
 import hashlib
+import mmap
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -80,6 +81,15 @@ def state_digests(process: Any) -> dict[str, str]:
     return {name: hashlib.blake2b(encode(v), digest_size=6).hexdigest() for name, v in values}
 
 
+def _discard_torn_line(path: Path) -> None:
+    """Remove an incomplete last line, which would otherwise merge with the next one appended."""
+    if path.is_file() and path.stat().st_size:
+        with open(path, "r+b") as file:
+            with mmap.mmap(file.fileno(), 0) as contents:
+                end = contents.rfind(b"\n") + 1
+            file.truncate(end)
+
+
 class Recorder:
     """Appends the steps of one node to the JSON Lines file ``path``.
 
@@ -87,6 +97,7 @@ class Recorder:
     """
 
     def __init__(self, path: Path, codec: Codec, node: str) -> None:
+        _discard_torn_line(path)  # a kill can interrupt even a single write
         self._file: BinaryIO = open(path, "ab")  # noqa: SIM115 (closed by close)
         self._codec = codec
         self._node = node

@@ -11,7 +11,8 @@ from typing import Any
 
 import pytest
 
-from splitbrain.grpc_demo.recording import replay
+from splitbrain.grpc_demo.codec import Codec
+from splitbrain.grpc_demo.recording import Recorder, read, replay
 from splitbrain.protocols.api import MS, SECOND, Context, on, process, volatile
 from splitbrain.protocols.clients.messages import Request, Response
 from splitbrain.protocols.commit.transactions import Transact
@@ -172,6 +173,17 @@ def test_a_state_that_differs_is_found(tmp_path: Path) -> None:
     made.close()
     _, wrong = replay(tmp_path / "n1.steps.jsonl")
     assert wrong and {mismatch.replayed for mismatch in wrong} == {("luck",)}
+
+
+def test_a_restart_discards_the_line_that_a_kill_tore(tmp_path: Path) -> None:
+    path, node = tmp_path / "n1.steps.jsonl", RaftServer(me="n1", members=NODES)
+    for _ in range(3):
+        recorder = Recorder(path, Codec.for_process(RaftServer), "n1")
+        recorder.begin(node)
+        recorder.close()
+        with path.open("ab") as file:
+            file.write(b'{"step":1,"at_')
+    assert [record.process.me for record in read(path)] == ["n1"] * 3
 
 
 def test_replay_detects_a_forged_effect_and_skips_a_truncated_line(tmp_path: Path) -> None:
