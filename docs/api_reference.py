@@ -20,14 +20,14 @@ import splitbrain
 import splitbrain.testing
 
 SECTIONS = {
-    "Writing a protocol": """process message timer operation observation durable volatile on
-        on_timer on_operation on_observation Context ok fail info Outcome Map Log in_order NodeId
+    "Writing a protocol": """process message timer operation observation contract durable volatile
+        on on_timer on_operation on_observation Context ok fail info Outcome Map Log in_order NodeId
         Delay US MS SECOND MINUTE Signed inner inner_context Inner""",
     "Running and fuzzing": """load Scenario run RunResult campaign CampaignResult sweep SweepResult
         BatchResult set_limits __version__""",
     "Debugging": """shrink ShrinkResult decided RootCauseResult fixed FixResult ask QueryResult plot
         PlotResult""",
-    "Verdicts": "Result Ok Violated Unknown Counterexample",
+    "Verdicts": "Result Ok Violated Unknown Counterexample Evidence Obligation",
     "Clients": """Request Response NOT_LEADER NO_QUORUM OVERLOADED SESSION_EXPIRED SHUTTING_DOWN
         STEPPED_DOWN TRY_AGAIN""",
     "Components": "Machine CommandGenerator ServiceClient ClientOptions Rpc RpcRequest",

@@ -14,6 +14,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, Literal, TypeVar, dataclass_transform, overload
 
 from splitbrain.protocols.client import Outcome
+from splitbrain.protocols.contract import contract
 from splitbrain.protocols.spec import FieldDeclaration, ProtocolError, make_process_class
 from splitbrain.protocols.value_class import value_class
 from splitbrain.protocols.values import MINUTE, MS, SECOND, US, Log, Map, NodeId, Signed, in_order
@@ -31,6 +32,7 @@ __all__ = [
     "NodeId",
     "ProtocolError",
     "Signed",
+    "contract",
     "durable",
     "in_order",
     "inner",

@@ -25,6 +25,7 @@ from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
 from splitbrain.scenarios.traffic.workload import schedule
+from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.node import RunError
@@ -176,6 +177,7 @@ def begin(
             by.when_durable(lambda: unstored.discard(number))
 
     cluster.observers.append(note)
+    record_stream_order(cluster, observations)
     injector = Injector(
         cluster,
         plan.faults,

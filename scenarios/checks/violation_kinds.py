@@ -29,6 +29,8 @@ def failure_kind(check: str, result: Violated) -> str:
     name, _, about = check.partition("[")
     if name in ("always", "eventually-always", "finally"):  # custom: distinguished by function
         return f"{name}: {about.rstrip(']').partition(':')[2]}"
+    if result.obligation is not None:
+        return f"{name}: {result.obligation.kind}" if result.obligation.kind else name
     prefix = _PROPERTY.match(result.why)
     if prefix is None or prefix[1].replace(" ", "-").lower() == name:
         return name

@@ -16,7 +16,9 @@ from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.runs.code_digest import code_digest, program_references
 from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.scenarios.runs.failed_admin_operations import RejectionCount, rejected_operations
-from splitbrain.sim.check.result import Result, Unknown, combine_results
+from splitbrain.sim.check.evidence import combine_results
+from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.stream import StreamOrder
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.inject import Usage
@@ -112,6 +114,15 @@ class RunResult:
             if byzantine
             else observations
         )
+
+    @property
+    def stream(self) -> list[Observation]:
+        """The `settled` observations and the nodes' crashes and recoveries, in execution order.
+
+        The value of a crash, recovery, join, departure, pause or resumption is a `NodeEvent`.
+        """
+        order = self.cluster.get_or_create_shared_state(StreamOrder)
+        return order.merge(self.observations, omit=self.unstored)
 
     @property
     def unused(self) -> list[Usage]:

@@ -19,13 +19,13 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from splitbrain.sim.check.evidence import combine_results
 from splitbrain.sim.check.result import (
     Counterexample,
     Ok,
     Result,
     Unknown,
     Violated,
-    combine_results,
 )
 from splitbrain.sim.check.suspicion_timeline import Change, PairRecord
 from splitbrain.sim.units import format_duration as shown

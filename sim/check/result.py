@@ -2,14 +2,14 @@
 
 A checker never returns a bool, because passing differs from being inconclusive. A run that ended
 too early, an exhausted budget or a fault that had no effect gives ``Unknown``, never a pass.
-``Violated`` always carries a counterexample with the nodes, time and reason.
+``Violated`` always carries a counterexample with the nodes, time and reason. Checkers do not build
+results themselves: `evidence` derives them. Nothing may decide on the text of a result.
 
 Results are frozen, hashable, picklable (campaign workers return them) and convertible to JSON.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, Literal, NamedTuple, NoReturn, TypeAlias
@@ -20,8 +20,50 @@ if TYPE_CHECKING:
 Verdict: TypeAlias = Literal["ok", "violated", "unknown"]
 Facts: TypeAlias = Mapping[str, object] | tuple[tuple[str, object], ...]
 
-_MAX_LISTED_REASONS = 3  # reasons that ``combine_results`` quotes in its message
-_MAX_EVIDENCE_REASONS = 20  # distinct reasons that it keeps as evidence
+
+class Obligation(NamedTuple):
+    """A rule that a check evaluates.
+
+    Attributes:
+        id: The rule's stable name, as in JSON, ``skipped`` and an assignment's ``may_skip``.
+        unit: What one instance of the rule is, in the plural, such as ``"commits"``.
+        if_none: If not empty, a pass requires an instance, and this explains the lack of one.
+        title: What precedes the colon in the message of a violation; empty for no prefix.
+        kind: The name under which campaigns group this rule's violations apart from the check's
+            others; empty to group them together.
+        text: The property in one sentence, for reports. The default is the check's description.
+    """
+
+    id: str
+    unit: str
+    if_none: str = ""
+    title: str = ""
+    kind: str = ""
+    text: str = ""
+
+    @property
+    def required(self) -> bool:
+        """Whether a check that evaluated no instance of this rule is inconclusive."""
+        return bool(self.if_none)
+
+    def render(self, detail: str) -> str:
+        """Return the message of a violation of this rule."""
+        return f"{self.title}: {detail}" if self.title else detail
+
+
+class Evaluated(NamedTuple):
+    """How many ``instances`` of an ``obligation`` a check evaluated."""
+
+    obligation: Obligation
+    instances: int
+
+    def __str__(self) -> str:
+        return f"{self.obligation.unit}: {self.instances:,}"
+
+    def to_json(self) -> dict[str, object]:
+        """Return the count as a JSON-serializable dict."""
+        one = self.obligation
+        return {"rule": one.id, "count": self.instances, "unit": one.unit, "required": one.required}
 
 
 class Skipped(NamedTuple):
@@ -31,11 +73,33 @@ class Skipped(NamedTuple):
     needs: str
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
 class _ResultBase:
     """Base class of :class:`Ok`, :class:`Violated` and :class:`Unknown`."""
 
-    __slots__ = ()
     verdict: ClassVar[Verdict]
+    skipped: tuple[Skipped, ...] = field(default=(), repr=False)
+    evaluated: tuple[Evaluated, ...] = field(default=(), repr=False, compare=False)
+    obligation: Obligation | None = field(default=None, repr=False, compare=False)
+
+    @property
+    def rule(self) -> str:
+        """The id of the rule that was violated or left undecided; empty if there is none."""
+        return "" if self.obligation is None else self.obligation.id
+
+    @property
+    def counts(self) -> dict[str, int]:
+        """The number of instances evaluated, by rule id."""
+        return {obligation.id: instances for obligation, instances in self.evaluated}
+
+    def _to_json(self, why: str, **more: object) -> dict[str, object]:
+        optional = {
+            "rule": self.rule,
+            "evaluated": [one.to_json() for one in self.evaluated],
+            "skipped": [one._asdict() for one in self.skipped],
+        }
+        present = {key: value for key, value in optional.items() if value}
+        return {"verdict": self.verdict, "why": why, **more, **present}
 
     def __bool__(self) -> NoReturn:
         """Raise TypeError, because a bool would conflate Unknown with passing or failing."""
@@ -106,14 +170,13 @@ class Ok(_ResultBase):
 
     ``evidence`` records how much was checked, as named facts (a mapping or pairs, stored as pairs
     in the order given). Values may be str, int, float, bool, None, and lists or tuples of those;
-    anything else raises TypeError. ``skipped`` lists the invariants that were not evaluated, each
-    with the fields ``invariant`` and ``needs``.
+    anything else raises TypeError. ``counts`` gives the number of instances evaluated of each rule.
+    ``skipped`` lists the rules that did not apply, as pairs of ``invariant`` and ``needs``.
     """
 
     verdict: ClassVar[Verdict] = "ok"
     why: str
     evidence: Facts = ()
-    skipped: tuple[Skipped, ...] = field(default=(), repr=False, kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "evidence", _freeze_facts(self.evidence))
@@ -125,32 +188,35 @@ class Ok(_ResultBase):
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
         facts = {name: _tuples_to_lists(value) for name, value in dict(self.evidence).items()}
-        return {
-            "verdict": self.verdict,
-            "why": self.why,
-            "evidence": facts,
-            **_skipped_checks_to_json(self),
-        }
+        return self._to_json(self.why, evidence=facts)
 
 
 @dataclass(frozen=True, slots=True)
 class Violated(_ResultBase):
-    """The property was violated; ``counterexample`` shows where."""
+    """The property was violated: ``rule`` says which one, and ``counterexample`` where."""
 
     verdict: ClassVar[Verdict] = "violated"
     why: str
     counterexample: Counterexample
-    skipped: tuple[Skipped, ...] = field(default=(), repr=False, kw_only=True)
+    detail: str = field(default="", repr=False, compare=False, kw_only=True)
+
+    @property
+    def happened(self) -> str:
+        """What happened, without the rule's title or a summary of other checks."""
+        return self.detail or self.why
+
+    @property
+    def message(self) -> str:
+        """The rule's title and what happened, without a summary of other checks."""
+        return (
+            self.obligation.render(self.detail)
+            if self.obligation and self.detail
+            else self.happened
+        )
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
-        shown = self.counterexample.to_json()
-        return {
-            "verdict": self.verdict,
-            "why": self.why,
-            "counterexample": shown,
-            **_skipped_checks_to_json(self),
-        }
+        return self._to_json(self.why, counterexample=self.counterexample.to_json())
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,11 +225,10 @@ class Unknown(_ResultBase):
 
     verdict: ClassVar[Verdict] = "unknown"
     why: str
-    skipped: tuple[Skipped, ...] = field(default=(), repr=False, kw_only=True)
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
-        return {"verdict": self.verdict, "why": self.why, **_skipped_checks_to_json(self)}
+        return self._to_json(self.why)
 
 
 Result: TypeAlias = Ok | Violated | Unknown
@@ -178,43 +243,6 @@ def build_violation(
     """
     ids = tuple(event for event in events if event >= 0)
     return Violated(why, Counterexample(nodes, time_us, ids, why))
-
-
-def combine_results(results: Iterable[Result]) -> Result:
-    """Combine several check results into one: Violated overrides Unknown, which overrides Ok.
-
-    If there are several violations, the earliest in simulated time is kept, with ties going to the
-    first one given. A single result is returned unchanged, and an empty input gives ``Unknown``.
-    """
-    given = list(results)
-    if not given:
-        return Unknown("nothing was checked")
-    if len(given) == 1:
-        return given[0]
-    violations = [r for r in given if isinstance(r, Violated)]
-    if violations:
-        first = min(violations, key=lambda r: r.counterexample.time_us)
-        reason = re.sub(r"^\d+ of \d+ checks violated; earliest: ", "", first.why)
-        why = f"{len(violations)} of {len(given)} checks violated; earliest: {reason}"
-        return Violated(why, first.counterexample)
-    unknown = [r.why for r in given if isinstance(r, Unknown)]
-    if unknown:
-        whys = list(dict.fromkeys(unknown))
-        return Unknown(f"{len(unknown)} of {len(given)} checks unknown: {_join_reasons(whys)}")
-    whys = list(dict.fromkeys(r.why for r in given))
-    return Ok(
-        f"all {len(given)} checks hold",
-        {"checks": len(given), "whys": whys[:_MAX_EVIDENCE_REASONS]},
-    )
-
-
-def _skipped_checks_to_json(result: Result) -> dict[str, object]:
-    return {"skipped": [one._asdict() for one in result.skipped]} if result.skipped else {}
-
-
-def _join_reasons(reasons: list[str]) -> str:
-    more = len(reasons) - _MAX_LISTED_REASONS
-    return "; ".join(reasons[:_MAX_LISTED_REASONS]) + (f"; and {more} more" if more > 0 else "")
 
 
 def _freeze_facts(facts: Facts) -> tuple[tuple[str, object], ...]:

@@ -44,6 +44,8 @@ from splitbrain.sim.topology.topology import Topology
 
 T = TypeVar("T")
 Observer = Callable[[int, NodeId, object], None]
+LifecycleObserver = Callable[[NodeId, str, int], None]
+"""Takes a node, the kind of its event (such as ``crash``) and the event's trace id or -1."""
 Completed = Callable[["OperationRecord"], None]
 
 
@@ -83,6 +85,7 @@ class Cluster:
         self.history: list[OperationRecord] = []
         self.on_complete: list[Completed] = []
         self.lifecycle: list[tuple[int, NodeId, str]] = []
+        self.lifecycle_observers: list[LifecycleObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self._shared: dict[object, object] = {}
         if limit := events_at_once():
@@ -278,11 +281,13 @@ class Cluster:
 
     def trace_event(self, node: NodeId, kind: str, cause: int = -1, **more: Any) -> int:
         """Record a node event such as a crash. Return its trace id, or -1 without a recorder."""
+        now, recorder = self.engine.now, self.recorder
+        event = -1 if recorder is None else recorder.record_event(now, node, kind, cause, **more)
         if node in self.nodes:  # a twin has no history of its own
-            self.lifecycle.append((self.engine.now, node, kind))
-        if self.recorder is None:
-            return -1
-        return self.recorder.record_event(self.engine.now, node, kind, cause, **more)
+            self.lifecycle.append((now, node, kind))
+            for observer in self.lifecycle_observers:
+                observer(node, kind, event)
+        return event
 
     def trace_message(self, kind: str, envelope: Envelope, **more: Any) -> None:
         """Record a network event, such as a drop or delay, for a message in flight."""

@@ -10,7 +10,8 @@ from typing import Any
 from splitbrain.protocols.canonical import encode, to_json_data
 from splitbrain.protocols.step import CancelTimer, Fire, Invoke, Observe, Reply, Send, SetTimer
 from splitbrain.protocols.values import Log, Map, NodeId
-from splitbrain.sim.check.result import Result, Unknown, combine_results
+from splitbrain.sim.check.evidence import combine_results
+from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.explore.hashing import collision_odds
 from splitbrain.sim.explore.history_variables import executed_effects
 from splitbrain.sim.explore.steps import Step

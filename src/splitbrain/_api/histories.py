@@ -15,8 +15,9 @@ from splitbrain.protocols.durations import parse_fractional_us
 from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
 from splitbrain.sim.check.consistency_models import stronger_models, strongest_models
+from splitbrain.sim.check.evidence import combine_results
 from splitbrain.sim.check.linearizable import Analysis, Budget, Model, select_model
-from splitbrain.sim.check.result import Result, combine_results
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.check.workloads.checker import check_workload, detect_model_free_workload
 from splitbrain.sim.check.workloads.registry import WORKLOADS
 from splitbrain.sim.history import UNSAID, History, Operation, history_from_records, read_history

@@ -36,6 +36,7 @@ from splitbrain.scenarios.checks.registry import attach, evaluate_checks
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.cluster.replay import RecordedStep, Replayer
@@ -171,6 +172,7 @@ class _RunReplay:
         self.recovery_causes: dict[NodeId, int] = {}  # recovering node → causing trace event
         self.violation: Violated | None = None
         run.cluster.observers.append(self._observed)
+        record_stream_order(run.cluster, run.observations)
         run.attached = attach(run.cluster, run.scenario)
 
     def _observed(self, now: int, node: NodeId, seen: object) -> None:

@@ -7,7 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.check.result import Counterexample, Ok, Unknown, Violated, combine_results
+from splitbrain.sim.check.evidence import combine_results
+from splitbrain.sim.check.result import Counterexample, Ok, Unknown, Violated
 
 
 def violated(time_us, name="n1"):

@@ -17,6 +17,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
 from splitbrain.search.model_checking.models import limits, model_of_scenario
 from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.network_rules import Envelope as NetworkEnvelope
 from splitbrain.sim.cluster.recorder import Recorder
@@ -89,6 +90,7 @@ def replay_path(
     cluster.attach_recorder(Recorder({**head, "nodes": list(space.names)}))
     usage = [Usage(n, fault, 1) for n, fault in enumerate(faults)]
     run = ExploredRun(scenario, 1, faults, cluster, [], usage, (len(steps) + 1) * STEP_US)
+    record_stream_order(cluster, run.observations)
     _PathReplayer(run, space).replay(steps)
     run.checks = [
         (name, result) for name, result in evaluate_checks(run) if isinstance(result, Violated)

@@ -18,7 +18,8 @@ from splitbrain.scenarios.checks.maelstrom_statistics import (
     count_outcomes,
     maelstrom_statistics,
 )
-from splitbrain.sim.check.result import Result, combine_results
+from splitbrain.sim.check.evidence import combine_results
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.history.operations import Operation
 from splitbrain.sim.programs.external.program import ProgramError

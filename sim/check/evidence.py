@@ -1,0 +1,187 @@
+"""Derives every verdict from evidence: what was violated, and how much was evaluated.
+
+A check declares its `Obligation`s and records in an `Evidence` what it did about each. It never
+chooses a verdict, so a check that recognized nothing in a run cannot pass::
+
+    OVERLAP = Obligation("mutual-exclusion", "critical sections", if_none="no node entered")
+
+    evidence = Evidence(OVERLAP)
+    for entry in entries:
+        evidence.count(OVERLAP)
+        if entry.overlaps:
+            return evidence.violate(OVERLAP, "n1 entered while n2 was inside", nodes, at_us, events)
+    return evidence.verdict("no critical sections overlapped")
+
+Tools that judge several checks, seeds or states use the same class with obligations of their own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain.sim.check.result import (
+    Counterexample,
+    Evaluated,
+    Facts,
+    Obligation,
+    Ok,
+    Result,
+    Skipped,
+    Unknown,
+    Violated,
+)
+
+if TYPE_CHECKING:
+    from splitbrain.sim.history.operations import Operation
+
+_MAX_LISTED_REASONS = 3  # reasons that `combine_results` quotes in its message
+_MAX_EVIDENCE_REASONS = 20  # distinct reasons that it keeps as facts
+
+
+class Evidence:
+    """What one check found out about its obligations. `verdict` turns it into a result.
+
+    Args:
+        *obligations: The rules to evaluate. If several lack their minimum of activity, the first
+            one explains the verdict.
+    """
+
+    def __init__(self, *obligations: Obligation) -> None:
+        self._counts = dict.fromkeys(obligations, 0)
+        self._skipped: dict[str, str] = {}
+        self._violation: Violated | None = None
+        self._undecided: Unknown | None = None
+
+    def __getitem__(self, obligation: Obligation) -> int:
+        """Return how many instances of an obligation were evaluated so far."""
+        return self._counts.get(obligation, 0)
+
+    def count(self, obligation: Obligation, instances: int = 1) -> None:
+        """Record that instances of an obligation were evaluated, so that they could have failed."""
+        self._counts[obligation] = self._counts.get(obligation, 0) + instances
+
+    def violate(
+        self,
+        obligation: Obligation,
+        detail: str,
+        nodes: Iterable[str] = (),
+        time_us: int = 0,
+        events: Iterable[int] = (),
+        *,
+        operations: Iterable[Operation] = (),
+        explanation: str = "",
+    ) -> Result:
+        """Record a violation, and return the verdict. The earliest violation is the one kept.
+
+        Args:
+            obligation: The rule that was violated.
+            detail: What happened, without the rule's title.
+            nodes: The nodes involved.
+            time_us: The simulated time at which the violation became certain.
+            events: The trace events that witness it. Negative ids (no trace) are omitted.
+            operations: The client operations that witness it.
+            explanation: A longer description, if ``detail`` does not say everything.
+        """
+        why, ids = obligation.render(detail), tuple(event for event in events if event >= 0)
+        witness = Counterexample(tuple(nodes), time_us, ids, explanation or why, tuple(operations))
+        self.count(obligation, int(not self[obligation]))
+        self._keep_earliest(Violated(why, witness, obligation=obligation, detail=detail))
+        return self.verdict()
+
+    def undecided(self, obligation: Obligation, why: str, needs: str = "") -> Result:
+        """Record that an instance arose but could not be evaluated, and return the verdict.
+
+        Examples are an exhausted budget, a deadline after the end of the run, and unreadable state.
+        The verdict is then ``unknown``, unless there is a violation. With ``needs``, the obligation
+        is also listed as skipped.
+        """
+        self.count(obligation, 0)
+        if needs:
+            self.skip(obligation, needs)
+        if self._undecided is None:
+            self._undecided = Unknown(why, obligation=obligation)
+        return self.verdict()
+
+    def skip(self, obligation: Obligation, needs: str) -> None:
+        """Report that a rule does not apply, or lacks the optional input that ``needs`` describes.
+
+        This does not change the verdict, and does not excuse a required obligation.
+        """
+        self._skipped.setdefault(obligation.id, needs)
+
+    def include(self, result: Result, obligation: Obligation) -> None:
+        """Add another check's result as one instance of ``obligation``.
+
+        A plain `Ok`, as a plugin may return, counts as evaluated.
+        """
+        if isinstance(result, Violated):
+            self._keep_earliest(result)
+        elif isinstance(result, Unknown) and self._undecided is None:
+            self._undecided = result
+        self.count(obligation, int(not isinstance(result, Unknown)))
+
+    def verdict(self, summary: str = "", facts: Facts = ()) -> Result:
+        """Derive the verdict. This is the only place where a check can pass.
+
+        It is `Violated` if there is a violation. Otherwise it is `Unknown` if an instance was left
+        undecided, if a required obligation has no instance, or if nothing at all was evaluated.
+
+        Args:
+            summary: What a pass means, in one line. The default lists the counts.
+            facts: Measurements that accompany a pass; see `Ok`.
+        """
+        counts = tuple(Evaluated(*pair) for pair in self._counts.items())
+        skipped = tuple(Skipped(*pair) for pair in self._skipped.items())
+        missing = [one for one, count in counts if one.required and not count]
+        result: Result
+        if self._violation is not None:
+            result = self._violation
+        elif self._undecided is not None:
+            result = self._undecided
+        elif missing:
+            result = Unknown(missing[0].if_none, obligation=missing[0])
+        elif not any(self._counts.values()):
+            result = Unknown("nothing was checked")
+        else:
+            result = Ok(summary or ", ".join(str(one) for one in counts if one.instances), facts)
+        return replace(result, evaluated=counts, skipped=skipped)
+
+    def _keep_earliest(self, found: Violated) -> None:
+        kept = self._violation
+        if kept is None or found.counterexample.time_us < kept.counterexample.time_us:
+            self._violation = found
+
+
+CHECKS_HOLD = Obligation("checks", "checks", if_none="nothing was checked")
+"""Every one of several checks holds."""
+
+
+def combine_results(results: Iterable[Result]) -> Result:
+    """Combine several check results into one: Violated overrides Unknown, which overrides Ok.
+
+    If there are several violations, the earliest in simulated time is kept, with ties going to the
+    first one given. A single result is returned unchanged, and an empty input gives ``Unknown``.
+    """
+    given = list(results)
+    if len(given) == 1:
+        return given[0]
+    evidence = Evidence(CHECKS_HOLD)
+    for one in given:
+        evidence.include(one, CHECKS_HOLD)
+    whys = list(dict.fromkeys(one.why for one in given))
+    facts = {"checks": len(given), "whys": whys[:_MAX_EVIDENCE_REASONS]}
+    result = evidence.verdict(f"all {len(given)} checks hold", facts)
+    alike = [one.why for one in given if one.verdict == result.verdict]
+    share = f"{len(alike)} of {len(given)} checks {result.verdict}"
+    if isinstance(result, Violated):
+        return replace(result, why=f"{share}; earliest: {result.message}", detail=result.happened)
+    if isinstance(result, Unknown) and given:
+        return replace(result, why=f"{share}: {_join_reasons(list(dict.fromkeys(alike)))}")
+    return result
+
+
+def _join_reasons(reasons: list[str]) -> str:
+    more = len(reasons) - _MAX_LISTED_REASONS
+    return "; ".join(reasons[:_MAX_LISTED_REASONS]) + (f"; and {more} more" if more > 0 else "")
