@@ -32,6 +32,8 @@ class Obligation(NamedTuple):
         kind: The name under which campaigns group this rule's violations apart from the check's
             others; empty to group them together.
         text: The property in one sentence, for reports. The default is the check's description.
+        liveness: Whether the rule demands that something happen, by a deadline or by the end of the
+            run. A correct protocol violates such a rule too if it gets no input or too little time.
     """
 
     id: str
@@ -40,6 +42,7 @@ class Obligation(NamedTuple):
     title: str = ""
     kind: str = ""
     text: str = ""
+    liveness: bool = False
 
     @property
     def required(self) -> bool:
