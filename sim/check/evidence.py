@@ -141,9 +141,9 @@ class Evidence:
         elif self._undecided is not None:
             result = self._undecided
         elif missing:
-            result = Unknown(missing[0].if_none, obligation=missing[0])
+            result = Unknown(missing[0].if_none, obligation=missing[0], vacuous=True)
         elif not any(self._counts.values()):
-            result = Unknown("nothing was checked")
+            result = Unknown("nothing was checked", vacuous=True)
         else:
             result = Ok(summary or ", ".join(str(one) for one in counts if one.instances), facts)
         return replace(result, evaluated=counts, skipped=skipped)

@@ -224,10 +224,14 @@ class Violated(_ResultBase):
 
 @dataclass(frozen=True, slots=True)
 class Unknown(_ResultBase):
-    """The check was inconclusive, for the reason in ``why``. This never counts as a pass."""
+    """The check was inconclusive, for the reason in ``why``. This never counts as a pass.
+
+    It is ``vacuous`` if nothing was left undecided, and only the required activity was lacking.
+    """
 
     verdict: ClassVar[Verdict] = "unknown"
     why: str
+    vacuous: bool = field(default=False, repr=False, compare=False, kw_only=True)
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
