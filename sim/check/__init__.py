@@ -9,3 +9,6 @@
   properties, `qos` measures their quality of service from `detector_episodes`.
 * Confidence intervals: `stats`, based on `probability_distributions`.
 """
+
+# `result` keeps former names for functions of `evidence`, which imports it, so it must load first.
+from splitbrain.sim.check import result as result
