@@ -7,7 +7,7 @@ from typing import Any, cast
 
 from splitbrain.protocols import canonical
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.spec import initial_parameters, spec_of
 
 Snapshot = tuple[object, ...]
 """The state of a process: its fields' values in order, then a snapshot per inner process."""
@@ -44,14 +44,15 @@ def durable_state(process: Any) -> dict[str, Any]:
 def recovered(process: Any, stored: Mapping[str, Any]) -> Any:
     """Return a new instance of ``process`` as it would be after a crash, before ``on_start``.
 
-    It has the same parameters, and its volatile fields have their defaults.
+    It has the parameters that ``process`` had before its first step, and its volatile fields have
+    their defaults. Only durable fields survive a crash.
 
     Args:
         process: The process that crashed.
         stored: The durable fields to restore, as returned by :func:`durable_state`.
     """
     spec = spec_of(type(process))
-    new = spec.cls(**{name: getattr(process, name) for name in spec.params})
+    new = spec.cls(**dict(zip(spec.params, initial_parameters(process), strict=True)))
     _restore_durable_fields(new, stored)
     return new
 

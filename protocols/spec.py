@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import inspect
 import warnings
+import weakref
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass
-from functools import wraps
+from functools import partial, wraps
 from gc import get_referents
 from opcode import opmap
 from types import CodeType, FunctionType
@@ -87,6 +88,8 @@ class Spec:
         self.defaults = {n: declared[n].default for n in kinds}
         self.initial_fields = tuple(self.defaults[name] for name in self.fields)
         self.size = len(declared)
+        self.read_parameters = _compile_field_reader(tuple(self.params))
+        self.write_parameters = _compile_field_writer(tuple(self.params))
         self.read_fields = _compile_field_reader(self.fields)
         self.write_fields = _compile_field_writer(self.fields)
         self.write_all = _compile_field_writer((*self.params, *self.fields))
@@ -127,8 +130,8 @@ class Spec:
         """Scan the methods' bytecode for attribute assignments that need checking at run time.
 
         If a method may assign an undeclared attribute, every step is validated. If it may assign a
-        parameter, the handlers are wrapped in a guard. ``on_start`` may assign parameters, because
-        it does the same at every boot.
+        parameter, the handlers are wrapped in a guard. ``on_start`` may derive parameters, because
+        every boot starts from those that the constructor was given.
         """
         set_somewhere = {
             name
@@ -223,6 +226,23 @@ def spec_of(cls: type) -> Spec:
     return spec
 
 
+_GIVEN: dict[int, tuple[tuple[object, ...], weakref.ref[Any]]] = {}
+"""Each started process's parameters, by its id. A process has no room for undeclared attributes."""
+
+
+def remember_parameters(process: Any) -> None:
+    """Save a process's parameters before its first step, which may assign them."""
+    if (key := id(process)) not in _GIVEN:
+        forget = partial(_GIVEN.pop, key)  # the dead reference becomes the unused default
+        _GIVEN[key] = spec_of(type(process)).read_parameters(process), weakref.ref(process, forget)
+
+
+def initial_parameters(process: Any) -> tuple[object, ...]:
+    """Return the values that a process's parameters had before its first step."""
+    given = _GIVEN.get(id(process))
+    return given[0] if given else spec_of(type(process)).read_parameters(process)
+
+
 def _collect_field_declarations(cls: type) -> dict[str, Any]:
     """Collect the field declarations of a process class, base classes first.
 
@@ -303,6 +323,7 @@ def _guard_parameter_writes(
 
     @wraps(handler)
     def guarded_handler(process: Any, *given: Any) -> None:
+        remember_parameters(process)  # a unit test may skip the start event
         before = read(process)
         handler(process, *given)
         for name, was, now in zip(names, before, read(process), strict=True):

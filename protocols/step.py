@@ -30,7 +30,7 @@ from splitbrain.protocols.process_state import restore as restore
 from splitbrain.protocols.process_state import snapshot as snapshot
 from splitbrain.protocols.process_state import state_digest as state_digest
 from splitbrain.protocols.routing import find_inner_receiver, is_addressed_from_node_root
-from splitbrain.protocols.spec import Spec, spec_of
+from splitbrain.protocols.spec import Spec, remember_parameters, spec_of
 from splitbrain.protocols.values import NodeId, Signed, make_signed
 
 T = TypeVar("T")
@@ -307,6 +307,7 @@ def dispatch(process: Any, event: Event, ctx: Context) -> None:
             return _dispatch_to_inner_process(process, value.part, Fire(value.value), ctx)
         _find_handler(spec, spec.timers, value, "timer", "on_timer")(process, ctx, value)
     elif kind is Start:
+        remember_parameters(process)
         start = getattr(process, "on_start", None)
         if start is not None:
             start(ctx)

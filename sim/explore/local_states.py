@@ -13,7 +13,7 @@ from splitbrain._runtime.error_attribution import is_external_stop
 from splitbrain._runtime.watchdog import Overrun, one_step, start_watchdog
 from splitbrain.protocols import canonical
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.protocols.spec import STRICT_PARAMETERS
+from splitbrain.protocols.spec import STRICT_PARAMETERS, initial_parameters, spec_of
 from splitbrain.protocols.step import (
     CancelTimer,
     Effect,
@@ -106,6 +106,7 @@ class LocalStateTable:
         self.ghosts: list[Any] = []  # a process in this state, or None if the node is down
         self._numbers: dict[bytes, int] = {}
         self._work = [self.new_process(node) for node in self.names]
+        self._derived: dict[int, tuple[object, ...]] = {}  # parameters after on_start, by id
         self.budget = Budget()  # a step has exponentially many outcomes in its number of choices
         self.runs = 0  # handler invocations
         self._all = frozenset(self.names)
@@ -142,7 +143,11 @@ class LocalStateTable:
         """Rebuild a node's process object from a stored state; return None if the node is down."""
         if local.state is None:
             return None
-        process = recovered(self._work[local.slot], {})
+        work = self._work[local.slot]
+        process = recovered(work, {})
+        for copy, original in zip(_parts(process), _parts(work), strict=True):
+            spec = spec_of(type(copy))
+            spec.write_parameters(copy, spec.read_parameters(original))  # as on_start derived them
         restore(process, local.state)
         return process
 
@@ -154,6 +159,20 @@ class LocalStateTable:
 
     # -- steps --------------------------------------------------------------------------------
 
+    def _require_same_derived_parameters(self, process: Any) -> None:
+        """Raise ProtocolError unless ``on_start`` derived the same parameters as it did before."""
+        for part in _parts(process):
+            spec = spec_of(type(part))
+            now = spec.read_parameters(part)
+            first = self._derived.setdefault(id(part), now)
+            for name, was, value in zip(spec.params, first, now, strict=True):
+                if was is not value and was != value:
+                    wrong = (
+                        " is a parameter, but on_start gave it different values; add "
+                        f"`{name}: … = volatile(…)` or durable(…) to the class"
+                    )
+                    raise ProtocolError.for_field(type(part), name, wrong)
+
     def handler_transitions(self, before: LocalState, event: Event) -> Iterator[LocalTransition]:
         """Run a node's handler for an event, yielding one outcome per sequence of random choices.
 
@@ -164,12 +183,16 @@ class LocalStateTable:
         while True:
             process = self._work[before.slot]
             restore(process, before.state)
+            for part in _parts(process) if type(event) is Start else ():
+                spec_of(type(part)).write_parameters(part, initial_parameters(part))
             taken = _Choices(script)
             self.runs += 1
             # States omit parameters, so an assignment would leak into other executions.
             strict = STRICT_PARAMETERS.set(True)
             try:
                 effects = step(process, event, now_us=before.now_us, choose=taken, nodes=self._all)
+                if type(event) is Start:
+                    self._require_same_derived_parameters(process)
             except (Exception, Overrun, SystemExit) as error:
                 if is_external_stop(error):
                     raise
@@ -235,6 +258,13 @@ class LocalStateTable:
         """Restart a node from its disk contents and return the possible outcomes."""
         process = recovered(self._work[local.slot], dict(local.images[0]))
         return self.handler_transitions(local._replace(state=snapshot(process), images=()), Start())
+
+
+def _parts(process: Any) -> Iterator[Any]:
+    """Yield a process and its inner processes."""
+    yield process
+    for name in spec_of(type(process)).inner:
+        yield from _parts(getattr(process, name))
 
 
 class _Choices:

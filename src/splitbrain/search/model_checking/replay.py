@@ -6,6 +6,7 @@ standard format. Its header holds everything needed to reproduce the path.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar
@@ -24,6 +25,7 @@ from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.cluster.replay import RecordedStep, Replayer
 from splitbrain.sim.explore.counterexample_paths import replay_in_state_space
 from splitbrain.sim.explore.history_variables import executed_effects
+from splitbrain.sim.explore.local_states import LocalTransition
 from splitbrain.sim.explore.model import Model, without
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
@@ -161,9 +163,7 @@ class _PathReplayer:
             self._fault(node, "fault")
             self.cluster.trace_event(twin, "join", self.causes[node], twin_of=node)
         for slot, name in enumerate(self.space.names):
-            first = self.space.locals.startup_transitions(slot)
-            number = self.space.locals.intern
-            done = next(d for d in first if number(d.local) == before[1][slot])
+            done = self._startup_transition(slot, before)
             self.replayer.boot_node(name, self.space.locals.new_process(name), 0)
             self._take(Step("start", name, Start(), done.effects, chosen=done.chosen), 0, 0)
         for position, (step, after) in enumerate(steps[1:], 1):
@@ -172,6 +172,28 @@ class _PathReplayer:
             self._step(step, before, after, position * STEP_US)
             before = after
         self.replayer.advance_clock_to(self.run.end_us)
+
+    def _startup_transition(self, slot: int, initial: EncodedState) -> LocalTransition:
+        """Find the outcome of a node's ``on_start`` that leads to an initial state.
+
+        Outcomes that reach the same local state may differ in the messages that they send.
+        """
+        space, name = self.space, self.space.names[slot]
+        in_flight = Counter(space.known_envelopes[number] for number in initial[2])
+
+        def mismatch(done: LocalTransition) -> int:
+            sent = Counter(
+                Envelope(name, dst, effect.message)
+                for effect in done.effects
+                if type(effect) is Send
+                for dst in space.outcomes.recipients_including_twin(name, effect.dst)
+            )
+            return (sent - in_flight).total() + (in_flight - sent).total()
+
+        outcomes = space.locals.startup_transitions(slot)
+        return min(
+            (d for d in outcomes if space.locals.intern(d.local) == initial[1][slot]), key=mismatch
+        )
 
     def _step(self, step: Step, before: EncodedState, after: EncodedState, at_us: int) -> None:
         node = step.node
