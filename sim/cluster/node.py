@@ -49,6 +49,7 @@ from splitbrain.sim.cluster.field_types import compile_immutability_check
 from splitbrain.sim.cluster.inbox_limit import INBOX_FULL, InboxLimit
 from splitbrain.sim.cluster.network_rules import Envelope, Rule
 from splitbrain.sim.cluster.state_diff import compute_delta, has_changed
+from splitbrain.sim.cluster.step_events import Values, check_immutable, compile_change_detectors
 from splitbrain.sim.links.link_state import Wire
 from splitbrain.sim.time_buckets import Alarm
 
@@ -147,6 +148,7 @@ class Node:
     inbox_limit: InboxLimit | None = field(default=None, init=False)
     guest: Guest | None = field(default=None, init=False)  # None unless the node runs a program
     _check_types: Callable[[Any], object] = field(init=False)
+    _validated: Values = field(init=False)  # the fields when their contents were last checked
     _work: PendingStep | None = field(default=None, init=False)  # the step that keeps the node busy
     _done_us: int = field(default=0, init=False)  # when that step ends
     _rng: Random | None = field(default=None, init=False)
@@ -160,6 +162,7 @@ class Node:
         self.rules = self.cluster.network.rules
         self.spec = spec_of(type(self.process))
         self._check_types = compile_immutability_check(self.spec)
+        self._validated = compile_change_detectors(self.spec)[0](self.process, None)[0]
 
     # -- time and randomness --------------------------------------------------------------
 
@@ -442,21 +445,30 @@ class Node:
 
         Normally this runs after every step. On the optimized fast path, it runs for the node's
         first steps and then only once per `validation_interval` messages or timers. It runs once
-        more before a crash and at the end of the run.
+        more before a crash and at the end of the run. Values inside containers are checked in the
+        first steps and on those two occasions.
         """
         spec, check_types = self.spec, self._check_types
-        if self.validation_interval == 1 and not spec.validate_every_step:
-            events_scheduled = self.cluster.engine._key
-            if events_scheduled >= _WARM_UP_EVENTS:
-                self.validation_interval = _VALIDATION_INTERVAL
         if spec.inner or not spec.is_attribute_count_as_declared(self.process):
             check_attributes_declared(self.process)
         check_types(self.process)
+        if self.validation_interval == 1:
+            if self.cluster.engine._key < _WARM_UP_EVENTS:
+                self._validate_nested_values()
+            elif not spec.validate_every_step:
+                self.validation_interval = _VALIDATION_INTERVAL
+
+    def _validate_nested_values(self) -> None:
+        """Check the contents of the fields that changed, as a recorded run does at every step."""
+        find_changes = compile_change_detectors(self.spec)[0]
+        self._validated, changes = find_changes(self.process, self._validated)
+        check_immutable(self.process, changes)
 
     def validate_final_fields(self) -> None:
         """Validate state that is about to be discarded, since its last steps may be unsampled."""
         try:
             self.validate_process_fields()
+            self._validate_nested_values()
         except ProtocolError as error:
             self.raise_run_error(error, None)
 
