@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import RunError, definition, error_location
 from splitbrain.scenarios.process.class_loading import import_object
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
@@ -44,12 +45,18 @@ class RunFunction:
         result = self._call(run, parameters)
         if isinstance(result, Result):
             return result
+        if isinstance(result, Evidence):
+            return result.verdict()
+        rule = Obligation(self.name, "runs")
+        evidence = Evidence(rule)
         if result is True:
-            return Ok(self.text)
-        if result is False or (isinstance(result, str) and result):
-            return build_violation(result or f"{self.name} returned False", (), run.end_us)
-        expected = "True, False, a message, Ok, Violated or Unknown"
-        return Unknown(f"{self.name} returned {result!r:.80}; expected {expected}")
+            evidence.count(rule)
+        elif result is False or (isinstance(result, str) and result):
+            evidence.violate(rule, result or f"{self.name} returned False", (), run.end_us)
+        else:
+            expected = "True, False, a message, Evidence, Ok, Violated or Unknown"
+            evidence.undecided(rule, f"{self.name} returned {result!r:.80}; expected {expected}")
+        return evidence.verdict(self.text)
 
     def measure(self, run: RunResult) -> dict[str, Any]:
         """Call the function as a metric family. A single number gets the name ``value``."""

@@ -13,89 +13,82 @@ The same function works as an invariant in the model checker, which checks every
 from __future__ import annotations
 
 import warnings
-from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iterator, Sequence
-from dataclasses import dataclass, replace
+from array import array
+from bisect import bisect_left
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.error_attribution import describe_error, error_location
 from splitbrain._runtime.watchdog import one_step
-from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.predicates import Pairs, evaluate_predicate
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
+from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.units import format_duration as shown
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster, OperationRecord
     from splitbrain.sim.cluster.node import Node
 
-
-def failure_message_or_none(answer: Any) -> str | None:
-    """Convert a predicate's return value to a failure message, or to None if it holds.
-
-    Raises:
-        ProtocolError: If the value is lazy, and so true whatever it would evaluate to.
-    """
-    if answer is None or answer is True:
-        return None
-    if isinstance(answer, str):
-        return answer or None
-    if not answer:
-        return "the predicate is false"
-    match answer:
-        case (True, str() | None):
-            pass
-        case tuple((False, why)):
-            return str(why) if why else failure_message_or_none(False)
-        case tuple((holds, str(why))) if not holds:  # such as `leaders and unique, "message"`
-            return why or failure_message_or_none(False)
-        case Coroutine():
-            answer.close()
-            raise ProtocolError(f"{_describe_bad_return_value(answer)}: define it without async")
-        case Iterator() | AsyncIterator():
-            raise ProtocolError(
-                f"{_describe_bad_return_value(answer)}: combine the values with all() or any()"
-            )
-        case Collection():
-            # Only a warning: a list of leaders means "true", although a list of errors does not.
-            warnings.warn(
-                f"{_describe_bad_return_value(answer)}. It counts as true unless empty",
-                stacklevel=1,
-            )
-    return None
-
-
-def _describe_bad_return_value(answer: object) -> str:
-    given = f"{type(answer).__name__} {getattr(answer, '__qualname__', '')}".strip()
-    return f"expected a predicate to return True, False, None or a message, got {given}"
+INVARIANT = Obligation(
+    "invariant", "states", if_none="the predicate never saw a live node: nothing was checked"
+)
+ACTIVITY = Obligation(
+    "activity",
+    "steps after boot",
+    if_none="no node took a step after booting: nothing was checked; add a timer, a message or "
+    "client operations",
+)
+OBLIGATIONS = (ACTIVITY, INVARIANT)
 
 
 class ClusterState:
-    """A read-only view of the nodes' current state. Do not modify or retain the processes.
-
-    ``operations`` is the client history so far. The model checker's states do not have it.
-    """
+    """A read-only view of the nodes' current state. Do not modify or retain the processes."""
 
     def __init__(self, nodes: tuple[Node, ...], operations: Sequence[OperationRecord] = ()) -> None:
-        self.operations = operations
+        self._operations = operations
         self._nodes = {node.id: node for node in nodes}
+        # A predicate that asked for nodes and received nothing at all holds vacuously.
+        self._missed = self._received = False
+
+    @property
+    def operations(self) -> Sequence[OperationRecord]:
+        """The client history so far. The model checker's states do not have it."""
+        self._received |= bool(self._operations)
+        return self._operations
 
     def __getitem__(self, node: NodeId) -> Any:
         """Return a node's process, or None while the node is down."""
         now = self._nodes[node]
-        return now.process if now.up else None
+        if now.up:
+            self._received = True
+            return now.process
+        self._missed = True
+        return None
 
     @property
     def processes(self) -> list[Any]:
         """The processes of the nodes that are up, in the order of the nodes."""
-        return [node.process for node in self._nodes.values() if node.up]
+        return self._hand_over([node.process for node in self._nodes.values() if node.up])
 
     def values(self) -> list[Any]:
         """Return ``processes``, like the ``values()`` of a dictionary."""
         return self.processes
 
-    def items(self) -> Iterator[tuple[NodeId, Any]]:
-        """Iterate over ``(node id, process)`` for the nodes that are up."""
-        return ((name, node.process) for name, node in self._nodes.items() if node.up)
+    def items(self) -> Pairs:
+        """Return ``(node id, process)`` for the nodes that are up."""
+        up = [(name, node.process) for name, node in self._nodes.items() if node.up]
+        return Pairs(self._hand_over(up))
+
+    def _hand_over(self, found: list[Any]) -> list[Any]:
+        if found:
+            self._received = True
+        else:
+            self._missed = True
+        return found
 
 
 Predicate = Callable[[ClusterState], Any]
@@ -105,126 +98,179 @@ Predicate = Callable[[ClusterState], Any]
 class _PredicateCheck:
     """Base class of checks that evaluate a user's predicate on the cluster's state.
 
-    The predicate sees the nodes that existed when the check was created.
+    It follows the steps and crashes of the nodes that existed when it was created, from the moment
+    when they have all booted.
     """
 
     def __init__(self, cluster: Cluster, predicate: Predicate) -> None:
         self.cluster = cluster
         self.predicate = predicate
-        self.present = ClusterState(tuple(cluster.non_byzantine_nodes.values()), cluster.history)
+        nodes = cluster.non_byzantine_nodes
+        self.present = ClusterState(tuple(nodes.values()), cluster.history)
+        self._evaluations = array("q")  # the times of those that could have failed
+        self._from_boot = not any(node.up for node in nodes.values())
+        self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
+        self._steps_after_boot = 0
+        for node in nodes.values():
+            add_after_step_callback(node, self._on_step)
+        cluster.lifecycle_observers.append(self._on_node_event)
+
+    def _on_step(self, node: Node) -> None:
+        if not self._unstarted or self._unstarted.pop(node.id, None) is None:
+            self._steps_after_boot += 1
+        if not (self._unstarted and self._is_booting()):
+            self._after_change((node.id,), (node.step_cause,))
+
+    def _is_booting(self) -> bool:
+        # Nodes boot in order. One that is up but slow to take its first step must not delay checks.
+        return not next(reversed(self._unstarted.values())).up
+
+    def _on_node_event(self, node: NodeId, kind: str, event: int) -> None:
+        if kind not in ("crash", "leave") or node not in self.present._nodes:
+            return
+        self._unstarted.pop(node, None)
+        try:
+            if not (self._unstarted and self._is_booting()):
+                self._after_change((node,), (event,))
+        except Exception as error:
+            # Earlier releases evaluated predicates only after steps, so a working predicate may
+            # assume that some node is up.
+            warnings.warn(
+                f"an invariant was not evaluated after a crash, because it raised "
+                f"{describe_error(error)} ({error_location(error)}); let it allow for nodes that "
+                "are down",
+                stacklevel=1,
+            )
+
+    def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
+        """React to a step or crash of ``nodes``."""
 
     @one_step
     def evaluate_predicate(self) -> str | None:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
-        return failure_message_or_none(self.predicate(self.present))
+        state = self.present
+        state._missed = state._received = False
+        why = evaluate_predicate(self.predicate, state)
+        if state._received or not state._missed:
+            self._evaluations.append(self.cluster.engine.now)
+        return why
 
-
-class Always(_PredicateCheck):
-    """Checks an invariant after every step from ``from_us`` on, and keeps the first violation.
-
-    Only the nodes that ``cluster`` has at construction are monitored.
-    """
-
-    def __init__(self, cluster: Cluster, predicate: Predicate, from_us: int = 0) -> None:
-        super().__init__(cluster, predicate)
-        self.from_us = from_us
-        self.steps = 0
-        self.broken: Violated | None = None
-        for node in cluster.non_byzantine_nodes.values():
-            add_after_step_callback(node, self._after_step)
-
-    def _after_step(self, node: Node) -> None:
-        if self.broken is None and node.cluster.now >= self.from_us:
-            self.steps += 1
-            self._record_violation_if_false((node.id,), (node.step_cause,))
-
-    def _record_violation_if_false(
-        self, nodes: tuple[NodeId, ...], events: tuple[int, ...]
-    ) -> None:
-        why = self.evaluate_predicate()
-        if why is not None:
-            self.broken = build_violation(why, nodes, self.cluster.now, events)
-
-    def result(self) -> Result:
-        """Return the verdict after the run has ended."""
-        if self.cluster.now < self.from_us:
-            return Unknown(
-                f"the run ended before {shown(self.from_us)}: nothing was checked, because "
-                "the invariant applies only from that time on"
-            )
-        if self.from_us and self.broken is None:
-            self._record_violation_if_false((), ())  # there may have been no step since
-        if self.broken is not None:
-            return self.broken
-        if not (self.steps or self.from_us):
-            return Unknown("no node took a step: nothing was checked")
-        since = f" from {shown(self.from_us)} on" if self.from_us else ""
-        return Ok(
-            f"the invariant held after each of {self.steps:,} steps{since}", {"steps": self.steps}
-        )
+    def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
+        """Count the evaluations from ``from_us`` on."""
+        evidence = Evidence()
+        # Steps before this check was created are unknown. Without handlers, boot is all there is.
+        specs = (node.spec for node in self.present._nodes.values())
+        if self._from_boot and any(
+            s.handlers or s.timers or s.operations or s.inner for s in specs
+        ):
+            evidence.count(ACTIVITY, self._steps_after_boot)
+        evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
+        apps = self.cluster.get_or_create_shared_state(AppUsage)
+        if apps.read and not apps.assigned:
+            why = "an invariant reads `app`, but no node ever assigned `node.app`"
+            evidence.undecided(rule, why)
+        return evidence
 
 
 @dataclass(slots=True)
 class _ViolationPeriod:
     """A period during which a predicate was false; ``until_us`` is None while it lasts.
 
-    ``found`` is the initial violation and ``why`` the most recent failure message.
+    ``nodes`` and ``events`` are those that began it, and ``why`` is the latest failure message.
     """
 
-    found: Violated
     why: str
+    nodes: tuple[NodeId, ...]
+    from_us: int
+    events: tuple[int, ...]
     until_us: int | None = None
+
+
+class Always(_PredicateCheck):
+    """Checks an invariant after every step and crash from ``from_us`` on.
+
+    ``broken`` is the first violation.
+    """
+
+    def __init__(self, cluster: Cluster, predicate: Predicate, from_us: int = 0) -> None:
+        super().__init__(cluster, predicate)
+        self.from_us = from_us
+        self.broken: Result | None = None
+
+    @property
+    def steps(self) -> int:
+        """The number of states in which the invariant was evaluated."""
+        return len(self._evaluations)
+
+    def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
+        now = self.cluster.engine.now
+        if self.broken is None and now >= self.from_us:
+            why = self.evaluate_predicate()
+            if why is not None:
+                self.broken = self._evidence(0).violate(INVARIANT, why, nodes, now, events)
+
+    def result(self) -> Result:
+        """Return the verdict after the run has ended."""
+        if self.from_us:
+            self._after_change((), ())  # there may have been no step since
+        if self.broken is not None:
+            return self.broken
+        evidence = self._evidence(0)
+        if self.cluster.now < self.from_us:
+            evidence.undecided(
+                INVARIANT,
+                f"the run ended before {shown(self.from_us)}: nothing was checked, because "
+                "the invariant applies only from that time on",
+            )
+        since = f" from {shown(self.from_us)} on" if self.from_us else ""
+        summary = f"the invariant held after each of {self.steps:,} steps{since}"
+        return evidence.verdict(summary, {"steps": self.steps})
 
 
 class EventuallyAlways(_PredicateCheck):
     """Checks that a predicate eventually becomes true and stays true (◇□ in temporal logic).
 
-    The predicate is evaluated after every step. Because a run is finite, `result` takes a deadline
-    from which the predicate must hold.
+    The predicate is evaluated after every step and crash. Because a run is finite, `result` takes a
+    deadline from which the predicate must hold.
     """
 
     def __init__(self, cluster: Cluster, predicate: Predicate) -> None:
         super().__init__(cluster, predicate)
         self.breaches: list[_ViolationPeriod] = []
-        for node in cluster.non_byzantine_nodes.values():
-            add_after_step_callback(
-                node, lambda node: self._update_breaches((node.id,), (node.step_cause,))
-            )
 
-    def _update_breaches(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
-        why, now = self.evaluate_predicate(), self.cluster.now
+    def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
+        why, now = self.evaluate_predicate(), self.cluster.engine.now
         lasting = bool(self.breaches) and self.breaches[-1].until_us is None
         if why is None and lasting:
             self.breaches[-1].until_us = now
         elif why is not None and lasting:
             self.breaches[-1].why = why
         elif why is not None:
-            self.breaches.append(_ViolationPeriod(build_violation(why, nodes, now, events), why))
+            self.breaches.append(_ViolationPeriod(why, nodes, now, events))
 
-    def result(self, due_us: int) -> Result:
+    def result(self, due_us: int, rule: Obligation = INVARIANT) -> Result:
         """Check that the predicate held from ``due_us`` until now, the end of the run."""
         if self.cluster.now < due_us:
-            return Unknown(
+            return Evidence().undecided(
+                rule,
                 f"the run ended before {shown(due_us)}, when the property must start to "
-                "hold; use a longer run or an earlier deadline"
+                "hold; use a longer run or an earlier deadline",
             )
-        self._update_breaches((), ())  # a crash changes the state without a step
+        self._after_change((), ())  # there may have been no step since the deadline
+        evidence = self._evidence(due_us, rule)
         for one in self.breaches:
             if one.until_us is None or one.until_us > due_us:
-                return _missed_deadline_violation(one, due_us)
+                until = "the end" if one.until_us is None else shown(one.until_us)
+                times = (
+                    f"the property must hold from {shown(due_us)} on, and did not from "
+                    f"{shown(one.from_us)} to {until}"
+                )
+                return evidence.violate(
+                    rule, one.why, one.nodes, one.from_us, one.events, explanation=times
+                )
         since_us = max((one.until_us or 0 for one in self.breaches), default=0)
-        return Ok(f"the property held from {shown(since_us)} until the end", {"since_us": since_us})
-
-
-def _missed_deadline_violation(breach: _ViolationPeriod, due_us: int) -> Violated:
-    """Build the violation for a predicate that was still false after the deadline."""
-    at = breach.found.counterexample
-    until = "the end" if breach.until_us is None else shown(breach.until_us)
-    times = (
-        f"the property must hold from {shown(due_us)} on, and did not from "
-        f"{shown(at.time_us)} to {until}"
-    )
-    return replace(breach.found, why=breach.why, counterexample=replace(at, explanation=times))
+        summary = f"the property held from {shown(since_us)} until the end"
+        return evidence.verdict(summary, {"since_us": since_us})
 
 
 class Finally(_PredicateCheck):
@@ -232,9 +278,9 @@ class Finally(_PredicateCheck):
 
     def result(self) -> Result:
         """Evaluate the predicate on the current state and return the verdict."""
+        del self._evaluations[:]  # the run may have been checked before
         why = self.evaluate_predicate()
-        return (
-            Ok("the property held at the end")
-            if why is None
-            else build_violation(why, (), self.cluster.now)
-        )
+        evidence = self._evidence(0)
+        if why is not None:
+            evidence.violate(INVARIANT, why, (), self.cluster.now)
+        return evidence.verdict("the property held at the end")

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from splitbrain._runtime.watchdog import one_step
-from splitbrain.sim.check.invariants import ClusterState, Predicate, failure_message_or_none
+from splitbrain.sim.check.invariants import ClusterState, Predicate
+from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
@@ -42,7 +43,7 @@ class CoverageMonitor:
     @one_step
     def is_next_predicate_true(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
-        return failure_message_or_none(self._steps[self.reached](self._present)) is None
+        return evaluate_predicate(self._steps[self.reached], self._present) is None
 
     def _after_step(self, node: Node) -> None:
         if self.waits and self.unsatisfied_count and self.is_next_predicate_true():

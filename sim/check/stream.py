@@ -5,7 +5,7 @@ Timestamps cannot give this order: a node can crash, recover and act within one 
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from enum import Enum
 from typing import TYPE_CHECKING
 
@@ -39,7 +39,7 @@ class StreamOrder:
     def __init__(self, cluster: Cluster) -> None:
         self.events: list[tuple[int, Record]] = []
 
-    def merge(self, observations: Sequence[Record], omit: Container[int] = ()) -> list[Record]:
+    def merge(self, observations: Sequence[Record], omit: Collection[int] = ()) -> list[Record]:
         """Insert the node events among ``observations``, leaving out the indexes in ``omit``."""
         stream: list[Record] = []
         start = 0

@@ -16,7 +16,7 @@ from itertools import pairwise
 from typing import Any
 
 from splitbrain.protocols.step import Fire
-from splitbrain.sim.check.invariants import failure_message_or_none
+from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.check.result import Ok, Result, Violated
 from splitbrain.sim.explore.counterexample_paths import (
     counterexample_from_path,
@@ -84,7 +84,7 @@ def _graph_of_unsatisfied_states(space: StateSpace, one: Property) -> _Graph:
 
 
 def _is_unsatisfied(space: StateSpace, one: Property, code: EncodedState) -> bool:
-    return failure_message_or_none(one.predicate(State(space, code))) is not None
+    return evaluate_predicate(one.predicate, State(space, code)) is not None
 
 
 def _expand_state(

@@ -6,7 +6,11 @@ import warnings
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.invariants import failure_message_or_none
+from splitbrain.sim.check.predicates import (
+    describe_failed_assertion,
+    evaluate_predicate,
+    failure_message_or_none,
+)
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.explore.history_variables import Entries, HistoryVariable
 from splitbrain.sim.explore.properties import Property
@@ -108,7 +112,7 @@ class PropertyChecker:
             process = self.space.locals.ghosts[number]
             for one in self._each if process is not None else ():
                 self.counts[one.name] += 1
-                why = failure_message_or_none(one.predicate(process))
+                why = evaluate_predicate(one.predicate, process)
                 if why is not None:
                     node = self.space.names[self.space.locals.known[number].slot]
                     self._record_violation(one, Discovery(code, f"at {node}: {why}"))
@@ -136,11 +140,14 @@ class PropertyChecker:
         if not memory.ready(entries):
             return None
         self.counts[one.name] += 1
-        answer = one.predicate(entries)
+        try:
+            answer = one.predicate(entries)
+        except AssertionError as error:
+            return describe_failed_assertion(error)
         if isinstance(answer, Unknown):
             self.gaps.add(Gap(one.name, answer.why, refuted=False))
             return None
-        return failure_message_or_none(answer)
+        return failure_message_or_none(answer, one.predicate)
 
     def _check_global_invariants(self, code: EncodedState) -> None:
         """Check the cluster-wide invariants in a state.
@@ -156,11 +163,9 @@ class PropertyChecker:
             if one.at_end and not state.over:
                 continue
             self.counts[one.name] += 1
-            answer = one.predicate(state)
-            if answer is not True:
-                why = failure_message_or_none(answer)
-                if why is not None:
-                    self._record_violation(one, Discovery(code, why))
+            why = evaluate_predicate(one.predicate, state)
+            if why is not None:
+                self._record_violation(one, Discovery(code, why))
         for one in tuple(self._sometimes):
             self.counts[one.name] += 1
             if _satisfies_reachability(one, state):
@@ -186,7 +191,7 @@ class PropertyChecker:
             then = State(self.space, after)
             for one in self._steps:
                 self.counts[one.name] += 1
-                why = failure_message_or_none(one.predicate(before, then, self.space.steps[step]))
+                why = evaluate_predicate(one.predicate, before, then, self.space.steps[step])
                 if why is not None:
                     self._record_violation(one, Discovery(code, why, step, after))
         return self._broken
@@ -205,4 +210,6 @@ def _satisfies_reachability(one: Property, state: State) -> bool:
             "return a bool, and test a failure message with `is None`",
             stacklevel=1,
         )
-    return bool(answer) and (isinstance(answer, str) or failure_message_or_none(answer) is None)
+    return bool(answer) and (
+        isinstance(answer, str) or failure_message_or_none(answer, one.predicate) is None
+    )

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.check.predicates import Pairs
 from splitbrain.sim.explore.steps import Envelope
 
 if TYPE_CHECKING:
@@ -45,12 +45,14 @@ class State:
         """Return ``processes``, like the ``values()`` of a dictionary."""
         return self.processes
 
-    def items(self) -> Iterator[tuple[NodeId, Any]]:
-        """Yield ``(node id, process)`` for the live, non-Byzantine nodes."""
+    def items(self) -> Pairs:
+        """Return ``(node id, process)`` for the live, non-Byzantine nodes."""
         ghosts, byzantine = self._space.locals.ghosts, self._space.model.byzantine
-        for node, number in zip(self._space.names, self._code[1], strict=True):
-            if ghosts[number] is not None and node not in byzantine:
-                yield node, ghosts[number]
+        return Pairs(
+            (node, ghosts[number])
+            for node, number in zip(self._space.names, self._code[1], strict=True)
+            if ghosts[number] is not None and node not in byzantine
+        )
 
     def durable(self, node: NodeId) -> dict[str, Any]:
         """Return a node's durable fields, which are available even while it is down."""

@@ -14,7 +14,7 @@ from splitbrain.scenarios.runner import run_scenario
 def test_always_holds_when_the_second_node_knows_the_lock_is_taken(lock: dict[str, Any]) -> None:
     ((name, result),) = run_scenario(from_value(lock), 1).checks
     assert (name, result.verdict) == ("always[eager_lock:one_holder]", "ok")
-    assert "after each of 5 steps" in result.why  # two starts, two calls, one message
+    assert "after each of 4 steps" in result.why  # the last start, two calls, one message
 
 
 @pytest.mark.parametrize("trace", [True, False])

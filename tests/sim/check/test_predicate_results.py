@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.sim.check.invariants import failure_message_or_none
+from splitbrain.sim.check.predicates import failure_message_or_none
 
 
 def pair(state):

@@ -1,0 +1,230 @@
+"""Decides from a predicate's source whether the None that it returned can mean "it holds".
+
+None is a documented pass: a predicate may return a message on failure, or use ``assert``. But it is
+also what Python returns for a forgotten ``return``, and for ``leader and leader.term == 3`` while
+there is no leader. The value cannot tell these apart, so the source has to.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import inspect
+import linecache
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import lru_cache, partial
+from types import FunctionType
+from typing import Any, NamedTuple
+
+_BUILT_IN_METHODS = {name for cls in (dict, list, set, str, tuple) for name in dir(cls)}
+_BUILT_IN_MODULES = ("builtins", "collections", "itertools")
+_TESTS = (all, any, bool, isinstance)
+_MAX_DEPTH = 4  # of helper functions that are followed
+
+
+class Doubt(NamedTuple):
+    """Why a None may not mean a pass. It is an error if ``certain``, and otherwise a warning."""
+
+    message: str
+    certain: bool
+
+
+def diagnose_none(predicate: Callable[..., Any]) -> Doubt | None:
+    """Return the reason to doubt a None from ``predicate``, or None if it is a deliberate pass."""
+    while isinstance(predicate, partial):
+        predicate = predicate.func
+    if type(predicate) is not FunctionType:
+        predicate = getattr(predicate, "__func__", None) or type(predicate).__call__
+    return _diagnose_function(predicate)
+
+
+@lru_cache(maxsize=256)
+def _diagnose_function(function: object) -> Doubt | None:
+    source = _Source.of(function, depth=0)
+    return None if source is None else source.doubt()
+
+
+class _Source:
+    """The syntax tree of one function, with the names that it can see."""
+
+    def __init__(self, function: FunctionType, tree: ast.FunctionDef | ast.Lambda, depth: int):
+        self.function, self.depth = function, depth
+        lambda_body = isinstance(tree, ast.Lambda) and [ast.Return(tree.body, lineno=tree.lineno)]
+        self.body: list[Any] = lambda_body or tree.body  # type: ignore[assignment]
+        self.nodes = [node for statement in self.body for node in _walk_own_scope(statement)]
+        returns = [node for node in self.nodes if isinstance(node, ast.Return)]
+        self.answers = [one for node in returns for one in _alternatives(node.value)]
+        if _can_fall_through(self.body):
+            self.answers.append(ast.Constant(None))
+
+    @classmethod
+    def of(cls, function: object, depth: int) -> _Source | None:
+        """Parse a function; return None if it is not a Python function with source."""
+        if type(function) is not FunctionType or depth > _MAX_DEPTH:
+            return None
+        code = function.__code__
+        text = "".join(linecache.getlines(code.co_filename, function.__globals__))
+        found = _definitions(text).get((code.co_name, code.co_firstlineno), ())
+        return cls(function, found[0], depth) if len(found) == 1 else None
+
+    def doubt(self) -> Doubt | None:
+        """Return the reason to doubt a None from this function, if any."""
+        for node in self.nodes:
+            if isinstance(node, ast.Expr) and self._is_test(node.value):
+                fix = "the result of this test is discarded; put `return` or `assert` before it"
+                return self._describe(node.value, fix, certain=True)
+        deliberate = any(_is_constant(answer, None) for answer in self.answers)
+        for answer in self.answers:
+            if _is_and_chain(answer) and not self._is_message(answer):
+                fix = "`and` yields None if an operand is None; wrap the expression in bool()"
+                return self._describe(answer, fix, certain=not deliberate)
+            if (helper := self._callee(answer)) is not None and (doubt := helper.doubt()):
+                return doubt._replace(certain=doubt.certain and not deliberate)
+        if all(_is_constant(answer, None, True) for answer in self.answers) and not self._raises():
+            fix = "it cannot fail; return False or a message for a violation, or use `assert`"
+            return self._describe(None, fix, certain=self._calls_only_built_ins())
+        return None
+
+    def _describe(self, node: ast.expr | None, problem: str, *, certain: bool) -> Doubt:
+        code = self.function.__code__
+        place = f"{code.co_filename}:{code.co_firstlineno if node is None else node.lineno}"
+        meaning = "" if certain else ", which counts as a pass"
+        return Doubt(f"{code.co_name} returned None{meaning} ({place}): {problem}", certain)
+
+    def _is_test(self, node: ast.expr) -> bool:
+        """Return whether an expression only computes an answer, so that discarding it is a bug."""
+        if isinstance(node, ast.Tuple) and node.elts:  # `holds, "message"`
+            return self._is_test(node.elts[0])
+        if isinstance(node, ast.BoolOp):  # `holds or fail()` is a statement in disguise
+            return self._is_test(node.values[-1]) or not isinstance(node.values[-1], ast.Call)
+        if isinstance(node, ast.Call):
+            return any(self._resolve(node.func) is test for test in _TESTS) and not self._raises()
+        return isinstance(node, ast.Compare | ast.UnaryOp)
+
+    def _is_message(self, node: ast.expr) -> bool:
+        """Return whether an expression is a failure message, or else None."""
+        if (helper := self._callee(node)) is not None:
+            return all(_is_constant(one, None) or helper._is_message(one) for one in helper.answers)
+        match node:
+            case ast.JoinedStr() | ast.Constant(value=str()):
+                return True
+            case ast.BinOp(left=text) | ast.Call(func=ast.Attribute(value=text)):
+                return self._is_message(text)
+            case ast.BoolOp(ast.And(), [*_, last]):
+                return self._is_message(last)
+        return isinstance(node, ast.Call) and self._resolve(node.func) in (str, repr)
+
+    def _raises(self) -> bool:
+        """Return whether the function, or one that it calls, may raise an error on purpose."""
+        for node in (one for statement in self.body for one in ast.walk(statement)):
+            if isinstance(node, ast.Raise | ast.With):
+                return True
+            if isinstance(node, ast.Assert) and not isinstance(node.test, ast.Tuple):
+                return True
+            if (helper := self._callee(node)) is not None and helper._raises():
+                return True
+            if isinstance(node, ast.Expr) and any(map(self._is_opaque_call, ast.walk(node))):
+                return True  # called for its effect, like `self.assertEqual(a, b)`
+        return False
+
+    def _calls_only_built_ins(self) -> bool:
+        """Return whether the function evidently has no purpose but its answer."""
+        for node in self.nodes:
+            helper = self._callee(node)
+            if self._is_opaque_call(node) or (helper and not helper._calls_only_built_ins()):
+                return False
+            if isinstance(node, ast.Global | ast.Nonlocal) or self._changes_outer_object(node):
+                return False  # a probe that collects data for a test
+        return True
+
+    def _changes_outer_object(self, node: ast.AST) -> bool:
+        match node:
+            case ast.Expr(ast.Call(ast.Attribute(owner))):
+                pass
+            case ast.Attribute(owner, _, ast.Store()) | ast.Subscript(owner, _, ast.Store()):
+                pass
+            case _:
+                return False
+        while isinstance(owner, ast.Attribute | ast.Subscript | ast.Call):
+            owner = owner.func if isinstance(owner, ast.Call) else owner.value
+        stored = (one for one in self.nodes if isinstance(one, ast.Name))
+        local = {one.id for one in stored if isinstance(one.ctx, ast.Store)}
+        return not (isinstance(owner, ast.Name) and owner.id in local)
+
+    def _is_opaque_call(self, node: ast.AST) -> bool:
+        if not isinstance(node, ast.Call) or self._callee(node) is not None:
+            return False
+        if isinstance(node.func, ast.Attribute):
+            return node.func.attr not in _BUILT_IN_METHODS
+        return getattr(self._resolve(node.func), "__module__", "") not in _BUILT_IN_MODULES
+
+    def _callee(self, node: ast.AST) -> _Source | None:
+        if not isinstance(node, ast.Call):
+            return None
+        return _Source.of(self._resolve(node.func), self.depth + 1)
+
+    def _resolve(self, node: ast.expr) -> object:
+        """Return the object that a name, or a name in a module, refers to; None if unknown."""
+        if isinstance(node, ast.Attribute):
+            owner = self._resolve(node.value)
+            return vars(owner).get(node.attr) if inspect.ismodule(owner) else None
+        function, code = self.function, self.function.__code__
+        if not isinstance(node, ast.Name) or node.id in (*code.co_varnames, *code.co_cellvars):
+            return None
+        if node.id in code.co_freevars:
+            with suppress(ValueError):  # not yet assigned
+                return (function.__closure__ or ())[code.co_freevars.index(node.id)].cell_contents
+            return None
+        return function.__globals__.get(node.id, vars(builtins).get(node.id))
+
+
+@lru_cache(maxsize=16)
+def _definitions(text: str) -> dict[tuple[str, int], list[ast.FunctionDef | ast.Lambda]]:
+    """Index a file's functions by their name and first line, as code objects record them."""
+    found: dict[tuple[str, int], list[ast.FunctionDef | ast.Lambda]] = {}
+    try:
+        tree = ast.parse(text)
+    except SyntaxError:  # edited since it was imported
+        return found
+    for node in ast.walk(tree):
+        if isinstance(node, ast.FunctionDef):
+            first = min([node.lineno, *(one.lineno for one in node.decorator_list)])
+            found.setdefault((node.name, first), []).append(node)
+        elif isinstance(node, ast.Lambda):
+            found.setdefault(("<lambda>", node.lineno), []).append(node)
+    return found
+
+
+def _walk_own_scope(node: ast.AST) -> Iterator[ast.AST]:
+    yield node
+    if not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda | ast.ClassDef):
+        for child in ast.iter_child_nodes(node):
+            yield from _walk_own_scope(child)
+
+
+def _alternatives(value: ast.expr | None) -> list[ast.expr]:
+    """Split a returned expression into those whose None it could return."""
+    match value:
+        case None:
+            return [ast.Constant(None)]
+        case ast.IfExp(_, then, otherwise):
+            return [*_alternatives(then), *_alternatives(otherwise)]
+    return [value]
+
+
+def _can_fall_through(body: list[ast.stmt]) -> bool:
+    match body[-1] if body else None:
+        case ast.Return() | ast.Raise():
+            return False
+        case ast.If(_, then, otherwise):
+            return _can_fall_through(then) or _can_fall_through(otherwise)
+    return True
+
+
+def _is_and_chain(node: ast.expr) -> bool:
+    return isinstance(node, ast.BoolOp) and isinstance(node.op, ast.And)
+
+
+def _is_constant(node: ast.expr, *values: object) -> bool:
+    return isinstance(node, ast.Constant) and any(node.value is value for value in values)

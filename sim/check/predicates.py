@@ -1,0 +1,109 @@
+"""Calls a user's predicate and reads its answer, for the simulator and the model checker alike.
+
+Python considers almost every object true, so only the documented answers are accepted silently.
+"""
+
+from __future__ import annotations
+
+import traceback
+import warnings
+from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iterator
+from typing import Any
+
+from splitbrain._runtime.error_attribution import definition
+from splitbrain.protocols.api import ProtocolError
+from splitbrain.sim.check.none_analysis import diagnose_none
+
+_FALSE = "the predicate is false"
+
+
+def evaluate_predicate(predicate: Callable[..., Any], *arguments: Any) -> str | None:
+    """Call a predicate; return a failure message, or None if it holds.
+
+    A failed ``assert`` is a failure. Other exceptions propagate.
+
+    Raises:
+        ProtocolError: If the answer says nothing about whether the predicate holds.
+    """
+    try:
+        answer = predicate(*arguments)
+    except AssertionError as error:
+        return describe_failed_assertion(error)
+    return None if answer is True else failure_message_or_none(answer, predicate)
+
+
+def describe_failed_assertion(error: AssertionError) -> str:
+    """Return the message of a failed assertion, or else its source line."""
+    source = traceback.extract_tb(error.__traceback__)[-1].line
+    return str(error) or (f"`{source}` failed" if source else "an assertion failed")
+
+
+def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = None) -> str | None:
+    """Convert the return value of ``predicate`` to a failure message, or to None if it holds.
+
+    Raises:
+        ProtocolError: If the value says nothing about whether the predicate holds.
+    """
+    match answer:
+        case bool():
+            return None if answer else _FALSE
+        case str():
+            return answer or None
+        case None:
+            if predicate is not None and (doubt := diagnose_none(predicate)) is not None:
+                if doubt.certain:
+                    raise ProtocolError(doubt.message)
+                warnings.warn(doubt.message, stacklevel=1)
+            return None
+        case (True, str() | None):
+            return None
+        case tuple((False, why)):
+            return str(why) if why else _FALSE
+        case tuple((holds, str(why))):
+            if not holds:  # such as `leaders and unique, "message"`
+                return why or _FALSE
+            if not isinstance(holds, str | Collection):
+                return failure_message_or_none(holds, predicate)
+    if (fix := _fix_for_meaningless(answer)) is not None:
+        raise ProtocolError(f"{_describe_bad_answer(answer, predicate)}: {fix}")
+    if not answer:
+        return _FALSE
+    if type(answer).__name__ not in ("bool", "bool_"):  # NumPy's
+        # Only a warning: a list of leaders means "true", although a list of errors does not.
+        unless = "empty" if isinstance(answer, Collection) else "it is zero or None"
+        message = f"{_describe_bad_answer(answer, predicate)}. It counts as true unless {unless}"
+        warnings.warn(message, stacklevel=1)
+    return None
+
+
+def _fix_for_meaningless(answer: object) -> str | None:
+    """Say how to correct an answer that is true whether or not the property holds."""
+    if isinstance(answer, Coroutine):
+        answer.close()
+        return "define it without async"
+    if isinstance(answer, Iterator | AsyncIterator):
+        return "combine the values with all() or any()"
+    if isinstance(answer, BaseException) or (
+        isinstance(answer, type) and issubclass(answer, BaseException)
+    ):
+        return "return a message instead, or use assert"
+    return "call it, by adding ()" if callable(answer) else None
+
+
+def _describe_bad_answer(answer: object, predicate: Callable[..., Any] | None) -> str:
+    given = f"{type(answer).__name__} {getattr(answer, '__qualname__', '')}".strip()
+    place = "" if predicate is None else definition(predicate)
+    where = f" ({place})" if place else ""
+    return f"expected a predicate to return True, False, None or a message, got {given}{where}"
+
+
+class Pairs(list[tuple[str, Any]]):
+    """The result of a state's ``items()``. It can be iterated repeatedly.
+
+    ``next`` works too, because earlier releases returned an iterator.
+    """
+
+    def __next__(self) -> tuple[str, Any]:
+        if not self:
+            raise StopIteration
+        return self.pop(0)
