@@ -8,9 +8,8 @@ from dataclasses import replace
 from typing import Literal, get_args
 
 from splitbrain._runtime.gc_tuning import rare_gc
-from splitbrain.sim.check.result import Result, Unknown, Violated
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore.counterexample_paths import (
-    counterexample_from_path,
     fingerprints_on_path_to,
     path_from_encoded_states,
     path_from_fingerprints,
@@ -28,7 +27,13 @@ from splitbrain.sim.explore.search import (
     iterative_deepening_search,
 )
 from splitbrain.sim.explore.state_space import StateSpace
-from splitbrain.sim.explore.verdicts import verdict_for_reached_goal, verdict_when_nothing_found
+from splitbrain.sim.explore.verdicts import (
+    obligation_of,
+    verdict_for_counterexample,
+    verdict_for_reached_goal,
+    verdict_when_nothing_found,
+    verdict_when_unsupported,
+)
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
 Strategy = Literal["bfs", "dfs", "iddfs", "walk", "pct"]
@@ -73,20 +78,48 @@ def explore(
     _validate_options(model, strategy, depth, reduction, symmetry, workers)
     if workers > 1 and not hasattr(os, "fork"):
         warnings.warn("exploring with one worker, because this system cannot fork", stacklevel=2)
-    elif workers > 1:
-        from splitbrain.sim.explore.parallel import explore_in_parallel
+        workers = 1
 
-        exploration = explore_in_parallel(model, workers, Budget(states, depth, time_s, progress))
-        if exploration is not None:
-            return exploration
-        time_s = None  # a worker found a violation: find its path without a time limit
-    run = _Run(model, strategy, Budget(states, depth, time_s, progress))
-    run.walks = Walks(walks, 100 if depth is None else depth, seed, bug_depth)
-    if symmetry or (symmetry is None and model.symmetric):
-        from splitbrain.sim.explore.symmetry import Symmetry
+    def search(model: Model, time_s: float | None, *, continues: bool) -> Exploration:
+        if workers > 1:
+            from splitbrain.sim.explore.parallel import explore_in_parallel
 
-        run.search.canonical = Symmetry(run.space).canonical_fingerprint
-    return run.execute(reduction=reduction)
+            budget = Budget(states, depth, time_s, progress)
+            exploration = explore_in_parallel(model, workers, budget, continues=continues)
+            if exploration is not None:
+                return exploration
+            time_s = None  # a worker found a violation: find its path without a time limit
+        run = _Run(model, strategy, Budget(states, depth, time_s, progress), continues)
+        run.walks = Walks(walks, 100 if depth is None else depth, seed, bug_depth)
+        if symmetry or (symmetry is None and model.symmetric):
+            from splitbrain.sim.explore.symmetry import Symmetry
+
+            run.search.canonical = Symmetry(run.space).canonical_fingerprint
+        return run.execute(reduction=reduction)
+
+    found = search(model, time_s, continues=False)
+    ending = tuple(
+        p for p in model.properties if p.at_end and found.results[p.name].verdict == "ok"
+    )
+    if not ending:
+        return found
+    # Continuing every state is slow and can only withdraw a pass, so it has a search of its own.
+    left_s = None if time_s is None else round(max(time_s - found.time_s, 0), 1)
+    return _merge(found, search(model.but(properties=ending), left_s, continues=True))
+
+
+def _merge(found: Exploration, continued: Exploration) -> Exploration:
+    """Withdraw the passes that the search for endless executions did not confirm."""
+    withdrawn = {name: one for name, one in continued.results.items() if one.verdict != "ok"}
+    return replace(
+        found,
+        results={**found.results, **withdrawn},
+        paths={**found.paths, **continued.paths},
+        time_s=found.time_s + continued.time_s,
+        exhausted=continued.exhausted,
+        why_not_exhausted=continued.why_not_exhausted,
+        interrupted=continued.interrupted,
+    )
 
 
 def _validate_options(
@@ -124,14 +157,16 @@ def _validate_options(
 class _Run:
     """A single-process run of the model checker."""
 
-    def __init__(self, model: Model, strategy: Strategy, budget: Budget) -> None:
+    def __init__(
+        self, model: Model, strategy: Strategy, budget: Budget, continues: bool = False
+    ) -> None:
         self.model, self.strategy, self.budget = model, strategy, budget
         self.space = StateSpace(model)
-        self.checker = PropertyChecker(self.space)
+        self.checker = PropertyChecker(self.space, continues=continues)
         self.search = SearchState(self.space, self.checker, budget)
         self.walks = Walks()
         self.notes: list[str] = []
-        self.reduction = False
+        self.reduction = self.interrupted = False
 
     def execute(self, *, reduction: bool) -> Exploration:
         """Search the state space and compute a verdict for each property."""
@@ -143,10 +178,10 @@ class _Run:
         except BudgetExhausted as spent:
             self.search.why_not = str(spent)
         except KeyboardInterrupt:
-            self.search.why_not = "interrupted"
+            self.search.why_not, self.interrupted = "interrupted", True
         self.space.locals.budget = Budget()  # reconstructing a path must not time out
         if self.checker.has_violation():
-            broken = ", ".join(n for n, f in self.checker.found.items() if f.why != "reached")
+            broken = ", ".join(self.checker.violated)
             self.search.why_not = f"the search stopped at a violation of: {broken}"
         search = self._statistics()
         paths: dict[str, Path] = {}
@@ -201,6 +236,8 @@ class _Run:
             why_not_exhausted=search.why_not,
             notes=tuple(self.notes),
             facts=facts,
+            interrupted=self.interrupted,
+            omitted=self.model.omitted,
         )
 
     # -- verdicts -----------------------------------------------------------------------------
@@ -208,25 +245,28 @@ class _Run:
     def _property_result(
         self, one: Property, search: Exploration, paths: dict[str, Path]
     ) -> Result:
-        found = self.checker.found.get(one.name)
-        if one.kind == "eventually":
+        checker = self.checker
+        found, count = checker.found.get(one.name), checker.counts[one.name]
+        if one.kind == "eventually" and search.exhausted:
             return self._check_liveness(one, paths)
         if found is not None:
-            paths[one.name] = self._reconstruct_path_to_discovery(one.name, found)
-            steps = len(paths[one.name].steps)
+            path = paths[one.name] = self._reconstruct_path_to_discovery(one.name, found)
             if one.kind in ("sometimes", "witness"):
-                return verdict_for_reached_goal(steps)
-            why = f"{one.name}: {found.why}, after {steps} steps"
-            return Violated(why, counterexample_from_path(paths[one.name], why))
-        if self.reduction and not one.stable and not self.search.why_not:
-            return Unknown(
+                return verdict_for_reached_goal(len(path.steps))
+            rule = (found.rule or obligation_of(one))._replace(title=one.name)
+            detail = f"{found.why}, after {len(path.steps)} steps"
+            return verdict_for_counterexample(rule, detail, path, 0 if found.rule else count)
+        if self.reduction and not one.stable and search.exhausted:
+            return verdict_when_unsupported(
+                one,
                 "partial-order reduction checks only stable and per-node properties (a "
                 "stable property stays violated once it is violated); turn the reduction "
-                "off to check this property"
+                "off to check this property",
             )
-        return verdict_when_nothing_found(
-            one, self.checker.counts[one.name], search, self.checker.gaps
-        )
+        if one.name in checker.endless and search.exhausted:
+            endless = checker.endless[one.name]
+            paths[one.name] = self._reconstruct_path_to_discovery(one.name, endless)
+        return verdict_when_nothing_found(one, count, search, checker.gaps)
 
     def _reconstruct_path_to_discovery(self, name: str, found: Discovery) -> Path:
         if name in self.walks.trails:
@@ -242,12 +282,11 @@ class _Run:
     def _check_liveness(self, one: Property, paths: dict[str, Path]) -> Result:
         from splitbrain.sim.explore.liveness import check_liveness
 
-        if self.search.why_not:
-            return Unknown(f"the search is incomplete: {self.search.why_not}")
         if self.search.canonical is not None or self.model.view is not None or self.reduction:
-            return Unknown(
+            return verdict_when_unsupported(
+                one,
                 "liveness cannot be checked with symmetry reduction, partial-order "
-                "reduction or a view that ignores fields"
+                "reduction or a view that ignores fields",
             )
         result, path = check_liveness(self.space, one)
         if path is not None:

@@ -11,6 +11,7 @@ from itertools import combinations
 from typing import Any, NamedTuple
 
 from splitbrain.protocols import canonical
+from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.agreement import LEARNED
 from splitbrain.sim.explore.hashing import hash_to_int128
@@ -189,7 +190,7 @@ class EnvironmentTable:
 
 
 def _is_learned_value_observation(entry: Entry) -> bool:
-    return type(entry.what).__name__ in LEARNED
+    return kind_of(entry.what) in LEARNED
 
 
 def _bipartitions(nodes: int) -> list[frozenset[int]]:

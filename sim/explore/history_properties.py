@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import kind_of
 from splitbrain.sim.check.agreement import check_agreement_and_validity
 from splitbrain.sim.check.commit import (
     check_commit_properties,
@@ -129,7 +130,7 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
     kinds = ("Began", "Voted", "InDoubt", "Decided", *("Counted",) * failure_free)
 
     def order_matters(a: Entry, b: Entry) -> bool:
-        names = {type(a.what).__name__, type(b.what).__name__}
+        names = {kind_of(a.what), kind_of(b.what)}
         matters = "Began" in names or ("Decided" in names and len(names) > 1)
         return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
 
@@ -161,7 +162,7 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
 
 
 def _is_decision(entry: Entry) -> bool:
-    return type(entry.what).__name__ == "Decided"
+    return kind_of(entry.what) == "Decided"
 
 
 def _required_observation_statuses(
@@ -189,7 +190,7 @@ def _required_observation_statuses(
 
 def _validate_vote_or_decision(observation: object) -> None:
     """Reject a vote or decision that is neither yes nor no, since it would be read as no."""
-    kind = type(observation).__name__
+    kind = kind_of(observation)
     field = {"Voted": "yes", "Decided": "commit"}.get(kind)
     answer = field and getattr(observation, field, None)
     if answer and parse_vote_or_decision(answer) is None:
@@ -240,14 +241,14 @@ def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
 def _observation_reader(*kinds: str) -> Read:
     def read_matching_observations(step: Step) -> Iterator[Entry]:
         for entry in step_entries(step):
-            if entry.kind == "observation" and type(entry.what).__name__ in kinds:
+            if entry.kind == "observation" and kind_of(entry.what) in kinds:
                 yield entry
 
     return read_matching_observations
 
 
 def _any_observed_predicate(*kinds: str) -> Callable[[Entries], bool]:
-    return lambda entries: any(type(entry.what).__name__ in kinds for entry in entries)
+    return lambda entries: any(kind_of(entry.what) in kinds for entry in entries)
 
 
 def _observation_records(entries: Entries) -> list[tuple[int, str, Any, int]]:
@@ -260,14 +261,12 @@ def _history_property(
     """Wrap the history checker ``check`` as an invariant over all reachable histories."""
     from splitbrain.sim.check.linearizable import ModelError
 
-    def find_violation(entries: Entries) -> str | Unknown | None:
+    def find_violation(entries: Entries) -> Violated | Unknown | None:
         try:
             found = check(entries)
         except ModelError as error:
             allowed = "a check whose model can evaluate every history"
             raise FieldError(name, allowed, path=("checks",), hint=str(error)) from error
-        if isinstance(found, Violated):
-            return found.counterexample.explanation or found.why
-        return found if isinstance(found, Unknown) else None
+        return found if isinstance(found, Violated | Unknown) else None
 
     return always(name, find_violation, stable=True, memory=memory)

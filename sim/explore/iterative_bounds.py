@@ -42,9 +42,8 @@ def explore_with_growing_bounds(
         found = explore(model.but(timeouts=timeouts), time_s=share_s, **options)
         time_s -= found.time_s
         whole = found.exhausted and (timeouts is None or not found.timers_left)
-        stopped = found.why_not_exhausted == "interrupted"
         broken = any(isinstance(found.results[name], Violated) for name in safety)
-        if whole or stopped or broken or timeouts is None:
+        if whole or found.interrupted or broken or timeouts is None:
             break
         if found.exhausted:
             completed = CompletedBound(timeouts, found.unique, found.verdict.verdict)

@@ -16,10 +16,10 @@ from itertools import pairwise
 from typing import Any
 
 from splitbrain.protocols.step import Fire
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.predicates import evaluate_predicate
-from splitbrain.sim.check.result import Ok, Result, Violated
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore.counterexample_paths import (
-    counterexample_from_path,
     fingerprints_on_path_to,
     path_from_encoded_states,
 )
@@ -28,6 +28,7 @@ from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.explore.steps import FREE, Step
+from splitbrain.sim.explore.verdicts import obligation_of, verdict_for_counterexample
 
 Edge = tuple[Any, int, int]
 """A transition: ``(state-independent action name, step id, successor fingerprint)``."""
@@ -42,15 +43,17 @@ class _Graph:
     edges: dict[int, list[Edge]] = field(default_factory=dict)
     enabled: dict[int, frozenset[Any]] = field(default_factory=dict)
     ends: int | None = None  # a state in which an execution may terminate
+    satisfying: set[int] = field(default_factory=set)  # where executions leave this graph
 
 
 def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | None]:
     """Check an ``eventually`` property; return the verdict and a counterexample, if any."""
     graph = _graph_of_unsatisfied_states(space, one)
+    rule, count = obligation_of(one), len(graph.codes) + len(graph.satisfying)
     if graph.ends is not None:
         path = path_from_encoded_states(space, _path_to(graph, graph.ends))
-        why = f"{one.name}: an execution ends after {len(path.steps)} steps without satisfying it"
-        return Violated(why, counterexample_from_path(path, why)), path
+        why = f"an execution ends after {len(path.steps)} steps without satisfying it"
+        return verdict_for_counterexample(rule, why, path, count), path
     for component in _strongly_connected_components(graph):
         if _has_cycle(graph, component, fair=one.fair):
             start = min(
@@ -60,12 +63,12 @@ def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | Non
             loop = len(states) - 1
             states += _shortest_cycle(graph, component, start)
             path = path_from_encoded_states(space, states, loop)
-            why = (
-                f"{one.name}: an execution loops forever from step {loop + 1} without satisfying it"
-            )
-            return Violated(why, counterexample_from_path(path, why)), path
+            why = f"an execution loops forever from step {loop + 1} without satisfying it"
+            return verdict_for_counterexample(rule, why, path, count), path
+    evidence = Evidence(rule)
+    evidence.count(rule, count)
     facts = {"states without it": len(graph.codes), "fair": one.fair}
-    return Ok("every execution eventually satisfies the property", facts), None
+    return evidence.verdict("every execution eventually satisfies the property", facts), None
 
 
 def _graph_of_unsatisfied_states(space: StateSpace, one: Property) -> _Graph:
@@ -75,6 +78,8 @@ def _graph_of_unsatisfied_states(space: StateSpace, one: Property) -> _Graph:
         if _is_unsatisfied(space, one, code):
             graph.parents[code[0]] = -1
             level.append(code)
+        else:
+            graph.satisfying.add(code[0])
     while level:
         following: list[EncodedState] = []
         for code in level:
@@ -99,6 +104,7 @@ def _expand_state(
             enabled.append(name)
         if after[0] not in graph.parents:
             if not _is_unsatisfied(space, one, after):
+                graph.satisfying.add(after[0])
                 continue
             graph.parents[after[0]] = here
             fresh.append(after)

@@ -18,7 +18,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from splitbrain.protocols.api import Inner
 from splitbrain.protocols.spec import spec_of
@@ -29,6 +29,18 @@ from splitbrain.sim.validation import FieldError, unknown_name_error
 
 Network = Literal["multiset", "set", "fifo"]
 View = Callable[[Any], Any]
+
+
+class OmittedCheck(NamedTuple):
+    """A scenario's check that a model lacks, and why.
+
+    It is ``required`` if the model checker supports it, but the scenario gives it nothing to
+    evaluate. The verdict is then unknown, as it is in a simulation.
+    """
+
+    name: str
+    why: str
+    required: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -71,6 +83,7 @@ class Model:
             them, and their decisions are ignored.
         clock: With "still", ``ctx.now()`` is always 0. With "earliest", a timer advances its node's
             clock to the earliest time at which it could fire.
+        omitted: The checks of the model's scenario that ``properties`` does not cover.
     """
 
     nodes: Mapping[NodeId, Any]
@@ -97,6 +110,7 @@ class Model:
     symmetric: tuple[NodeId, ...] = ()
     twins: Mapping[NodeId, NodeId] = field(default_factory=dict)
     clock: Literal["still", "earliest"] = "still"
+    omitted: tuple[OmittedCheck, ...] = ()
 
     def __post_init__(self) -> None:
         if not self.nodes:

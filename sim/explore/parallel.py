@@ -18,7 +18,7 @@ from dataclasses import replace
 from multiprocessing.connection import Connection, wait
 
 from splitbrain._runtime.gc_tuning import rare_gc
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property
@@ -26,16 +26,22 @@ from splitbrain.sim.explore.property_checker import PropertyChecker
 from splitbrain.sim.explore.result import Exploration
 from splitbrain.sim.explore.search import SearchState
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
-from splitbrain.sim.explore.verdicts import verdict_for_reached_goal, verdict_when_nothing_found
+from splitbrain.sim.explore.verdicts import (
+    verdict_for_reached_goal,
+    verdict_when_nothing_found,
+    verdict_when_unsupported,
+)
 from splitbrain.sim.explore.worker import Report, ReportBuilder, run_worker
 
 MIN_STATES_PER_WORKER = 500
 """The frontier size per worker at which forking becomes worthwhile."""
 
 
-def explore_in_parallel(model: Model, workers: int, budget: Budget) -> Exploration | None:
+def explore_in_parallel(
+    model: Model, workers: int, budget: Budget, *, continues: bool = False
+) -> Exploration | None:
     """Run a parallel breadth-first search; return None if a property is violated."""
-    run = _Coordinator(model, workers, budget)
+    run = _Coordinator(model, workers, budget, continues)
     try:
         with rare_gc():
             return run.execute()
@@ -49,18 +55,21 @@ class _Coordinator:
     It forks the workers, synchronizes them after each depth level and merges their statistics.
     """
 
-    def __init__(self, model: Model, workers: int, budget: Budget) -> None:
+    def __init__(self, model: Model, workers: int, budget: Budget, continues: bool) -> None:
         self.model, self.budget, self.count = model, budget, workers
         space = StateSpace(model)
-        self.tally = ReportBuilder(SearchState(space, PropertyChecker(space), budget))
+        checker = PropertyChecker(space, continues=continues)
+        self.tally = ReportBuilder(SearchState(space, checker, budget))
         self.frontier: list[EncodedState] = []
         self.pipes: list[Connection] = []
         self.processes: list[multiprocessing.process.BaseProcess] = []
         self.level = self.depth = 0
+        self.interrupted = False
         self.reached: dict[str, int] = {}  # property → steps
         self.locals: set[int] = set()
         self.held: set[int] = set()
         self.messages: set[int] = set()
+        self.histories: set[tuple[str, int]] = set()
 
     def execute(self) -> Exploration | None:
         """Run the parallel breadth-first search; return None if a property is violated."""
@@ -84,7 +93,7 @@ class _Coordinator:
                 )
                 break
             except KeyboardInterrupt:
-                why = "interrupted"
+                why, self.interrupted = "interrupted", True
                 break
             self.depth += any(r.fresh for r in reports)
         if any(r.broken for r in reports):
@@ -149,6 +158,7 @@ class _Coordinator:
         self.locals.update(report.locals)
         self.held.update(report.held)
         self.messages.update(report.messages)
+        self.histories.update(report.histories)
         return report
 
     def _describe_reached_limit(self, reports: list[Report]) -> str:
@@ -196,6 +206,8 @@ class _Coordinator:
             workers=self.count,
             refused=sum(r.refused for r in reports),
             why_not_exhausted=why,
+            interrupted=self.interrupted,
+            omitted=self.model.omitted,
         )
         results = {p.name: self._property_result(p, reports, search) for p in self.model.properties}
         return replace(search, results=results)
@@ -204,9 +216,11 @@ class _Coordinator:
         if one.name in self.reached:
             return verdict_for_reached_goal(self.reached[one.name])
         if one.kind == "eventually" and search.exhausted:
-            return Unknown("liveness can only be checked with one worker")
+            return verdict_when_unsupported(one, "liveness can only be checked with one worker")
         checked = sum(r.counts[one.name] for r in reports)
         if one.kind == "each":  # two processes may have met the same local state
             checked = len(self.held)
+        elif one.memory is not None:
+            checked = sum(name == one.name for name, _ in self.histories)
         gaps = {gap for report in reports for gap in report.gaps}
         return verdict_when_nothing_found(one, checked, search, gaps)

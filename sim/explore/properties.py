@@ -61,6 +61,7 @@ def at_end(name: str, predicate: Predicate) -> Property:
     """Require ``predicate(state)`` to hold in every terminal state.
 
     A state is terminal if only faults are enabled: no timer is pending and no message in flight.
+    The verdict is Unknown if some execution neither terminates nor makes the predicate true.
     """
     return Property(name, "always", predicate, stable=True, at_end=True)
 

@@ -11,11 +11,12 @@ from splitbrain.sim.check.predicates import (
     evaluate_predicate,
     failure_message_or_none,
 )
-from splitbrain.sim.check.result import Unknown
-from splitbrain.sim.explore.history_variables import Entries, HistoryVariable
+from splitbrain.sim.check.result import Obligation, Unknown, Violated
+from splitbrain.sim.explore.history_variables import HistoryTable
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.state import MESSAGES, NODES, State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
+from splitbrain.sim.explore.termination import NEVER_ENDS, Continuations
 
 _MAX_CACHED = 500_000
 """Maximum number of cached predicate results."""
@@ -26,13 +27,14 @@ class Discovery(NamedTuple):
 
     The state either violates an invariant or satisfies a ``sometimes`` property. If the invariant
     is about transitions, ``step`` is the violating transition, ``code`` the encoded state before it
-    and ``after`` the state after it.
+    and ``after`` the state after it. ``rule`` is the violated rule, if a history checker named one.
     """
 
     code: EncodedState
     why: str
     step: int | None = None
     after: EncodedState | None = None
+    rule: Obligation | None = None
 
 
 class Gap(NamedTuple):
@@ -51,9 +53,10 @@ class PropertyChecker:
     """Evaluates a model's properties during a search.
 
     It records the first state that violates each invariant or satisfies each reachability property.
+    With ``continues``, it also looks for states from which the execution never ends.
     """
 
-    def __init__(self, space: StateSpace) -> None:
+    def __init__(self, space: StateSpace, *, continues: bool = False) -> None:
         self.space = space
         self.found: dict[str, Discovery] = {}
         properties = space.model.properties
@@ -68,6 +71,11 @@ class PropertyChecker:
         self._steps = [p for p in properties if p.kind == "step"]
         self._sometimes = [p for p in properties if p.kind in ("sometimes", "witness")]
         self._held: set[int] = set()  # local states that the ``each`` properties hold in
+        self.violated: list[str] = []
+        self._ending = [p for p in properties if p.at_end and continues]
+        self._continuations = Continuations(space) if self._ending else None
+        self.endless: dict[str, Discovery] = {}  # by property, a state that never settles
+        self.evaluated_histories: list[tuple[str, int]] = []  # property and hash
         self._broken = False
         self._read = NODES  # how much of the state the predicates have read so far
         self._passed: set[Any] = set()  # those parts, for states that passed
@@ -87,7 +95,9 @@ class PropertyChecker:
     def _record_violation(self, one: Property, found: Discovery) -> None:
         """Record a violation, keeping only the first for each property."""
         self._broken = True
-        self.found.setdefault(one.name, found)
+        if one.name not in self.found:
+            self.found[one.name] = found
+            self.violated.append(one.name)
 
     @property
     def has_nothing_to_check(self) -> bool:
@@ -103,7 +113,19 @@ class PropertyChecker:
             self._check_histories(code)
         if self._always or self._sometimes:
             self._check_global_invariants(code)
+        if self._ending and not self._broken:
+            self._check_termination(code)
         return self._broken
+
+    def _check_termination(self, code: EncodedState) -> None:
+        assert self._continuations is not None
+        if State(self.space, code).over:
+            return
+        for one in tuple(self._ending):
+            if not self._continuations.settles(one, code):
+                self.endless[one.name] = Discovery(code, NEVER_ENDS)
+                self.gaps.add(Gap(one.name, NEVER_ENDS, refuted=False))
+                self._ending.remove(one)
 
     def _check_per_node_invariants(self, code: EncodedState) -> None:
         for number in code[1]:
@@ -127,27 +149,31 @@ class PropertyChecker:
         for one, place in self._history_properties:
             if (place, histories[place]) not in fresh:
                 continue
-            table = worlds.remembered[place]
-            why = self._check_history(one, table.memory, table.entries_of(histories[place]))
-            if why is not None:
-                self._record_violation(one, Discovery(code, why))
+            self._check_history(one, code, worlds.remembered[place], histories[place])
 
     def _check_history(
-        self, one: Property, memory: HistoryVariable, entries: Entries
-    ) -> str | None:
+        self, one: Property, code: EncodedState, table: HistoryTable, history: int
+    ) -> None:
+        memory, entries = table.memory, table.entries_of(history)
         if memory.gaps is not None:
             self.gaps.update(Gap(one.name, *gap) for gap in memory.gaps(entries))
         if not memory.ready(entries):
-            return None
-        self.counts[one.name] += 1
+            return
         try:
             answer = one.predicate(entries)
         except AssertionError as error:
-            return describe_failed_assertion(error)
+            answer = describe_failed_assertion(error)
         if isinstance(answer, Unknown):
-            self.gaps.add(Gap(one.name, answer.why, refuted=False))
-            return None
-        return failure_message_or_none(answer, one.predicate)
+            if not answer.vacuous:  # otherwise a longer history may have enough to check
+                self.gaps.add(Gap(one.name, answer.why, refuted=False))
+            return
+        self.counts[one.name] += 1
+        self.evaluated_histories.append((one.name, table.hashes[history]))
+        if isinstance(answer, Violated):
+            explanation = answer.counterexample.explanation or answer.why
+            self._record_violation(one, Discovery(code, explanation, rule=answer.obligation))
+        elif (why := failure_message_or_none(answer, one.predicate)) is not None:
+            self._record_violation(one, Discovery(code, why))
 
     def _check_global_invariants(self, code: EncodedState) -> None:
         """Check the cluster-wide invariants in a state.
@@ -169,7 +195,7 @@ class PropertyChecker:
         for one in tuple(self._sometimes):
             self.counts[one.name] += 1
             if _satisfies_reachability(one, state):
-                self.found[one.name] = Discovery(code, "reached")
+                self.found[one.name] = Discovery(code, "")
                 self._sometimes.remove(one)
         if state.read > self._read:
             self._read = state.read

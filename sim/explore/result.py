@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, fields, is_dataclass
 from enum import Enum
@@ -10,10 +11,11 @@ from typing import Any
 from splitbrain.protocols.canonical import encode, to_json_data
 from splitbrain.protocols.step import CancelTimer, Fire, Invoke, Observe, Reply, Send, SetTimer
 from splitbrain.protocols.values import Log, Map, NodeId
-from splitbrain.sim.check.evidence import combine_results
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.explore.hashing import collision_odds
 from splitbrain.sim.explore.history_variables import executed_effects
+from splitbrain.sim.explore.model import OmittedCheck
 from splitbrain.sim.explore.steps import Step
 
 Change = tuple[NodeId, str, Any, Any]
@@ -101,6 +103,8 @@ class Exploration:
         bytes_per_state: Measured memory retained per expanded state.
         timers_left: Whether the bound on timeouts may have prevented a timer from firing.
         completed: If the search is incomplete, the largest smaller bound that it did complete.
+        interrupted: Whether Ctrl-C stopped the search.
+        omitted: The scenario's checks that were not model-checked.
     """
 
     strategy: str
@@ -123,13 +127,36 @@ class Exploration:
     facts: Mapping[str, Any] = field(default_factory=dict)
     timers_left: bool = True
     completed: CompletedBound | None = None
+    interrupted: bool = False
+    omitted: tuple[OmittedCheck, ...] = ()
 
     @property
     def verdict(self) -> Result:
-        """The combined verdict of all properties."""
+        """The combined verdict of all properties. Its ``skipped`` lists the omitted checks."""
+        combined = combine_results(self.results.values())
+        if self.results and not self.omitted:
+            return combined
+        evidence = Evidence()
         if not self.results:
-            return Unknown("the model has no properties: nothing was checked")
-        return combine_results(self.results.values())
+            evidence.undecided(CHECKS_HOLD, "the model has no properties: nothing was checked")
+        evidence.include(combined, CHECKS_HOLD)
+        for name, why, required in self.omitted:
+            evidence.skip(Obligation(name, "checks"), f"a simulation, because {why}")
+            if required:
+                evidence.undecided(Obligation(name, "checks"), f"{name}: {why}")
+        names = ", ".join(dict.fromkeys(one.name for one in self.omitted))
+        summary = f"{combined.why}; not checked: {names}"
+        return evidence.verdict(summary, getattr(combined, "evidence", ()))
+
+    def warn_if_pass_is_partial(self, stacklevel: int) -> None:
+        """Warn if the verdict is a pass that does not cover all of the scenario's checks."""
+        if self.omitted and self.verdict.verdict == "ok":
+            reasons = "; ".join(f"{one.name} ({one.why})" for one in self.omitted)
+            warnings.warn(
+                f"the model checker did not check {reasons}. Simulate the scenario too, and pass "
+                "checks=[...] with the other checks to silence this warning",
+                stacklevel=stacklevel + 1,
+            )
 
     @property
     def states_per_s(self) -> float:
@@ -161,6 +188,7 @@ class Exploration:
             "time_s": round(self.time_s, 3),
             "states_per_s": round(self.states_per_s),
             "notes": list(self.notes),
+            "omitted": [one._asdict() for one in self.omitted],
             **({"completed": asdict(self.completed)} if self.completed else {}),
             **self.facts,
         }
@@ -175,6 +203,7 @@ class Exploration:
         rows = [
             [name, html.format_verdict(one.verdict), one.why] for name, one in self.results.items()
         ]
+        rows += [[one.name, "not checked", one.why] for one in self.omitted]
         seen = "every state" if self.exhausted else f"incomplete: {self.why_not_exhausted}"
         shown = html.render_table(("property", "verdict", "why"), rows)
         shown += html.render_key_value_table(

@@ -92,6 +92,12 @@ class State:
     @property
     def over(self) -> bool:
         """Whether the state is terminal: no message, timer, call or recovery is pending."""
+        known = self._space.locals.known
+        return self.idle and not any(known[number].timers for number in self._code[1])
+
+    @property
+    def idle(self) -> bool:
+        """Whether only timers are pending: no message, call or recovery."""
         self.read = MESSAGES
         if self._code[2]:
             return False
@@ -101,7 +107,7 @@ class State:
             if local.state is None and not model.recovery:
                 continue
             calls_left = local.waiting < 0 and local.called < len(model.operations.get(node, ()))
-            if local.state is None or local.timers or calls_left:
+            if local.state is None or calls_left:
                 return False
         return True
 

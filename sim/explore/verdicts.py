@@ -1,23 +1,74 @@
-"""Builds the model checker's verdicts for properties that have no counterexample path."""
+"""Derives the verdict of a model-checking property from what the search evaluated."""
 
 from __future__ import annotations
 
 from collections.abc import Set
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.explore.counterexample_paths import counterexample_from_path
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.result import Exploration, Path
 
+_NOTHING = "there was no state or step on which to check the property"
+INVARIANT = Obligation("invariant", "states", _NOTHING)
+NODE_INVARIANT = Obligation("node-invariant", "local states", _NOTHING)
+STEP_INVARIANT = Obligation("step-invariant", "steps", _NOTHING)
+HISTORY_INVARIANT = Obligation("history-invariant", "histories", _NOTHING)
+FINAL_STATE = Obligation(
+    "final-state",
+    "final states",
+    "no execution terminates within these bounds: a timer or message is always pending, so there "
+    "is no final state in which to check the property",
+)
+REACHABILITY = Obligation("reachability", "satisfying states", _NOTHING)
+LIVENESS = Obligation("liveness", "states", _NOTHING)
+TRANSITIONS = Obligation(
+    "transitions",
+    "transitions",
+    "no step is enabled in the initial state: no timer, no message, no call; add client calls, "
+    "for example with a scenario's workload",
+)
+_BY_KIND = {
+    "always": INVARIANT,
+    "each": NODE_INVARIANT,
+    "step": STEP_INVARIANT,
+    "sometimes": REACHABILITY,
+    "witness": REACHABILITY,
+    "eventually": LIVENESS,
+}
 
-def verdict_for_reached_goal(steps: int) -> Ok:
+
+def obligation_of(one: Property) -> Obligation:
+    """Return the rule that a property stands for, with the property's name as its title."""
+    if one.memory is not None:
+        missing = f"{one.memory.missing} within these bounds: there is nothing to check"
+        return HISTORY_INVARIANT._replace(if_none=missing, title=one.name)
+    return (FINAL_STATE if one.at_end else _BY_KIND[one.kind])._replace(title=one.name)
+
+
+def verdict_for_reached_goal(steps: int) -> Result:
     """Return the verdict for a reachability property that was satisfied after ``steps`` steps."""
-    return Ok(
+    evidence = Evidence(REACHABILITY)
+    evidence.count(REACHABILITY)
+    return evidence.verdict(
         "the reachability property holds: the model checker found a state that satisfies it, "
         f"{steps} steps from the initial state",
         {"steps": steps},
     )
+
+
+def verdict_for_counterexample(rule: Obligation, detail: str, path: Path, count: int = 0) -> Result:
+    """Return the verdict for a rule that ``path`` violates, after ``count`` evaluations."""
+    evidence, witness = Evidence(rule), counterexample_from_path(path, detail)
+    evidence.count(rule, count)
+    return evidence.violate(rule, detail, witness.nodes, events=witness.event_ids)
+
+
+def verdict_when_unsupported(one: Property, why: str) -> Result:
+    """Return the verdict for a property that this kind of search cannot decide."""
+    return Evidence().undecided(obligation_of(one), why)
 
 
 def verdict_when_nothing_found(
@@ -25,41 +76,29 @@ def verdict_when_nothing_found(
 ) -> Result:
     """Return the verdict for a property when the search found no example or counterexample.
 
-    ``asked`` is the number of times that the property was evaluated. ``search`` supplies the
-    search's statistics and bounds, and ``gaps`` the evidence that its histories lacked.
+    ``asked`` is the number of instances on which the property was evaluated. ``search`` supplies
+    the search's statistics and bounds, and ``gaps`` the evidence that its executions lacked.
     """
-    states = search.unique
+    rule = obligation_of(one)
+    is_goal = one.kind in ("sometimes", "witness")
+    if asked and rule.id == INVARIANT.id:
+        asked = search.unique  # include the states answered from the cache
+    evidence = Evidence(rule, TRANSITIONS)
+    evidence.count(rule, 0 if is_goal else asked)
+    evidence.count(TRANSITIONS, search.generated)
     if not search.exhausted:
-        return Unknown(f"the search is incomplete: {search.why_not_exhausted}")
-    if one.kind == "witness":
-        why = f"{one.name}: true in none of the {states} states; the bounds are too"
-        more = f" ({search.refused} steps exceeded the bound on messages)" if search.refused else ""
-        return Unknown(f"{why} tight{more}")
+        return evidence.undecided(rule, f"the search is incomplete: {search.why_not_exhausted}")
     if one.kind == "sometimes":
-        why = f"{one.name}: true in none of the {states} reachable states"
-        return Violated(why, counterexample_from_path(Path(()), why))
-    reasons = [
-        g.why for g in sorted(gaps) if g.name == one.name and g._replace(refuted=True) not in gaps
-    ]
-    if reasons:
-        return Unknown(f"some executions cannot be checked: {reasons[0]}")
-    if not asked and one.at_end:
-        return Unknown(
-            "no execution terminates within these bounds: a timer or message is always "
-            "pending, so there is no final state in which to check the property"
-        )
-    if not asked and one.memory is not None:
-        return Unknown(f"{one.memory.missing} within these bounds: there is nothing to check")
-    if not asked:
-        return Unknown("there was no state or step on which to check the property")
-    if not search.generated:
-        return Unknown(
-            "no step is enabled in the initial state: no timer, no message, no call; "
-            "add client calls, for example with a scenario's workload"
-        )
-    if one.kind == "always" and not one.at_end:
-        asked = states  # include the states answered from the cache
-    what = {"always": "states", "each": "local states", "step": "steps"}[one.kind]
-    what = "ends" if one.at_end else what
-    bounds = [f"{name} {value}" for name, value in search.bounds.items()]
-    return Ok(f"holds in all {asked} {what}", {what: asked, "bounds": bounds})
+        return evidence.violate(rule, f"true in none of the {search.unique} reachable states")
+    if one.kind == "witness":
+        why = f"true in none of the {search.unique} states; the bounds are too tight"
+        more = f" ({search.refused} steps exceeded the bound on messages)" if search.refused else ""
+        return evidence.undecided(rule, rule.render(why + more))
+    for gap in sorted(gaps):
+        if gap.name == one.name and gap._replace(refuted=True) not in gaps:
+            evidence.undecided(rule, f"some executions cannot be checked: {gap.why}")
+    facts: dict[str, object] = {"ends" if one.at_end else rule.unit: asked}
+    if one.memory is not None:
+        facts["states"] = search.unique
+    facts["bounds"] = [f"{name} {value}" for name, value in search.bounds.items()]
+    return evidence.verdict(f"holds in all {asked} {rule.unit}", facts)

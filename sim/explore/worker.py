@@ -26,7 +26,8 @@ class Report:
     Counters are cumulative since the worker was forked.
 
     ``locals``, ``messages`` and ``held`` are deltas since the last report: the hashes of new local
-    states, new messages, and local states that passed the per-node invariants.
+    states, new messages, and local states that passed the per-node invariants. ``histories``
+    is a delta too: each property's newly evaluated histories.
     """
 
     fresh: int
@@ -42,6 +43,7 @@ class Report:
     reached: tuple[str, ...]
     counts: dict[str, int]
     gaps: frozenset[Gap]
+    histories: tuple[tuple[str, int], ...] = ()
 
 
 class ReportBuilder:
@@ -59,6 +61,7 @@ class ReportBuilder:
     def build_report(self, fresh: int) -> Report:
         """Return the current statistics; ``fresh`` is the size of the new frontier."""
         space, checker = self.search.space, self.search.checker
+        histories, checker.evaluated_histories = checker.evaluated_histories, []
         return Report(
             fresh,
             self.unique,
@@ -73,6 +76,7 @@ class ReportBuilder:
             tuple(checker.found),
             dict(checker.counts),
             frozenset(checker.gaps),
+            tuple(histories),
         )
 
     def reset_counters(self) -> None:

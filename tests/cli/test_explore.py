@@ -6,6 +6,7 @@ import json
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 
@@ -108,9 +109,11 @@ def test_the_result_does_not_depend_on_the_worker_count(splitbrain: Splitbrain) 
 def test_a_counterexample_is_printed_step_by_step(splitbrain: Splitbrain, lock: Path) -> None:
     done = splitbrain("explore", lock, "--invariant", "hasty_lock:one_holder")
     assert done.exit_code == 1
-    assert done.stdout.splitlines()[:9] == [
+    assert done.stdout.splitlines()[:11] == [
         "VIOLATED: hasty_lock:one_holder",
         "  hasty_lock:one_holder: n1 and n2 hold it, after 2 steps",
+        "UNKNOWN: linearizable",
+        ANY,
         "",
         "steps to the violation: hasty_lock:one_holder",
         "  1. call 1 at n1: Claim()",
@@ -158,8 +161,15 @@ def test_json_contains_the_counterexample(splitbrain: Splitbrain, lock: Path) ->
 
 
 def test_a_true_invariant_exits_with_0(splitbrain: Splitbrain, lock: Path) -> None:
-    done = splitbrain("explore", lock, "--invariant", "hasty_lock:always_true", "--crashes", "1")
-    assert done.exit_code == 0
+    words = ("explore", lock, "--invariant", "hasty_lock:always_true", "--crashes", "1")
+    assert splitbrain(*words).exit_code == 4  # linearizable cannot evaluate these operations
+    assert splitbrain(*words, "--set", "checks=[]").exit_code == 0
+
+
+def test_a_pass_lists_the_unsupported_checks(splitbrain: Splitbrain, lock: Path) -> None:
+    lock.write_text(LOCK.replace("linearizable", "{eventual-leader: {bound: 1s}}"))
+    done = splitbrain("explore", lock, "--invariant", "hasty_lock:always_true")
+    assert done.exit_code == 0 and "NOT CHECKED: eventual-leader" in done.stdout
 
 
 def test_a_model_without_properties_is_rejected(splitbrain: Splitbrain, lock: Path) -> None:

@@ -24,7 +24,7 @@ from splitbrain.search.model_checking.replay import Search, replay_path
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore import explorer
 from splitbrain.sim.explore.iterative_bounds import explore_with_growing_bounds
-from splitbrain.sim.explore.model import Model
+from splitbrain.sim.explore.model import Model, OmittedCheck
 from splitbrain.sim.explore.properties import Property, always
 from splitbrain.sim.explore.result import CompletedBound, Exploration
 from splitbrain.sim.explore.result import Path as StatePath
@@ -195,6 +195,7 @@ def explore(
         seed=seed,
         bug_depth=bug_depth,
     )
+    result.exploration.warn_if_pass_is_partial(stacklevel=2)
     if out is None or result.run is None:
         return result
     save_run(result.run, Path(out))
@@ -232,7 +233,7 @@ class ModelChecker:
         properties = (_property(one, number) for number, one in enumerate(invariants, 1))
         model = model.but(properties=(*model.properties, *properties))
         if not model.properties:
-            raise ArgumentError(_no_properties(self.name, self.left_out))
+            raise ArgumentError(_no_properties(self.name, model.omitted))
         return replace(self, model=model)
 
     def run(
@@ -327,9 +328,9 @@ def _symmetric_nodes(model: Model) -> tuple[str, ...]:
     return nodes
 
 
-def _no_properties(name: str, left_out: Sequence[str]) -> str:
+def _no_properties(name: str, omitted: Sequence[OmittedCheck]) -> str:
     lines = [f"{name} has no property that the model checker can check"]
-    lines += [f"not explored: {text}" for text in left_out if "check" in text]
+    lines += [f"not explored: the check {one.name}: {one.why}" for one in omitted]
     if name in PROTOCOLS and is_protocol(name):
         stems = [path.stem for path in sorted(LIBRARY.glob("*.yaml"))]
         if examples := [

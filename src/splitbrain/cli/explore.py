@@ -25,7 +25,7 @@ from splitbrain.cli.options import out_option, parse_overrides, time_option, wor
 
 if TYPE_CHECKING:
     from splitbrain._api.model_checking import ExploreResult, ModelChecker
-    from splitbrain.sim.explore.result import CompletedBound
+    from splitbrain.sim.explore.result import CompletedBound, Exploration
 
 _MAX_WORKERS = 256
 _NOT_REPEATED = ("time_s", "workers", "out", "as_json", "quiet")
@@ -223,14 +223,21 @@ def command(ctx: click.Context, /, what: str, **given: Any) -> None:
     if found.completed is not None:
         data["completed"]["command"] = _command_within(found.completed)
         lines += ["", f"largest bound completed: {_describe(found.completed)}"]
-    elif "budget" in found.why_not_exhausted:
+    elif _hit_a_budget(found, given):
         lines += ["", "to complete the search, lower --nodes, --calls, --timeouts or --messages"]
     print_result(given["as_json"], data, lines)
     if not given["as_json"]:
         note(speed(found))
-    if found.why_not_exhausted == "interrupted":
+    if found.interrupted:
         ctx.exit(INTERRUPTED)
     ctx.exit(worst_exit_code([result.verdict.verdict]))
+
+
+def _hit_a_budget(found: Exploration, given: dict[str, Any]) -> bool:
+    """Return whether an exhaustive search ran out of time or states."""
+    if found.exhausted or found.interrupted or found.verdict.verdict == "violated":
+        return False
+    return given["strategy"] not in ("walk", "pct") and found.depth != given["depth"]
 
 
 def _command_within(bound: CompletedBound) -> str:

@@ -29,9 +29,16 @@ def exploration(
     for name, result in found.results.items():
         yield f"{coloured(result.verdict, result.verdict.upper())}: {name}"
         yield f"  {result.why}"
+        if result.verdict != "violated" and any(result.counts.values()):
+            yield f"  evaluated {', '.join(map(str, result.evaluated))}"
+    for name, why, required in found.omitted:
+        yield f"{coloured('unknown', 'UNKNOWN' if required else 'NOT CHECKED')}: {name}"
+        yield f"  {why}"
     for name, path in found.paths.items():
         if found.results[name].verdict == "violated":
             yield from ("", f"steps to the violation: {name}", str(path))
+        elif found.results[name].verdict == "unknown":
+            yield from ("", f"steps to a state from which the run never ends: {name}", str(path))
     if run is not None:
         for name, result in run.checks:
             if isinstance(result, Violated):

@@ -30,7 +30,7 @@ from splitbrain.sim.explore.history_properties import (
 )
 from splitbrain.sim.explore.history_variables import Entry, step_entries
 from splitbrain.sim.explore.log_invariants import with_log_invariants
-from splitbrain.sim.explore.model import Model
+from splitbrain.sim.explore.model import Model, OmittedCheck
 from splitbrain.sim.explore.properties import Property, always, at_end, witness
 from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.steps import Step
@@ -41,10 +41,8 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
 
 _DEPENDS_ON_TIME = "it depends on time, which the model abstracts away"
-_CHECKS_NEEDING_CALLS = (
-    *("linearizable", "sequential", "causal"),
-    *("atomic-commit", "atomic-transactions", "agreement"),
-)
+_HISTORY_CHECKS = ("linearizable", "sequential", "causal", "atomic-transactions")
+_CHECKS_NEEDING_CALLS = (*_HISTORY_CHECKS, "atomic-commit", "agreement")
 
 
 def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
@@ -52,30 +50,40 @@ def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
 
     The notes tell the user which checks were omitted from model checking.
     """
-    left_out = []
+    omitted, notes = [], []
     for spec in scenario.checks:
         if spec.id == "replicated-log":
             model = with_log_invariants(model)
             continue
-        if spec.id not in CHECKS:
-            left_out.append(f"the check {spec.id}: it reads a finished run, not a state")
+        found = _translate(spec, model, scenario)
+        if isinstance(found, OmittedCheck):
+            omitted.append(found)
+            notes.append(f"the check {spec.id}: {found.why}")
             continue
-        if spec.id in _CHECKS_NEEDING_CALLS and not any(model.operations.values()):
-            left_out.append(f"the check {spec.id}: the model has no client operations")
-            continue
-        try:
-            properties = tuple(_properties(spec, model, scenario))
-        except ModelError as error:
-            left_out.append(f"the check {spec.id}: {error}")
-            continue
-        if not properties:
-            timed = any(name.endswith("_us") for name in spec.parameters)
-            why = _DEPENDS_ON_TIME if timed else "the model checker does not support it"
-            left_out.append(f"the check {spec.id}: {why}")
         if spec.id == "atomic-commit" and spec.parameters.get("bound_us"):
-            left_out.append(f"the time bound of the check {spec.id}: {_DEPENDS_ON_TIME}")
-        model = model.but(properties=(*model.properties, *properties))
-    return model, left_out
+            notes.append(f"the time bound of the check {spec.id}: {_DEPENDS_ON_TIME}")
+        model = model.but(properties=(*model.properties, *found))
+    return model.but(omitted=(*model.omitted, *omitted)), notes
+
+
+def _translate(
+    spec: CheckSpec, model: Model, scenario: Scenario
+) -> tuple[Property, ...] | OmittedCheck:
+    if spec.id not in CHECKS:
+        return OmittedCheck(spec.id, "it reads a finished run, not a state")
+    if spec.id in _CHECKS_NEEDING_CALLS and not any(model.operations.values()):
+        # With `--clients 0`, the user chose to leave the scenario's operations out.
+        idle = spec.id in _HISTORY_CHECKS and scenario.traffic is None and not scenario.workload
+        return OmittedCheck(spec.id, "the model has no client operations", required=idle)
+    try:
+        properties = tuple(_properties(spec, model, scenario))
+    except ModelError as error:
+        return OmittedCheck(spec.id, str(error), required=True)
+    if properties or spec.id == "converged":  # an earlier check may cover the same field
+        return properties
+    timed = any(name.endswith("_us") for name in spec.parameters)
+    why = _DEPENDS_ON_TIME if timed else "the model checker does not support it"
+    return OmittedCheck(spec.id, why)
 
 
 def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[Property]:
