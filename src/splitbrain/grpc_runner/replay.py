@@ -35,7 +35,8 @@ from splitbrain.scenarios.checks.metrics import measure, with_single_run_metrics
 from splitbrain.scenarios.checks.registry import attach, evaluate_checks
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.recorder import Recorder
@@ -47,6 +48,11 @@ from splitbrain.sim.history import HistoryError, history_from_records, serialize
 Progress = Callable[[int, int], None]
 UNCHANGED = "runs-unchanged"
 """Name of the implicit check that replay reproduces every step of a real run."""
+SAME_STEPS = Obligation(
+    "same-steps",
+    "replayed steps",
+    if_none="no step was recorded, so the real run cannot be replayed in the simulator",
+)
 LATE_US = 100_000
 """The report mentions a node's recovery if it happens more than this many µs late."""
 
@@ -170,7 +176,8 @@ class _RunReplay:
         self.events: list[int] = []  # the trace event of each step
         self.causes: dict[int, int] = {}  # fault → the event of its beginning or end
         self.recovery_causes: dict[NodeId, int] = {}  # recovering node → causing trace event
-        self.violation: Violated | None = None
+        self.evidence = Evidence(SAME_STEPS)
+        self.diverged = False
         run.cluster.observers.append(self._observed)
         record_stream_order(run.cluster, run.observations)
         run.attached = attach(run.cluster, run.scenario)
@@ -197,14 +204,9 @@ class _RunReplay:
             if self.progress is not None and not number % 1000:
                 self.progress(one.at_us, self.run.end_us)
         self.replayer.advance_clock_to(self.run.end_us)
-        if self.violation is not None:
-            return self.violation
-        if not self.events:
-            return Unknown(
-                "no step was recorded, so the real run cannot be replayed in the simulator"
-            )
         why = "every recorded step produced the same effects and state on replay"
-        return Ok(why, {"steps": len(self.events), "processes": len(self.cluster.nodes)})
+        facts = {"steps": len(self.events), "processes": len(self.cluster.nodes)}
+        return self.evidence.verdict(why, facts)
 
     def _replay_fault_event(self, one: FaultEvent) -> None:
         self.replayer.advance_clock_to(one.at_us)
@@ -241,8 +243,9 @@ class _RunReplay:
         )
         event = self.cluster.nodes[line.node].step_cause
         self.events.append(event)
-        if self.violation is not None:
+        if self.diverged:
             return
+        self.evidence.count(SAME_STEPS)
         fields = record.changed(self.cluster.nodes[line.node].process)
         if fields or effects != line.effects:
             what = (
@@ -251,8 +254,8 @@ class _RunReplay:
                 else "had different effects"
             )
             why = f"{line.node}: {record.event!r:.200} {what} on replay"
-            found = Counterexample((line.node,), line.at_us, (event,) * (event >= 0), why)
-            self.violation = Violated(why, found)
+            self.evidence.violate(SAME_STEPS, why, (line.node,), line.at_us, (event,))
+            self.diverged = True
 
 
 def _after_last_step(
