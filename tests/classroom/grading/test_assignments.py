@@ -26,6 +26,16 @@ def test_correct_solution_passes_every_stage(path):
     assert lost(path.parent.name, path.read_text(encoding="utf-8")) == {}
 
 
+def test_decisions_may_be_words_and_a_pass_shows_its_counts():
+    source = (SOLUTIONS / "two-phase-commit/reference.py").read_text(encoding="utf-8")
+    worded = source.replace("Decided(tx, commit)", 'Decided(tx, "commit" if commit else "abort")')
+    worded = worded.replace("Voted(m.tx, yes)", 'Voted(m.tx, "yes" if yes else "no")')
+    assert worded != source
+    outcomes = run_submission(load_assignment("two-phase-commit"), worded.encode(), Event())
+    assert {one.status for one in outcomes.values()} == {"passed"}, outcomes
+    assert all(one.evaluated.startswith("runs: ") for one in outcomes.values())
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("design", ALTERNATIVES)
 def test_alternative_design_passes_every_stage(design):

@@ -10,7 +10,9 @@ from typing import Any
 
 from splitbrain.protocols.api import SECOND
 from splitbrain.protocols.client import ok
+from splitbrain.protocols.contract import kind_of
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.cluster.roles import role_of
 
 
@@ -21,6 +23,10 @@ def _live(run: RunResult) -> dict[str, Any]:
 
 def _get(value: object, field: str) -> Any:
     return getattr(value, field, None)
+
+
+def _answer(value: object, field: str) -> bool | None:
+    return parse_vote_or_decision(_get(value, field))
 
 
 def message_rate(run: RunResult, limit: int = 25) -> bool | str:
@@ -34,7 +40,7 @@ def few_suspicions(run: RunResult, limit: int = 6) -> bool | str:
     last: dict[tuple[str, str], str] = {}
     counts = Counter[tuple[str, str]]()
     for _, node, value, _ in run.observations:
-        kind, pair = type(value).__name__, (node, str(_get(value, "peer")))
+        kind, pair = kind_of(value), (node, str(_get(value, "peer")))
         if kind in ("Suspect", "Trust") and last.get(pair) != kind:
             last[pair] = kind
             counts[pair] += kind == "Suspect"
@@ -63,9 +69,9 @@ def outcomes(run: RunResult, calm_us: int = 0) -> bool | str:
     for operation in run.history:
         tx, coordinator = _get(operation.call, "tx"), operation.node
         peers = [node for node in run.scenario.nodes if node != coordinator]
-        events = [(type(v).__name__, n, v) for _, n, v, _ in run.settled if _get(v, "tx") == tx]
-        decisions = {node: _get(v, "commit") for kind, node, v in events if kind == "Decided"}
-        voters = [node for kind, node, v in events if kind == "Voted" and _get(v, "yes") is True]
+        events = [(kind_of(v), n, v) for _, n, v, _ in run.settled if _get(v, "tx") == tx]
+        decisions = {node: _answer(v, "commit") for kind, node, v in events if kind == "Decided"}
+        voters = [node for kind, node, v in events if kind == "Voted" and _answer(v, "yes")]
         settings = run.scenario.raw.get("node_parameters", {})
         refusing = [node for node in peers if tx in settings.get(node, {}).get("refuses", ())]
         if not any(kind == "Began" for kind, _, _ in events):

@@ -40,7 +40,7 @@ def _feedback(stage: StageGrade, folder: Path) -> Iterator[str]:
         yield "The grader or the assignment failed. Send this to the teacher:"
         yield from outcome.reason.splitlines()
         return
-    for label in ("property", "reason", "counterexample"):
+    for label in ("property", "reason", "counterexample", "evaluated"):
         if text := getattr(outcome, label):
             yield from textwrap.wrap(f"{label}: {text}", 94, subsequent_indent="  ")
     if outcome.scenario:

@@ -21,6 +21,7 @@ class Outcome(Struct, frozen=True):
     reason: str = ""
     counterexample: str = ""
     scenario: str = ""  # YAML that reproduces the failure
+    evaluated: str = ""  # for a pass: how many runs, and how many instances of each rule
 
 
 class StageGrade(Struct, frozen=True):

@@ -10,6 +10,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, RunHung, innermost
+from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.grading.assignment import Limits, Spec, Stage
 from splitbrain.classroom.grading.results import Outcome
 from splitbrain.protocols.api import ProtocolError
@@ -22,8 +23,12 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw, describe_case
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.cluster import Cluster
+
+_RUNS = Obligation("runs", "runs", if_none="the stage has no scenario to run")
 
 
 class _EventBudgetExceeded(RunHung):
@@ -40,6 +45,8 @@ class _ScheduleShrinker(Shrinker):
 
 def run_stage(spec: Spec, stage: Stage) -> Iterator[Outcome]:
     """Yield successive outcomes of a stage. The last one counts."""
+    passed = Evidence(_RUNS)
+    checks: list[tuple[str, Result]] = []
     for raw in spec.scenarios(stage):
         try:
             scenario = from_value(raw)
@@ -54,13 +61,19 @@ def run_stage(spec: Spec, stage: Stage) -> Iterator[Outcome]:
             run = _run(scenario, seed, spec.limits)
             outcome = _nondeterminism(run, spec.limits) or _failure(run, spec, stage)
             if outcome is None:
+                passed.count(_RUNS)
+                checks += run.checks
                 continue
             yield replace(outcome, scenario=text)
             if outcome.status == "failed" and failures(run) and not isinstance(run.error, RunHung):
                 with suppress(Exception):  # the verdict and the full scenario are already reported
                     yield _shrink(run, outcome, spec.limits)
             return
-    yield Outcome("passed")
+    verdict = passed.verdict()
+    if verdict.verdict == "ok":
+        yield Outcome("passed", evaluated="; ".join((verdict.why, *format_activity(checks))))
+    else:
+        yield Outcome("error", "assignment", verdict.why)
 
 
 def _run(scenario: Scenario, seed: int, limits: Limits) -> RunResult:
@@ -107,14 +120,18 @@ def _failure(run: RunResult, spec: Spec, stage: Stage) -> Outcome | None:
         kind, violation = violations[0]
         reason = f"{run.error}\n{run.error.place}".strip() if run.error else violation.why
         return Outcome("failed", kind, reason)
+    if not run.passed:
+        unknown = [(check, result) for check, result in run.checks if result.verdict == "unknown"]
+        if not unknown:
+            return Outcome("failed", "inconclusive", run.verdict.why)
+        return Outcome("failed", unknown[0][0], f"inconclusive: {unknown[0][1].why}")
+    # An assignment asks for more than `run` does: every rule must apply, unless it is excused.
     may_skip = {current_rule_name(rule) for rule in (*spec.may_skip, *stage.may_skip)}
     for check, result in run.checks:
-        if result.verdict != "ok":
-            return Outcome("failed", check, f"inconclusive: {result.why}")
         for invariant, needs in result.skipped:
             if invariant not in may_skip:
                 return Outcome("failed", f"{check}: {invariant}", f"not evaluated; needs {needs}")
-    return None if run.passed else Outcome("failed", "inconclusive", run.verdict.why)
+    return None
 
 
 def _raised_by_submission(error: RunError, spec: Spec) -> bool:

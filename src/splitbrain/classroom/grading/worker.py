@@ -22,7 +22,7 @@ from splitbrain.classroom.grading.imports import forbidden_import
 from splitbrain.classroom.grading.results import Outcome
 from splitbrain.classroom.grading.stages import run_stage
 
-_TEXTS = ("property", "reason", "counterexample")
+_TEXTS = ("property", "reason", "counterexample", "evaluated")
 _MAX_TEXT = 3000
 
 

@@ -17,6 +17,7 @@ from traceback import walk_tb
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import innermost
+from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.site.protocol_source import editable_copy, source_files
 from splitbrain.classroom.site.sharing import module_name
 from splitbrain.report.run_summary import report
@@ -114,6 +115,7 @@ class Lab:
         verdict = run.verdict
         about: dict[str, Any] = {"verdict": verdict.verdict, "why": verdict.why}
         about |= {"digest": run.digest, "seed": run.seed, "name": read.name}
+        about["evaluated"] = format_activity(run.checks) if run.passed else []
         self._notify(told="verdict", **about)
         bare = replace(read, checks=(), metrics=())
         others = (run_scenario(bare, other, trace=False) for other in further_seeds(read, run.seed))
