@@ -15,7 +15,7 @@ failure to a short, readable plan. Requires the ``hypothesis`` package.
 from __future__ import annotations
 
 from splitbrain.sim.testing.fault_strategies import FAULT_WORDS, fault_plans
-from splitbrain.sim.testing.stateful import ClusterMachine
+from splitbrain.sim.testing.stateful import ClusterMachine, step_invariant
 from splitbrain.sim.testing.strategies import networks, scenarios, workloads
 
 __all__ = [
@@ -24,5 +24,6 @@ __all__ = [
     "fault_plans",
     "networks",
     "scenarios",
+    "step_invariant",
     "workloads",
 ]

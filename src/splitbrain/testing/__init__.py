@@ -20,6 +20,7 @@ _EXPORTS = {
     "testing.assertions": ("check", "check_regression", "run"),
     "sim.testing": (
         *("scenarios", "fault_plans", "workloads", "networks", "ClusterMachine", "FAULT_WORDS"),
+        "step_invariant",
     ),
 }
 """The public names by the module that defines them, which is imported on first use."""
@@ -33,6 +34,7 @@ __all__ = [
     "networks",
     "run",
     "scenarios",
+    "step_invariant",
     "workloads",
 ]
 
@@ -43,6 +45,7 @@ if TYPE_CHECKING:
         fault_plans,
         networks,
         scenarios,
+        step_invariant,
         workloads,
     )
     from splitbrain.testing.assertions import check, check_regression, run

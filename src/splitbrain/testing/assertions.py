@@ -5,10 +5,11 @@ from __future__ import annotations
 import sys
 import warnings
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import fields, replace
 from typing import Any
 
 from splitbrain._api.loading import load
+from splitbrain._runtime.example_tally import Tally, current_tally
 from splitbrain.report.failure_narrative import narrate_failure
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -45,8 +46,9 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
     """Run a generated scenario and assert that no check is violated.
 
     Under Hypothesis, a failure's description and the scenario as YAML are added to the report.
-    An inconclusive run does not fail the test, since generated faults may have no effect;
-    ``--hypothesis-show-statistics`` shows how often that happened.
+    One inconclusive run does not fail the test, since generated faults may have no effect;
+    ``--hypothesis-show-statistics`` shows how often that happened. If all of a test's runs are
+    inconclusive, the pytest plugin fails it, unless the test reads their verdicts itself.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.
@@ -71,6 +73,41 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
     """
     if target not in (None, "divergence", "latency"):
         raise ValueError(f'unknown target {target!r}; expected "divergence" or "latency"')
+    caller = sys._getframe(1)
+    tally = current_tally(f"{caller.f_code.co_filename}:{caller.f_lineno}")
+    try:
+        result = _run_and_assert(scenario, seed, target)
+    except Exception:
+        tally.add()  # the test either fails, or expects this
+        raise
+    if result.passed:
+        tally.add()
+        return result
+    no_checks = "the scenario has no checks; pass checks=[...], or call run() instead of check()"
+    tally.add(result.verdict.why if result.checks else no_checks)
+    return _InconclusiveRun.of(result, tally)
+
+
+class _InconclusiveRun(RunResult):
+    """A run that notices whether the test examines it, which makes the example deliberate."""
+
+    _tally = Tally()  # for copies, which belong to no test
+
+    @classmethod
+    def of(cls, run: RunResult, tally: Tally) -> _InconclusiveRun:
+        watched = cls(**{one.name: getattr(run, one.name) for one in fields(run)})
+        watched._tally = tally
+        return watched
+
+    def __getattribute__(self, name: str) -> Any:
+        if name in ("verdict", "passed", "checks"):
+            self._tally.conclusive += 1
+        elif not name.startswith("_"):
+            self._tally.ambiguous = True
+        return super().__getattribute__(name)
+
+
+def _run_and_assert(scenario: Mapping[str, Any], seed: int, target: str | None) -> RunResult:
     result = run_scenario(load(scenario), seed, trace=False, raises=False)
     failed = failures(result)
     hypothesis = sys.modules.get("hypothesis")
@@ -104,7 +141,8 @@ def check_regression(scenario: str, seed: int, *, more_seeds: int = 0) -> RunRes
         AssertionError: If a check is violated.
         RunError: If the protocol raises an exception.
     """
-    result = check(from_bytes(scenario.encode()).raw, seed)
+    current_tally("check_regression").add()  # an inconclusive run only warns, below
+    result = _run_and_assert(from_bytes(scenario.encode()).raw, seed, None)
     safety = _with_safety_checks(result.scenario)
     for other in range(seed + 1, seed + 1 + more_seeds):
         if failed := failures(run_scenario(safety, other, trace=False)):

@@ -15,9 +15,12 @@ from splitbrain._runtime import shell
 from splitbrain.report.failure_narrative import narrate_failure
 from splitbrain.report.program_activity import program_activity
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.scenarios.reading.scalar_fields import parse_seeds
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.confirmation import confirm_failure
@@ -28,6 +31,7 @@ from splitbrain.search.root_cause.report import root_cause_lines
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.result import Exploration
+from splitbrain.sim.validation import FieldError
 from splitbrain.views.artifacts import free_folder, write_run
 
 
@@ -44,7 +48,11 @@ class ScenarioRunner:
         self, wanted: object, seed: int, trace: bool, changes: Mapping[str, object]
     ) -> RunResult:
         """Run a scenario given by name, file or dict. Re-raises an exception of the protocol."""
-        run = run_scenario(self.scenario(wanted, changes), seed, trace=trace, raises=False)
+        return self.run_loaded(self.scenario(wanted, changes), seed, trace)
+
+    def run_loaded(self, scenario: Scenario, seed: int, trace: bool) -> RunResult:
+        """Run a loaded scenario. Re-raises an exception of the protocol."""
+        run = run_scenario(scenario, seed, trace=trace, raises=False)
         if run.error is not None:
             lines = [narrate_failure(run, failures(run)[0][0]), *_program_lines(run)]
             if run.scenario.kinds.has_programs:
@@ -66,6 +74,16 @@ class ScenarioRunner:
         if isinstance(wanted, (Scenario, Mapping)):
             return load_with(wanted, changes)
         return load_with(self._path(str(wanted)), changes)
+
+    def declared_seeds(self, wanted: object) -> tuple[int, ...]:
+        """Return a scenario's seeds without importing its protocol, which a fixture may provide."""
+        if isinstance(wanted, Scenario):
+            return wanted.seeds
+        try:
+            raw = wanted if isinstance(wanted, Mapping) else read_raw(self._path(str(wanted)))
+            return tuple(dict.fromkeys(parse_seeds(raw.get("seeds", [1]))))
+        except (ScenarioError, FieldError):  # the test reports it, instead of the collection
+            return (1,)
 
     def _path(self, name: str) -> str:
         """Resolve a scenario file relative to the test file, if it exists there."""
@@ -173,6 +191,7 @@ def _model(
 def assert_holds(item: pytest.Item, search: Exploration) -> Exploration:
     """Fail the test unless all properties hold. An inconclusive verdict also fails it."""
     if search.verdict.verdict == "ok":
+        search.warn_if_pass_is_partial(stacklevel=3)
         return search
     broken = [name for name, result in search.results.items() if result.verdict == "violated"]
     _report(

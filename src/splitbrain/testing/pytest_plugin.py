@@ -10,6 +10,8 @@ simulator until a test uses a fixture.
 
 from __future__ import annotations
 
+import inspect
+import warnings
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, cast
@@ -18,6 +20,7 @@ import pytest
 
 from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
+from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -41,9 +44,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--splitbrain-base-seed",
         type=int,
-        default=1,
         metavar="N",
-        help="First simulator seed of each test. [default: 1]",
+        help="First simulator seed of each test. [default: the scenario's seeds, or 1]",
     )
     group.addoption(
         "--splitbrain-artifacts",
@@ -69,8 +71,9 @@ def _positive(text: str) -> int:
 def pytest_configure(config: pytest.Config) -> None:
     """Register the ``splitbrain`` marker with pytest."""
     text = (
-        f"{MARK}(scenario, seeds=1, mistake=None): run the test once per seed; the fixture "
-        "simulate() runs the scenario (a name, a file or a dict), explore() model-checks it"
+        f"{MARK}(scenario, seeds=None, mistake=None): run the test once per seed, by default "
+        "the scenario's; the fixture simulate() runs the scenario (a name, a file or a dict), "
+        "explore() model-checks it"
     )
     config.addinivalue_line("markers", text)
 
@@ -79,16 +82,42 @@ def pytest_report_header(config: pytest.Config) -> str:
     """Show the base seed, which is needed to reproduce the session."""
     many = config.getoption("--splitbrain-seeds")
     more = f", {many} seeds per test" if many else ""
-    return f"splitbrain: base seed {config.getoption('--splitbrain-base-seed')}{more}"
+    if not many and config.getoption("--splitbrain-base-seed") is None:
+        more = ", unless a scenario lists its seeds"
+    return f"splitbrain: base seed {_base_seed(config)}{more}"
+
+
+def _base_seed(config: pytest.Config) -> int:
+    base = config.getoption("--splitbrain-base-seed")
+    return 1 if base is None else int(base)
+
+
+def _seeds_are_given(item: pytest.Item) -> bool:
+    """Return whether the marker or an option overrides the scenario's own seeds."""
+    options = map(item.config.getoption, ("--splitbrain-seeds", "--splitbrain-base-seed"))
+    return any(one is not None for one in (*options, _mark_arguments(item).get("seeds")))
+
+
+def _default_seeds(item: pytest.Item) -> tuple[int, ...]:
+    """Return the seeds of the marker's scenario, or seed 1 if the marker names none."""
+    wanted = _mark_arguments(item).get("scenario")
+    if wanted is None:
+        return (1,)
+    from splitbrain.testing.fixtures import ScenarioRunner
+
+    return ScenarioRunner(item, Path()).declared_seeds(wanted)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Parametrize each test that uses a seed, with one case per seed."""
     if _SEED not in metafunc.fixturenames:
         return
-    given = _mark_arguments(metafunc.definition).get("seeds", 1)
+    test = metafunc.definition
+    given = _mark_arguments(test).get("seeds")
+    if given is None:
+        given = 1 if _seeds_are_given(test) else _default_seeds(test)
     chosen = metafunc.config.getoption("--splitbrain-seeds") or given
-    base = metafunc.config.getoption("--splitbrain-base-seed")
+    base = _base_seed(metafunc.config)
     seeds = range(base, base + chosen) if isinstance(chosen, int) else list(chosen)
     if not seeds or not all(isinstance(seed, int) and seed >= 0 for seed in seeds):
         raise pytest.UsageError(
@@ -135,6 +164,9 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     defaults to the mark's. ``changes`` override its values, with ``__`` for dots (``nodes=7``,
     ``link__loss="5%"``). The test fails unless all checks hold; pass ``must_pass=False`` to make
     your own assertions instead.
+
+    Unless ``seed``, the marker or an option gives seeds, the scenario's own seeds are used. If the
+    scenario is not the marker's, one call checks all of them, and returns the first run.
     """
     marked = _mark_arguments(request.node)
 
@@ -148,18 +180,31 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     ) -> RunResult:
         from splitbrain.testing.fixtures import ScenarioRunner
 
+        current_tally(MARK).add()
         wanted = marked.get("scenario") if scenario is None else scenario
         option = request.config.getoption
         runs = ScenarioRunner(
             request.node, option("--splitbrain-artifacts"), decides=option("--splitbrain-decided")
         )
-        number = splitbrain_seed if seed is None else seed
-        result = runs.run(wanted, number, trace, _overrides(changes, marked.get("mistake")))
-        # The record_property fixture does the same, but warns under the default junit_family.
-        request.node.user_properties.extend(runs.properties(result).items())
-        if must_pass:
-            runs.require_pass(result)
-        return result
+        loaded = runs.scenario(wanted, _overrides(changes, marked.get("mistake")))
+        seeds: tuple[int, ...] = (splitbrain_seed if seed is None else seed,)
+        is_default = seed is None and not _seeds_are_given(request.node)
+        if is_default and set(loaded.seeds) != set(_default_seeds(request.node)):
+            seeds = loaded.seeds  # not known when the test was collected
+
+        def run_seed(number: int) -> RunResult:
+            result = runs.run_loaded(loaded, number, trace)
+            if number == seeds[0] or not result.passed:
+                # Like the record_property fixture, which warns under the default junit_family.
+                request.node.user_properties.extend(runs.properties(result).items())
+            if must_pass:
+                runs.require_pass(result)
+            return result
+
+        first = run_seed(seeds[0])
+        for other in seeds[1:] if must_pass else ():
+            run_seed(other)
+        return first
 
     return _accepting_former_keywords(simulate)
 
@@ -173,7 +218,7 @@ def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
     default). ``options`` are arguments of `splitbrain.sim.explore.explore` (``strategy``,
     ``states``, ``time_s`` …), fields of `Model` (``crashes``, ``timeouts``, ``properties`` …), or
     scenario overrides as for `simulate`. The test fails unless all properties hold. Checks that
-    cannot be model-checked are omitted; ``splitbrain explore`` lists them.
+    cannot be model-checked are omitted, with a warning.
     """
     marked = _mark_arguments(request.node)
 
@@ -182,6 +227,7 @@ def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
     ) -> Exploration:
         from splitbrain.testing.fixtures import assert_holds, run_exploration
 
+        current_tally(MARK).add()
         wanted = marked.get("scenario") if what is None else what
         mistake = marked.get("mistake")
         found = run_exploration(request.node, wanted, nodes, mistake, options)
@@ -197,6 +243,43 @@ def _accepting_former_keywords(function: Callable[..., T]) -> Callable[..., T]:
 def _overrides(changes: Mapping[str, object], mistake: object) -> dict[str, object]:
     paths = {name.replace("__", "."): value for name, value in changes.items()}
     return paths if mistake is None else {**paths, "mistake": mistake}
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol() -> Iterator[None]:
+    """Count the examples that a test and its fixtures run."""
+    OPEN.append(Tally())
+    yield
+    OPEN.pop()
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Fail a test that verified nothing. This runs after the test, unless the test raised."""
+    tally = current_tally(MARK)
+    problem, ambiguous = tally.problem, tally.ambiguous
+    if not tally.examples and item.get_closest_marker(MARK) and not _uses_the_seed_itself(item):
+        problem = (
+            f"@pytest.mark.{MARK} runs nothing by itself, and the test called neither simulate() "
+            "nor explore(); request one of these fixtures and call it, or remove the marker"
+        )
+        # A module's or class's marker also reaches the tests that were never meant to simulate.
+        inherited = all(mark.name != MARK for mark in item.own_markers)
+        ambiguous = inherited and not {"simulate", "explore"} & {*_arguments_of(item)}
+    if problem and ambiguous:
+        warnings.warn(problem, stacklevel=1)
+    elif problem:
+        pytest.fail(problem, pytrace=False)
+
+
+def _uses_the_seed_itself(item: pytest.Item) -> bool:
+    used = getattr(item, "fixturenames", ())
+    return _SEED in _arguments_of(item) or (_SEED in used and "simulate" not in used)
+
+
+def _arguments_of(item: pytest.Item) -> tuple[str, ...]:
+    function = getattr(item, "function", None)
+    return () if function is None else tuple(inspect.signature(function).parameters)
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -15,11 +15,13 @@ from splitbrain.protocols.api import (
     message,
     on,
     on_operation,
+    on_timer,
     operation,
     process,
+    timer,
 )
 from splitbrain.protocols.client import ok
-from splitbrain.sim.testing import ClusterMachine
+from splitbrain.sim.testing import ClusterMachine, step_invariant
 
 SETTINGS = settings(
     max_examples=60, stateful_step_count=20, deadline=None, suppress_health_check=list(HealthCheck)
@@ -87,6 +89,60 @@ def test_two_callers_get_a_duplicate_in_a_short_counterexample() -> None:
     reported = "\n".join(getattr(caught.value, "__notes__", ()))
     assert reported.count("state.take()") == 2
     assert "a client calls Take() at n2" in reported
+
+
+@timer
+class Flip:
+    pass
+
+
+@process
+class Blinker:
+    """Is lit from 300 µs to 600 µs, so never at a whole millisecond."""
+
+    lit: bool = durable(False)
+
+    def on_start(self, ctx: Context) -> None:
+        ctx.set_timer(Flip(), after=300)
+
+    @on_timer(Flip)
+    def flip(self, ctx: Context, timer: Flip) -> None:
+        self.lit = not self.lit
+        if self.lit:
+            ctx.set_timer(timer, after=300)
+
+
+class Blinkers(ClusterMachine):
+    def process(self, node: NodeId, nodes: list[NodeId]) -> Any:
+        return Blinker()
+
+
+class AssertsDark(Blinkers):
+    @step_invariant
+    def dark(self):
+        assert not self.cluster.nodes["n1"].process.lit
+
+
+class ReturnsDark(Blinkers):
+    @step_invariant
+    def dark(self):
+        return not self.cluster.nodes["n1"].process.lit
+
+
+@pytest.mark.parametrize("machine", [AssertsDark, ReturnsDark])
+def test_a_step_invariant_finds_a_violation_between_rules(machine) -> None:
+    with pytest.raises(AssertionError) as caught:
+        run_state_machine_as_test(machine, settings=SETTINGS)
+    assert "300us: dark fails" in "\n".join(caught.value.__notes__).replace("µ", "u")
+
+
+def test_a_step_invariant_that_holds_passes() -> None:
+    class EveryStep(OneCaller):
+        @step_invariant
+        def n1_is_ahead(self):
+            return self.cluster.nodes["n1"].process.last >= self.cluster.nodes["n2"].process.last
+
+    run_state_machine_as_test(EveryStep, settings=settings(SETTINGS, max_examples=5))
 
 
 def test_every_rule_affects_the_cluster() -> None:

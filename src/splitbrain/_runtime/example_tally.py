@@ -1,0 +1,65 @@
+"""Counts the conclusive examples of a test, so that a test without any does not pass.
+
+The pytest plugin opens a `Tally` for each test. Every pytest session imports this module, so it
+does not import the simulator.
+"""
+
+from __future__ import annotations
+
+import atexit
+import warnings
+from dataclasses import dataclass
+
+
+@dataclass(slots=True)
+class Tally:
+    """What the examples of one test evaluated.
+
+    Attributes:
+        examples: The scenarios, searches and state machine runs that the test started.
+        conclusive: How many of them had a verdict, or had their result checked by the test itself.
+        reason: Why the latest of the others was inconclusive.
+        ambiguous: Whether the test may have checked an example in a way that cannot be detected.
+    """
+
+    examples: int = 0
+    conclusive: int = 0
+    reason: str = ""
+    ambiguous: bool = False
+
+    def add(self, inconclusive: str = "") -> None:
+        """Count an example, with the reason if it was inconclusive."""
+        self.examples += 1
+        self.conclusive += not inconclusive
+        self.reason = inconclusive or self.reason
+
+    @property
+    def problem(self) -> str:
+        """Why the test verified nothing; empty if it did, or if it ran no example."""
+        if self.conclusive or not self.examples:
+            return ""
+        return f"no example was conclusive ({self.examples} ran): {self.reason}"
+
+
+OPEN: list[Tally] = []
+"""The tallies of the running tests. There are several if a test runs pytest."""
+_UNMANAGED: dict[str, Tally] = {}
+
+
+def current_tally(place: str) -> Tally:
+    """Return the running test's tally.
+
+    Without the plugin, nothing marks the end of a test. Examples are then grouped by the ``place``
+    that ran them, and a place without a conclusive one causes a warning when Python exits.
+    """
+    if OPEN:
+        return OPEN[-1]
+    if not _UNMANAGED:
+        atexit.register(_warn_about_unmanaged_tests)
+    return _UNMANAGED.setdefault(place, Tally())
+
+
+def _warn_about_unmanaged_tests() -> None:
+    for place, tally in _UNMANAGED.items():
+        if tally.problem:
+            warnings.warn(f"{place}: {tally.problem}", stacklevel=1)

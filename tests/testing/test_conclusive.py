@@ -1,0 +1,166 @@
+"""A test that verified nothing does not pass, and the plugin uses a scenario's own seeds."""
+
+import subprocess
+import sys
+from xml.etree import ElementTree
+
+import pytest
+
+from tests.testing.test_pytest_plugin import _pytest
+
+USER = """
+import pytest
+from hypothesis import given, settings, strategies as st
+from hypothesis.stateful import invariant, precondition, rule
+import splitbrain as sb
+from splitbrain.testing import ClusterMachine, check
+
+FEW = settings(max_examples=5, stateful_step_count=5, deadline=None, database=None)
+
+@sb.process
+class Idle:
+    value: int = sb.volatile(0)
+
+def zero(state):
+    return all(p.value == 0 for p in state.processes)
+
+def one(state):
+    return not zero(state)
+
+def case(*checks, **more):
+    return dict(name="idle", title="Idle", protocol=Idle, nodes=2, duration="1s",
+                checks=list(checks), **more)
+
+HOLDS, FAILS = {"always": {"that": zero}}, {"always": {"that": one}}
+LATE = {"always": {"that": zero, "from": "5s"}}
+
+@FEW
+@given(st.just(case()))
+def test_fails_without_checks(scenario):
+    check(scenario)
+
+@FEW
+@given(st.just(case(LATE)))
+def test_fails_if_never_conclusive(scenario):
+    unused = check(scenario)
+
+@FEW
+@given(st.sampled_from([LATE, HOLDS]))
+def test_passes_if_sometimes_conclusive(one):
+    check(case(one))
+
+def test_passes_if_it_asserts_on_the_verdict():
+    assert check(case(LATE)).verdict.verdict == "unknown"
+
+def test_passes_if_it_expects_a_violation():
+    with pytest.raises(AssertionError):
+        check(case(FAILS))
+
+def test_warns_if_it_reads_something_else():
+    assert check(case()).end_us > 0
+
+@pytest.mark.splitbrain(case(HOLDS))
+def test_fails_without_the_fixture():
+    pass
+
+@pytest.mark.splitbrain(case(HOLDS))
+def test_fails_without_a_call(simulate):
+    pass
+
+@pytest.mark.splitbrain(case(HOLDS))
+class TestMarked:
+    def test_warns_if_the_marker_is_inherited(self):
+        pass
+
+@pytest.fixture
+def finished(simulate):
+    return simulate()
+
+@pytest.mark.splitbrain(case(HOLDS))
+def test_passes_if_a_fixture_simulates(finished):
+    assert finished.passed
+
+@pytest.mark.splitbrain(seeds=1)
+def test_passes_with_only_the_seed(splitbrain_seed):
+    assert sb.run(case(HOLDS), splitbrain_seed).passed
+
+@pytest.mark.splitbrain(case(HOLDS, seeds=[4, 7]))
+def test_passes_on_its_own_seeds(simulate, splitbrain_seed):
+    assert simulate().seed == splitbrain_seed
+
+@pytest.mark.splitbrain(case(HOLDS, seeds=[4, 7]), seeds=1)
+def test_passes_on_the_markers_seeds(simulate):
+    assert simulate().seed == 1
+
+def test_passes_on_every_seed_without_a_marker(simulate, monkeypatch):
+    from splitbrain.testing.fixtures import ScenarioRunner
+    seeds = []
+    monkeypatch.setattr(ScenarioRunner, "require_pass", lambda self, run: seeds.append(run.seed))
+    assert (simulate(case(HOLDS, seeds=[4, 7])).seed, seeds) == (4, [4, 7])
+
+class Bare(ClusterMachine):
+    def process(self, node, nodes):
+        return Idle()
+
+    @rule()
+    def wait(self):
+        self.pass_time(1)
+
+class Disabled(Bare):
+    @precondition(lambda self: False)
+    @invariant()
+    def never_runs(self):
+        assert False
+
+class Checked(Bare):
+    @invariant()
+    def unchanged(self):
+        assert self.cluster.nodes["n1"].process.value == 0
+
+class AssertsInTeardown(Bare):
+    def teardown(self):
+        assert self.cluster.now >= 0
+
+def machine(cls):
+    cls.TestCase.settings = FEW
+    return cls.TestCase
+
+Test_fails_bare = machine(Bare)
+Test_fails_disabled = machine(Disabled)
+Test_passes_checked = machine(Checked)
+Test_passes_teardown = machine(AssertsInTeardown)
+"""
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("conclusive")
+    (folder / "test_user.py").write_text(USER)
+    return folder
+
+
+@pytest.mark.slow
+def test_each_test_has_the_outcome_in_its_name(folder):
+    done = _pytest(folder, "--junitxml=report.xml", "-W", "error::UserWarning")
+    outcomes = {}
+    for case in ElementTree.parse(folder / "report.xml").iter("testcase"):
+        text = "".join(one.get("message") for one in case if one.tag != "properties")
+        vacuous = "conclusive" in text or "runs nothing" in text
+        outcome = ("warns" if "UserWarning" in text else "fails") if vacuous else text or "passes"
+        outcomes[f"{case.get('classname')}.{case.get('name')}"] = outcome
+    assert len(outcomes) == 19, done.stdout
+    assert {name: one for name, one in outcomes.items() if f"_{one}_" not in name} == {}
+    assert "test_user.test_passes_on_its_own_seeds[seed7]" in outcomes
+
+
+@pytest.mark.slow
+def test_without_the_plugin_a_vacuous_test_warns_at_exit(folder):
+    code = (
+        "import test_user as t\n"
+        "t.test_fails_without_checks()\n"
+        "t.test_passes_if_sometimes_conclusive()"
+    )
+    done = subprocess.run(
+        [sys.executable, "-c", code], cwd=folder, capture_output=True, text=True, check=True
+    )
+    assert done.stderr.count("UserWarning") == 1 and "has no checks" in done.stderr
