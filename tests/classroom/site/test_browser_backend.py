@@ -8,10 +8,13 @@ from typing import Any
 
 import pytest
 
-from splitbrain.classroom.site.browser_backend import Lab
+from splitbrain.classroom.activity_summary import format_activity
+from splitbrain.classroom.site.browser_backend import Lab, load_user_scenario
 from splitbrain.cli.new import skeleton
 from splitbrain.scenarios.loader import LIBRARY, load
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation
 
 RUMOR = (LIBRARY / "rumor-push.yaml").read_text(encoding="utf-8")
 OWN = skeleton("mine")
@@ -30,6 +33,15 @@ def test_verdict_is_sent_first_and_the_run_matches_the_cli() -> None:
     assert done["verdict"] == "ok" and "\x1b" not in done["report"]
     assert "residue" in done["report"]
     assert done["page"].startswith("<!doctype html>")
+
+
+def test_a_pass_lists_what_was_evaluated() -> None:
+    holds = Evidence(Obligation("commits", "commits", if_none="no commit"))
+    holds.count(Obligation("commits", "commits", if_none="no commit"), 600)
+    assert format_activity([("log", holds.verdict())] * 2) == ["log (commits: 1,200)"]
+    passed = ask(Lab(), do="run", **FILES)
+    checks = run_scenario(load_user_scenario(**FILES), passed["seed"]).checks
+    assert (passed["verdict"], passed["evaluated"]) == ("ok", format_activity(checks))
 
 
 def test_scenario_errors_have_line_numbers() -> None:
