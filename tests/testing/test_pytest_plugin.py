@@ -54,7 +54,7 @@ def output(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, str]:
 @pytest.mark.slow
 def test_one_test_per_seed(output: tuple[Path, str]) -> None:
     _, text = output
-    assert "3 failed, 7 passed" in text  # the bundled scenarios list three seeds
+    assert "1 failed, 5 passed" in text
     assert all(f"test_holds[seed{n}] PASSED" in text for n in (1, 2, 3))
 
 

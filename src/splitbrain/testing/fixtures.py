@@ -75,15 +75,15 @@ class ScenarioRunner:
             return load_with(wanted, changes)
         return load_with(self._path(str(wanted)), changes)
 
-    def declared_seeds(self, wanted: object) -> tuple[int, ...]:
-        """Return a scenario's seeds without importing its protocol, which a fixture may provide."""
+    def first_seed(self, wanted: object) -> int:
+        """Return a scenario's first seed at collection, without importing its protocol."""
         if isinstance(wanted, Scenario):
-            return wanted.seeds
+            return wanted.seeds[0]
         try:
             raw = wanted if isinstance(wanted, Mapping) else read_raw(self._path(str(wanted)))
-            return tuple(dict.fromkeys(parse_seeds(raw.get("seeds", [1]))))
+            return parse_seeds(raw.get("seeds", [1]))[0]
         except (ScenarioError, FieldError):  # the test reports it, instead of the collection
-            return (1,)
+            return 1
 
     def _path(self, name: str) -> str:
         """Resolve a scenario file relative to the test file, if it exists there."""

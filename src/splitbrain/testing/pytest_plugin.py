@@ -71,9 +71,8 @@ def _positive(text: str) -> int:
 def pytest_configure(config: pytest.Config) -> None:
     """Register the ``splitbrain`` marker with pytest."""
     text = (
-        f"{MARK}(scenario, seeds=None, mistake=None): run the test once per seed, by default "
-        "the scenario's; the fixture simulate() runs the scenario (a name, a file or a dict), "
-        "explore() model-checks it"
+        f"{MARK}(scenario, seeds=None, mistake=None): run the test once per seed; the fixture "
+        "simulate() runs the scenario (a name, a file or a dict), explore() model-checks it"
     )
     config.addinivalue_line("markers", text)
 
@@ -98,14 +97,14 @@ def _seeds_are_given(item: pytest.Item) -> bool:
     return any(one is not None for one in (*options, _mark_arguments(item).get("seeds")))
 
 
-def _default_seeds(item: pytest.Item) -> tuple[int, ...]:
-    """Return the seeds of the marker's scenario, or seed 1 if the marker names none."""
+def _first_seed(item: pytest.Item) -> int:
+    """Return the first seed of the marker's scenario, or 1 if the marker names none."""
     wanted = _mark_arguments(item).get("scenario")
     if wanted is None:
-        return (1,)
+        return 1
     from splitbrain.testing.fixtures import ScenarioRunner
 
-    return ScenarioRunner(item, Path()).declared_seeds(wanted)
+    return ScenarioRunner(item, Path()).first_seed(wanted)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -115,7 +114,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     test = metafunc.definition
     given = _mark_arguments(test).get("seeds")
     if given is None:
-        given = 1 if _seeds_are_given(test) else _default_seeds(test)
+        given = 1 if _seeds_are_given(test) else [_first_seed(test)]
     chosen = metafunc.config.getoption("--splitbrain-seeds") or given
     base = _base_seed(metafunc.config)
     seeds = range(base, base + chosen) if isinstance(chosen, int) else list(chosen)
@@ -165,8 +164,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     ``link__loss="5%"``). The test fails unless all checks hold; pass ``must_pass=False`` to make
     your own assertions instead.
 
-    Unless ``seed``, the marker or an option gives seeds, the scenario's own seeds are used. If the
-    scenario is not the marker's, one call checks all of them, and returns the first run.
+    Unless ``seed``, the marker or an option gives seeds, one call checks all of the scenario's own
+    seeds, and returns the first run. With ``must_pass=False``, it runs only the first.
     """
     marked = _mark_arguments(request.node)
 
@@ -188,9 +187,9 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         )
         loaded = runs.scenario(wanted, _overrides(changes, marked.get("mistake")))
         seeds: tuple[int, ...] = (splitbrain_seed if seed is None else seed,)
-        is_default = seed is None and not _seeds_are_given(request.node)
-        if is_default and set(loaded.seeds) != set(_default_seeds(request.node)):
-            seeds = loaded.seeds  # not known when the test was collected
+        if seed is None and not _seeds_are_given(request.node):
+            # One case for all of them: the test's own assertions may hold only for the first.
+            seeds = loaded.seeds
 
         def run_seed(number: int) -> RunResult:
             result = runs.run_loaded(loaded, number, trace)
