@@ -104,6 +104,18 @@ class Evidence:
             self._undecided = Unknown(why, obligation=obligation)
         return self.verdict()
 
+    def lacks(self, obligation: Obligation, why: str) -> Result:
+        """Return the verdict for a run without the activity that ``obligation`` requires.
+
+        ``why`` replaces its ``if_none``, for a check that can say more exactly what was lacking.
+        """
+        self.count(obligation, 0)
+        result = self.verdict()
+        if self._violation is not None or self._undecided is not None:
+            return result
+        lacking = Unknown(why, obligation=obligation, vacuous=True)
+        return replace(lacking, evaluated=result.evaluated, skipped=result.skipped)
+
     def skip(self, obligation: Obligation, needs: str) -> None:
         """Report that a rule does not apply, or lacks the optional input that ``needs`` describes.
 
