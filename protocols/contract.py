@@ -2,12 +2,51 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from operator import attrgetter
 from typing import Any, Literal, NamedTuple, TypeVar
 
 C = TypeVar("C", bound=type)
 Membership = Literal["fixed", "changing"]
+
+OBSERVATION_ROLES: Mapping[str, tuple[str, ...]] = {
+    "BecameLeader": ("term",),
+    "SteppedDown": ("term",),
+    "Proposed": ("value",),
+    "Chosen": ("value", "round"),
+    "Decided": ("value", "round", "tx", "commit"),
+    "Began": ("tx", "participants"),
+    "Voted": ("tx", "yes"),
+    "Counted": ("tx", "participant"),
+    "InDoubt": ("tx",),
+    "Forced": ("record",),
+    "Wrote": ("record",),
+    "Suspect": ("detector", "peer"),
+    "Trust": ("detector", "peer"),
+    "SuspicionLevel": ("detector", "peer", "milli"),
+    "Learned": ("rumor",),
+    "Sent": ("number", "content"),
+    "Delivered": ("sender", "number", "content"),
+    "Stamped": ("event", "heard", "lamport", "vector", "hybrid", "physical_us"),
+    "Recorded": ("snapshot", "balance", "arrived"),
+    "Entered": (),
+    "Left": (),
+    "Contributed": ("collective", "ranks", "values"),
+    "Reduced": ("collective", "values"),
+    "JobPhase": ("phase", "ranks", "schedule_us"),
+    "Checkpointed": ("save_us",),
+    "SiblingsRead": (),
+}
+"""The observations of docs/contracts.md, and the fields of each."""
+_STATE_ROLES = (
+    *("role", "current_term", "term", "ballot", "view", "leader"),
+    *("voted_for", "log", "commit_index", "last_applied", "match_index", "machine", "snapshot"),
+    *("promised", "accepted", "is_decided", "chosen", "sessions"),
+    *("detector", "detectors", "monitors", "peers", "neighbours", "members", "nodes"),
+    *("data", "balance", "inside"),
+    # Fields of the values in a state: log entries, snapshots, proposals, tombstones, hybrid clocks.
+    *("command", "last_index", "last_term", "value", "death", "l", "c"),
+)
 
 
 class Declaration(NamedTuple):
@@ -16,13 +55,19 @@ class Declaration(NamedTuple):
     kind: str = ""
     membership: Membership | None = None
     fields: Mapping[str, str | None] = {}
+    emits: frozenset[str] = frozenset()
 
 
 _UNDECLARED = Declaration()
 
 
 def contract(
-    kind: str = "", /, *, membership: Membership | None = None, **fields: str | None
+    kind: str = "",
+    /,
+    *,
+    membership: Membership | None = None,
+    emits: Iterable[str] = (),
+    **fields: str | None,
 ) -> Callable[[C], C]:
     """Declare which roles a class and its fields play for the built-in checks.
 
@@ -33,11 +78,14 @@ def contract(
         kind: For an observation class, the documented observation that it stands for.
         membership: For a process class, whether the set of voting servers is ``"fixed"`` or
             ``"changing"``.
+        emits: For a process class, documented observations that it emits whenever they apply. If
+            one is absent from a run, checks then conclude that its event did not happen.
         **fields: For each documented field, the name of the field that plays its role; or None if
             the class has a field of that name that means something else.
 
     Raises:
-        TypeError: If a field does not exist, or the documented name is already in use.
+        TypeError: If a kind or role is not documented, a field does not exist, or the documented
+            name is already in use.
 
     Example:
         ::
@@ -55,15 +103,29 @@ def contract(
         raise TypeError("contract needs arguments, such as @sb.contract(membership='fixed')")
     if membership not in (None, "fixed", "changing"):
         raise TypeError(f"contract: expected membership 'fixed' or 'changing', got {membership!r}")
+    emitted = (emits,) if isinstance(emits, str) else tuple(emits)
+    for name in (kind, *emitted) if kind else emitted:
+        _require_documented(name, OBSERVATION_ROLES, "an observation")
 
     def declare(cls: C) -> C:
         inherited = declaration_of(cls)
+        stands_for = kind or inherited.kind or cls.__name__
+        is_process = hasattr(cls, "__splitbrain__")
+        if is_process and kind:
+            raise TypeError(f"contract: {cls.__name__} is a process; did you mean emits={kind!r}?")
+        is_observation = not is_process and stands_for in OBSERVATION_ROLES
+        if is_observation and (membership or emitted):
+            raise TypeError(f"contract: {cls.__name__} is an observation; expected only its fields")
+        roles = OBSERVATION_ROLES[stands_for] if is_observation else _STATE_ROLES
         own = {name for base in cls.__mro__ for name in getattr(base, "__annotations__", ())}
         for role, name in fields.items():
-            if name is None or name == role:
+            _require_documented(role, roles, f"a role for a field of {cls.__name__}")
+            if name is None:
                 continue
             if name.partition(".")[0] not in {*own, *dir(cls)}:
                 raise TypeError(f"contract: {cls.__name__} has no field {name!r} for {role}")
+            if name == role:
+                continue
             if role in own or (hasattr(cls, role) and role not in inherited.fields):
                 raise TypeError(
                     f"contract: {cls.__name__} already has `{role}`, so `{name}` cannot take that "
@@ -74,12 +136,26 @@ def contract(
             kind or inherited.kind,
             membership or inherited.membership,
             {**inherited.fields, **fields},
+            inherited.emits.union(emitted),
         )
         setattr(cls, "__contract__", declared)  # noqa: B010
         _KINDS.clear()
         return cls
 
     return declare
+
+
+def _require_documented(name: str, documented: Collection[str], what: str) -> None:
+    if name not in documented:
+        from difflib import get_close_matches
+
+        close = get_close_matches(str(name), documented, n=1)
+        hint = (
+            f"did you mean {close[0]!r}?"
+            if close
+            else f"choices: {', '.join(documented) or 'none'}"
+        )
+        raise TypeError(f"contract: expected {what} (docs/contracts.md), got {name!r}; {hint}")
 
 
 def declaration_of(cls: type) -> Declaration:
@@ -91,6 +167,11 @@ def has_role(instance: Any, role: str) -> bool:
     """Return whether a process or observation has a field that plays a documented role."""
     disowned = declaration_of(type(instance)).fields.get(role, role) is None
     return not disowned and hasattr(instance, role)
+
+
+def field_of(instance: Any, role: str, default: Any = None) -> Any:
+    """Return the value of the field that plays an optional role, or ``default`` if none does."""
+    return getattr(instance, role) if has_role(instance, role) else default
 
 
 class _Kinds(dict[type, str]):

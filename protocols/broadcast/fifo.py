@@ -39,6 +39,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.broadcast.observations import Broadcast, Delivered, Sent
 from splitbrain.protocols.client import ok
+from splitbrain.protocols.contract import contract
 
 MAX_RETRANSMISSIONS = 100
 """Maximum number of messages per sender to retransmit in response to one request."""
@@ -65,6 +66,7 @@ class AskDue:
     """Timer for the next retransmission request."""
 
 
+@contract(emits=("Sent", "Delivered"))
 @process
 class FifoBroadcast:
     """A FIFO broadcast node. Every ``ask_every_us`` it asks a random peer for missing messages."""

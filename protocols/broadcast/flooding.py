@@ -23,8 +23,10 @@ from splitbrain.protocols.api import Context, Map, NodeId, durable, on, on_opera
 from splitbrain.protocols.broadcast.fifo import Data
 from splitbrain.protocols.broadcast.observations import Broadcast, Delivered, Sent
 from splitbrain.protocols.client import ok
+from splitbrain.protocols.contract import contract
 
 
+@contract(emits=("Sent", "Delivered"))
 @process
 class Flooding:
     """A node that floods messages to its neighbours, ``peers``."""

@@ -19,9 +19,11 @@ from typing import Literal
 
 from splitbrain.protocols.api import MS, SECOND, Context, NodeId, process
 from splitbrain.protocols.commit.log import WriteAheadLog
+from splitbrain.protocols.contract import contract
 from splitbrain.protocols.step import Receive, dispatch
 
 
+@contract(emits=("Began", "Voted", "Counted", "Decided"))
 @process
 class CommitNode(WriteAheadLog):
     """The base class of both commit roles: parameters and presumption rules.

@@ -34,6 +34,7 @@ from splitbrain.protocols.api import (
     on,
     process,
 )
+from splitbrain.protocols.contract import contract
 
 __all__ = [
     "Back",
@@ -91,6 +92,7 @@ class Decided:
 ValuesByNode = Map[str, int | None]
 
 
+@contract(emits=("Proposed", "Decided"))
 @process
 class BenOr:
     """A server of Ben-Or's consensus protocol.

@@ -42,6 +42,7 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.client import ok
+from splitbrain.protocols.contract import contract
 from splitbrain.protocols.replication.register import Get, GetOk, Put, PutOk
 
 __all__ = [
@@ -149,6 +150,7 @@ class Chosen:
     ballot: Ballot
 
 
+@contract(emits=("Proposed", "Chosen"))
 @process
 class PaxosServer:
     """A Paxos server, acting as proposer, acceptor and learner.

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from splitbrain.protocols.contract import contract
 from splitbrain.protocols.value_class import value_class
 from splitbrain.protocols.values import Map, NodeId
 
@@ -37,6 +38,7 @@ class Version:
         return all(mine.get(node, 0) >= time_us for node, time_us in other.clock.raw_items())
 
 
+@contract(death="death")
 @value_class
 class Versions:
     """The concurrent versions (siblings) of one key, oldest first."""

@@ -32,6 +32,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.contract import contract
 from splitbrain.protocols.training.parameters import require_parameter_minimums
 
 __all__ = ["Chunk", "Computed", "Contributed", "Reduced", "RingAllReduce"]
@@ -72,6 +73,7 @@ class Reduced:
     values: tuple[int, ...]
 
 
+@contract(emits=("Contributed", "Reduced"))
 @process
 class RingAllReduce:
     """A rank that alternately computes for ``compute_us`` and sums ``gradient_mb`` megabytes."""
