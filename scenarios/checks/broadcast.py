@@ -7,12 +7,14 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.checker_inputs import correct_nodes, down_times, stable_from
 from splitbrain.sim.check.broadcast import (
+    RELIABLE_OBLIGATIONS,
     Message,
     Step,
     check_all_correct_deliver,
     check_integrity,
     extract_sends_and_deliveries,
 )
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.check.stats import percentile
 
@@ -28,9 +30,9 @@ def check_reliable_broadcast(
     Integrity (no duplicated or invented messages) is checked first, because the delivery check is
     not meaningful if integrity is violated.
     """
-    events = _broadcast_events(run)
-    result = check_integrity(events)
-    if result.verdict == "violated" or not events:
+    events, evidence = _broadcast_events(run), Evidence(*RELIABLE_OBLIGATIONS)
+    result = check_integrity(events, evidence=evidence)
+    if result.verdict == "violated":
         return result
     return check_all_correct_deliver(
         events,
@@ -39,6 +41,7 @@ def check_reliable_broadcast(
         stable_us=stable_from(run),
         bound_us=parameters["bound_us"],
         end_us=run.end_us,
+        evidence=evidence,
     )
 
 

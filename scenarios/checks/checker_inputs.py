@@ -1,16 +1,21 @@
 """Convert a run's observations and faults into the records that checkers take as input.
 
 Failure detectors emit ``Suspect(detector, peer)`` and ``Trust(detector, peer)``. These are matched
-by class name, so any protocol that emits them can be checked.
+by kind, so any protocol that emits them can be checked.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+import warnings
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from copy import copy
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import declaration_of, field_of, kind_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
 from splitbrain.sim.faults import faults as f
 
@@ -19,8 +24,10 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 Pair = tuple[str, NodeId, NodeId]
-Change = tuple[int, bool, int]
+Change = tuple[int, int, bool, int]
+"""A detector's output: ``(position in the stream, time in µs, suspected, trace event id)``."""
 
+_COLLECTIONS = (tuple, frozenset, Mapping)
 DETECTOR_NEEDS = (
     'a failure detector: declare one with the parameter `detector: str = "NAME"`, and emit '
     "Suspect(detector, peer) and Trust(detector, peer)"
@@ -47,9 +54,10 @@ def _detectors(process: Any, *, intercepted: bool = False) -> dict[str, Any]:
     Its inner detectors are included only if ``intercepted`` is true.
     """
     spec = spec_of(type(process))
-    own = {key: getattr(process, key, None) for key in ("detector", "detectors")}
+    own = {key: field_of(process, key) for key in ("detector", "detectors")}
     found = dict.fromkeys(declared_detectors(own), process)
-    if intercepted or not any(kind.__name__ == "Suspect" for kind in spec.observations):
+    handled = (declaration_of(cls).kind or cls.__name__ for cls in spec.observations)
+    if spec.inner and (intercepted or "Suspect" not in handled):
         for name in spec.inner:
             found |= _detectors(getattr(process, name), intercepted=intercepted)
     return found
@@ -57,17 +65,17 @@ def _detectors(process: Any, *, intercepted: bool = False) -> dict[str, Any]:
 
 def detector_names(run: RunResult) -> list[str]:
     """Return the names of the run's failure detectors, in order of first appearance."""
-    return list(dict.fromkeys(name for _, name in _detector_hosts(run)))
+    return list(dict.fromkeys(name for _, name in _detector_hosts(run, _changes(run))))
 
 
-def _detector_hosts(run: RunResult) -> Iterator[tuple[NodeId, str]]:
+def _detector_hosts(run: RunResult, changes: Iterable[Pair]) -> Iterator[tuple[NodeId, str]]:
     """Yield (node, detector name) for each failure detector that a node runs.
 
     Detectors are discovered from the processes' fields and from the observations they emitted.
     """
     nodes = run.cluster.nodes
     declared = [(node, name) for node in nodes for name in _detectors(nodes[node].process)]
-    emitted = [(node, name) for name, node, _ in _changes(run)]
+    emitted = [(node, name) for name, node, _ in changes]
     names, active = {name for _, name in declared}, {name for _, name in emitted}
     # A sole detector that is declared under one name and emits under another is not two detectors.
     if not (len(names) == len(active) == 1 and names != active):
@@ -82,17 +90,26 @@ def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord
     treated as monitors for that detector.
     """
     changes, downs, kinds = _changes(run), down_times(run), run.scenario.kinds
-    hosts = dict.fromkeys(_detector_hosts(run))
-    kind_of = {node: kind.name for kind in kinds for node in kind.nodes}  # clients have none
-    hosting = {(kind_of.get(node), name) for node, name in hosts}
+    hosts = dict.fromkeys(_detector_hosts(run, changes))
+    # A restarted monitor has lost its suspicions: it trusts the target until it emits Suspect.
+    resets: dict[NodeId, list[Change]] = {node: [] for node in run.cluster.nodes}
+    for position, (at, node, seen, _) in enumerate(run.stream):
+        if seen is NodeEvent.RECOVER:
+            resets[node].append((position, at, False, -1))
+    node_kinds = {node: kind.name for kind in kinds for node in kind.nodes}  # not clients
+    hosting = {(node_kinds.get(node), name) for node, name in hosts}
     named: dict[tuple[str, NodeId], list[NodeId]] = {}
     for name, monitor, target in changes:
         named.setdefault((name, monitor), []).append(target)
+
+    def outputs(pair: Pair) -> list[Change]:
+        return sorted([*resets[pair[1]], *changes.get(pair, ())])
+
     return {
         name: [
-            _record(run, monitor, target, changes.get((name, monitor, target), []), downs, start_us)
+            _record(run, monitor, target, outputs((name, monitor, target)), downs, start_us)
             for monitor, node in run.cluster.non_byzantine_nodes.items()
-            if (kind_of.get(monitor), name) in hosting
+            if (node_kinds.get(monitor), name) in hosting
             for target in dict.fromkeys(
                 (*_monitored(run, node.process, name), *named.get((name, monitor), ()))
             )
@@ -105,12 +122,40 @@ def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord
 def _monitored(run: RunResult, process: Any, detector: str) -> Sequence[NodeId]:
     """Return the nodes that a detector must monitor; by default, all of them."""
     host = _detectors(process, intercepted=True).get(detector, process)
+    nodes = _declared_targets(host)
+    if nodes is None and (nodes := _configured_targets(host)) is None:
+        return run.scenario.nodes
+    known = [node for node in nodes if node in run.cluster.nodes]
+    return known if isinstance(nodes, tuple) else sorted(known)
+
+
+def _declared_targets(host: Any) -> Any:
+    """Return the value of a declared ``monitors``, or of a state field of that name, or None."""
+    cls, nodes = type(host), field_of(host, "monitors")
+    if "monitors" in declaration_of(cls).fields:
+        return (nodes,) if isinstance(nodes, str) else nodes
+    if "monitors" not in spec_of(cls).fields or not (nodes and isinstance(nodes, _COLLECTIONS)):
+        return None
+    warnings.warn(
+        f"{cls.__name__}.monitors is state, so a peer that it drops need not be detected. Make it "
+        'a parameter, or confirm this with @sb.contract(monitors="monitors")',
+        stacklevel=1,
+    )
+    return nodes
+
+
+def _configured_targets(host: Any) -> Any:
+    """Return the peers in a detector's parameters, or None. Its state cannot lift an obligation."""
+    spec, stateless = spec_of(type(host)), copy(host)
+    spec.write_fields(stateless, spec.initial_fields)  # a property may be computed from the state
     for field in ("monitors", "peers", "neighbours", "members", "nodes"):
-        nodes = getattr(host, field, None)
-        if isinstance(nodes, (tuple, frozenset, Mapping)) and (nodes or field == "peers"):
-            known = [node for node in nodes if node in run.cluster.nodes]
-            return known if isinstance(nodes, tuple) else sorted(known)
-    return run.scenario.nodes
+        with suppress(Exception):  # such a property may not be defined before the first boot
+            nodes = None if field in spec.fields else field_of(stateless, field)
+            if isinstance(nodes, _COLLECTIONS) and (
+                nodes or (field == "peers" and field in spec.params)
+            ):
+                return nodes
+    return None
 
 
 def _default_detector(run: RunResult, node: NodeId) -> str:
@@ -120,19 +165,20 @@ def _default_detector(run: RunResult, node: NodeId) -> str:
 
 def _changes(run: RunResult) -> dict[Pair, list[Change]]:
     changes: dict[Pair, list[Change]] = {}
-    for at, monitor, seen, event in run.observations:
-        kind = type(seen).__name__
+    for position, (at, monitor, seen, event) in enumerate(run.stream):
+        kind = kind_of(seen)
         if kind in ("Suspect", "Trust"):
-            name = getattr(seen, "detector", None) or _default_detector(run, monitor)
+            name = field_of(seen, "detector") or _default_detector(run, monitor)
             key = (name, monitor, seen.peer)  # type: ignore[attr-defined]
-            changes.setdefault(key, []).append((at, kind == "Suspect", event))
+            changes.setdefault(key, []).append((position, at, kind == "Suspect", event))
     return changes
 
 
 def down_times(run: RunResult) -> dict[NodeId, list[Span]]:
     """Return the intervals during which each node was down.
 
-    If a node never recovers, its last interval extends past the end of the run.
+    If a node never recovers, its last interval extends past the end of the run. A restart within
+    one microsecond gives an empty interval.
     """
     downs: dict[NodeId, list[Span]] = {node: [] for node in run.cluster.nodes}
     since: dict[NodeId, int] = {}
@@ -143,7 +189,7 @@ def down_times(run: RunResult) -> dict[NodeId, list[Span]]:
             downs[node].append((since.pop(node), at))
     for node, at in since.items():
         downs[node].append((at, run.end_us + 1))
-    return {node: [span for span in spans if span[0] < span[1]] for node, spans in downs.items()}
+    return downs
 
 
 def _record(
@@ -154,9 +200,6 @@ def _record(
     downs: dict[NodeId, list[Span]],
     start_us: int,
 ) -> PairRecord:
-    # A restarted monitor has lost its suspicions: it trusts the target until it emits Suspect.
-    forgotten = [(end, False, -1) for _, end in downs[monitor]]
-    changes = sorted([*forgotten, *changes], key=lambda change: change[0])
     spans = downs.get(target, [])
     crash = spans[-1][0] if spans and spans[-1][1] > run.end_us else None
     return PairRecord(
@@ -164,11 +207,11 @@ def _record(
         target,
         min(start_us, run.end_us),
         run.end_us,
-        transitions=tuple((at, suspected) for at, suspected, _ in changes),
+        transitions=tuple((at, suspected) for _, at, suspected, _ in changes),
         crash_us=crash,
         downs=tuple(spans[:-1] if crash is not None else spans),
         monitor_downs=tuple(downs[monitor]),
-        event_ids=tuple(event for _, _, event in changes),
+        event_ids=tuple(event for *_, event in changes),
     )
 
 
@@ -177,7 +220,7 @@ def rumor_arrivals(run: RunResult) -> dict[str, list[tuple[int, str]]]:
     informed: dict[str, list[tuple[int, str]]] = {}
     servers = set(run.scenario.nodes)
     for at, node, seen, _ in run.honest(run.settled):
-        if type(seen).__name__ == "Learned" and node in servers:
+        if kind_of(seen) == "Learned" and node in servers:
             informed.setdefault(str(seen.rumor), []).append((at, node))  # type: ignore[attr-defined]
     return informed
 

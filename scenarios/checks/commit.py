@@ -4,21 +4,26 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import replace
 from statistics import mean
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact, Work
+from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
 from splitbrain.sim.check.commit import (
+    AC3,
+    AC4,
+    AC5,
+    OBLIGATIONS,
     check_commit_properties,
     collect_transactions,
     in_doubt_periods,
 )
 from splitbrain.sim.check.commit_evidence import find_inconclusive_reasons
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget, Call, Model, analyse_history
-from splitbrain.sim.check.result import Result, Skipped, Unknown
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.from_simulation import history_from_records
 
 if TYPE_CHECKING:
@@ -35,9 +40,28 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     bound_us = parameters["bound_us"] or None
     may_block = parameters.get("may_block", "any-crash")
     crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
-    found = collect_transactions(run.settled, run.cluster.byzantine)
+    found = collect_transactions(run.stream, run.cluster.byzantine)
     failure_free = not run.plan.faults and not run.cluster.network.drop_counts_by_reason()
-    result = check_commit_properties(
+    evidence = Evidence(*OBLIGATIONS)
+    if may_block != "any-crash" and not bound_us:
+        why = "add one, such as bound: 3s, to say how long a node may take to decide"
+        evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")
+    if byzantine and bound_us:
+        why = f"{', '.join(byzantine)} (Byzantine) may never decide"
+        evidence.undecided(AC5, f"cannot check termination (AC5): {why}")
+    # A bundled protocol lacks these observations only if a fault kept it from emitting them.
+    if not is_bundled(run.scenario) and any(one.decided for one in found.values()):
+        rules = {rule.id: rule for rule in OBLIGATIONS}
+        for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
+            text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
+            evidence.undecided(rules[gap.invariant], text, gap.needs)
+        if not any(one.yes or one.no for one in found.values()):
+            evidence.undecided(AC3, "no participant voted")
+    if not failure_free:
+        evidence.skip(AC4, "a run without faults or lost messages")
+    if not bound_us:
+        evidence.skip(AC5, "a deadline, such as bound: 3s")
+    return check_commit_properties(
         found,
         end_us=run.end_us,
         failure_free=failure_free,
@@ -46,25 +70,9 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         down=[name for name in run.scenario.nodes if not run.cluster.nodes[name].up],
         may_block=may_block,
         never_crashed=() if may_block == "any-crash" else set(run.scenario.nodes) - crashed,
+        crashes_known=True,
+        evidence=evidence,
     )
-    if may_block != "any-crash" and not bound_us and result.verdict == "ok":
-        return Unknown(
-            f"may_block: {may_block} needs a deadline; add one, such as bound: 3s, to say "
-            "how long a node may take to decide"
-        )
-    if byzantine and bound_us and result.verdict == "ok":
-        return Unknown(
-            f"cannot check termination (AC5): {', '.join(byzantine)} (Byzantine) may never decide"
-        )
-    if result.verdict != "ok":
-        return result
-    skipped = [] if failure_free else [Skipped("AC4", "a run without faults or lost messages")]
-    skipped += [] if bound_us else [Skipped("AC5", "a deadline, such as bound: 3s")]
-    if not is_bundled(run.scenario):
-        for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
-            text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
-            return Unknown(text, skipped=(gap, *skipped))
-    return replace(result, skipped=tuple(skipped))
 
 
 def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:
@@ -84,14 +92,16 @@ TRANSACTIONS = Model.machine(
     about="transact [read, write, add]: applies all parts atomically and returns the values read",
 )
 """Sequential model of the whole store as one object; shards and locks are invisible in it."""
+SUCCESSES = Obligation(
+    "successful-transactions", "transactions", "nothing to check: no client transaction succeeded"
+)
 
 
 def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     """Check strict serializability, as linearizability of transactions on a single store."""
     records = [record for record in run.history if isinstance(record.call, Transact)]
-    ended = [r for r in records if r.outcome is not None and r.outcome.kind == "ok"]
-    if not ended:
-        return Unknown("nothing to check: no client transaction succeeded")
+    if not any(r.outcome is not None and r.outcome.kind == "ok" for r in records):
+        return Evidence(SUCCESSES).verdict()
     history = history_from_records(records, model=TRANSACTIONS.name)
     analysis = analyse_history(history, TRANSACTIONS, Budget(steps=int(parameters["steps"])))
     run.attached["atomic-transactions"] = analysis
@@ -124,6 +134,6 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
 
 
 def _records(run: RunResult, kind: str) -> dict[str, int]:
-    observed = [seen for _, _, seen, _ in run.observations if type(seen).__name__ == kind]
+    observed = [seen for _, _, seen, _ in run.observations if kind_of(seen) == kind]
     counts = Counter(str(seen.record) for seen in observed if hasattr(seen, "record"))
     return dict(sorted(counts.items()))

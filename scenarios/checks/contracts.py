@@ -1,21 +1,31 @@
 """The observations that each check and metric reads, as documented in docs/contracts.md.
 
-Observations are matched by class name, so a user's class may have any fields. They are validated
-here, once, and the checkers can rely on them. A mismatch gives Unknown, never a verdict.
+Observations are matched by kind, so a user's class may have any fields. They are validated here,
+once, and the checkers can rely on them. A mismatch gives Unknown, never a verdict. So does a
+finding that rests on the absence of an observation that the protocol is not known to emit.
 """
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Container, Mapping
 from dataclasses import dataclass, field, replace
+from itertools import pairwise
 from math import isfinite
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.protocols.contract import (
+    OBSERVATION_ROLES,
+    declaration_of,
+    field_of,
+    has_role,
+    kind_of,
+)
 from splitbrain.scenarios.checks.checker_inputs import DETECTOR_NEEDS, detector_names, is_bundled
 from splitbrain.sim.check.commit import parse_vote_or_decision
-from splitbrain.sim.check.result import Result, Skipped, Unknown
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import is_numeric_amount
+from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.training import PHASES
 
 if TYPE_CHECKING:
@@ -43,7 +53,8 @@ def _is_vector(value: Any, nodes: Container[str]) -> bool:
 
 def _has_other_fields(observation: Any) -> bool:
     """Return whether a commit observation has a field that may be a misnamed transaction id."""
-    known = ("participants", "participant", "yes", "commit")
+    known: tuple[str, ...] = ("participants", "participant", "yes", "commit")
+    known += tuple(map(str, declaration_of(type(observation)).fields.values()))
     return any(name not in known for name in getattr(observation, "__match_args__", ()))
 
 
@@ -71,7 +82,7 @@ _STAMP = {
         "a value with the integers l and c",
         lambda v, _: v is None or all(type(getattr(v, name, None)) is int for name in "lc"),
     ).optional(),
-    "physical_us": _AMOUNT._replace(required=lambda o: getattr(o, "hybrid", None) is not None),
+    "physical_us": _AMOUNT._replace(required=lambda o: field_of(o, "hybrid") is not None),
 }
 
 
@@ -80,14 +91,15 @@ class Contract:
     """The observations of one family of protocols.
 
     Attributes:
-        shapes: The fields of each observation, by class name.
-        required: The observations without which a pass would be vacuous; ``A|B`` means either.
-        excuses: Observation → text of the violation that merely omitting it would cause.
+        shapes: The fields of each observation, by kind.
+        required: The observations that an inconclusive check or an empty metric asks for;
+            ``A|B`` means either.
+        absences: For each rule that an event violates by not happening, that event's observation.
     """
 
     shapes: Mapping[str, Mapping[str, _Field]]
     required: tuple[str, ...] = ()
-    excuses: Mapping[str, str] = field(default_factory=dict)
+    absences: Mapping[str, str] = field(default_factory=dict)
 
     def signature(self, name: str) -> str:
         """Format an observation with its main fields, such as ``Voted(tx, yes)``."""
@@ -96,14 +108,14 @@ class Contract:
 
     def mismatch(self, run: RunResult) -> str | None:
         """Describe what the first malformed observation should be, or return None."""
-        observations = [one[2] for one in run.observations if type(one[2]).__name__ in self.shapes]
+        observations = [one[2] for one in run.observations if kind_of(one[2]) in self.shapes]
         if is_bundled(run.scenario):  # only a namesake from another family can mismatch
             observations = list({type(one): one for one in observations}.values())
         nodes = {*run.cluster.nodes, *run.cluster.byzantine}
         for one in observations:
-            name = type(one).__name__
+            name = kind_of(one)
             for key, kind in self.shapes[name].items():
-                if not hasattr(one, key):
+                if not has_role(one, key):
                     if kind.required(one):
                         return f"{self.signature(name)}, but the emitted {name} has no `{key}`"
                 elif not kind.accepts(value := getattr(one, key), nodes):
@@ -115,7 +127,7 @@ class Contract:
         """Return the required observations that a user's protocol did not emit in this run."""
         if is_bundled(run.scenario):
             return []
-        emitted = {type(one[2]).__name__ for one in run.observations}
+        emitted = {kind_of(one[2]) for one in run.observations}
         choices = (names.split("|") for names in self.required)
         return [names[0] for names in choices if emitted.isdisjoint(names)]
 
@@ -134,7 +146,7 @@ _BROADCAST = Contract(
         "Delivered": {"sender": _NODE, "number": _ANY, "content": _ANY},
     },
     ("Sent", "Delivered"),
-    {"Sent": "never sent", "Delivered": "never got"},
+    {"no-creation": "Sent", "all-deliver": "Delivered"},
 )
 _COMMIT = Contract(
     {
@@ -145,14 +157,14 @@ _COMMIT = Contract(
         "Decided": {"tx": _TX, "commit": _ANSWER},
     },
     ("Began", "Voted", "Decided"),
-    {"Voted": "AC3", "Decided": "AC5"},
+    {"AC3": "Voted", "AC5": "Decided"},
 )
 _CONSENSUS = Contract(
     {name: {"value": _ANY} for name in ("Proposed", "Chosen", "Decided")},
     ("Proposed", "Chosen|Decided"),
-    {"Proposed": "validity"},
+    {"validity": "Proposed"},
 )
-_MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"Left": "was inside"})
+_MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
 _CLOCKS = Contract({"Stamped": _STAMP}, ("Stamped",))
 _VALUES = _Field(
     "a non-empty tuple of finite numbers",
@@ -168,7 +180,7 @@ _ALL_REDUCE = Contract(
         "Reduced": {"collective": _ANY, "values": _VALUES},
     },
     ("Contributed", "Reduced"),
-    {"Contributed": "contributed", "Reduced": "hung"},
+    {"contributions": "Contributed", "deadline": "Reduced"},
 )
 _SCHEDULE = _Field(
     "None or (training time, save time) in µs",
@@ -227,20 +239,68 @@ def check_under_contract(
     if contract is None:
         return evaluate()
     if needs := _unmet_need(run, contract):
-        return Unknown(f"nothing was checked: expected {needs}", skipped=(Skipped(check, needs),))
-    result = evaluate()
-    if isinstance(result, dict):
-        return result
-    if result.verdict == "violated":
-        excuses = contract.excuses.items()
-        missing = [name for name, text in excuses if text in result.why and not _knows(run, name)]
-    else:
+        return _lacking(check, "nothing was checked", needs)
+    found = evaluate()
+    if isinstance(found, dict):
+        return {name: _qualify(run, check, contract, one) for name, one in found.items()}
+    return _qualify(run, check, contract, found)
+
+
+def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> Result:
+    """Withdraw a verdict that missing instrumentation would explain, and name what is missing."""
+    if isinstance(result, Unknown):
         missing = contract.missing(run)
-    if not missing:
-        return result
-    needs = contract.needs(missing)
-    why = result.why if result.verdict == "unknown" else "cannot be checked"
-    return Unknown(f"{why}: expected {needs}", skipped=(Skipped(check, needs),))
+        return _lacking(check, result.why, contract.needs(missing), result) if missing else result
+    if isinstance(result, Violated):
+        kind = contract.absences.get(result.rule)
+        if kind is None or _is_instrumented(run, kind):
+            return result
+        if kind == "Left" and not _acted_after_entering(run, result.counterexample.nodes[0]):
+            return result  # nothing suggests that the holder has left
+        why = f"{result.message}, but no node ever emitted {kind}"
+    else:
+        kind = "Suspect"
+        if contract is not _DETECTOR or _is_instrumented(run, kind):
+            return result
+        if not (others := _possible_suspicions(run)):
+            return result
+        why = f"no node emitted Suspect, and {', '.join(others)} may be a suspicion by another name"
+    declaration = f"@sb.contract(emits={kind!r}) on a process that does emit it"
+    return _lacking(check, why, f"{contract.needs([kind])}, or {declaration}", result)
+
+
+def _lacking(check: str, why: str, needs: str, withdrawn: Result | None = None) -> Result:
+    evidence = Evidence()
+    for obligation, instances in () if withdrawn is None else withdrawn.evaluated:
+        evidence.count(obligation, instances)
+    whole = Obligation(check, "runs with the expected observations")
+    evidence.skip(whole, needs)
+    rule = (withdrawn.obligation if withdrawn is not None else None) or whole
+    vacuous = isinstance(withdrawn, Unknown) and withdrawn.vacuous
+    return (evidence.lacks if vacuous else evidence.undecided)(rule, f"{why}: expected {needs}")
+
+
+def _is_instrumented(run: RunResult, kind: str) -> bool:
+    """Return whether an observation was emitted or declared, so that its absence is behaviour."""
+    return any(kind in declaration_of(cls).emits for cls in run.scenario.kinds.classes) or any(
+        kind_of(seen) == kind for _, _, seen, _ in run.observations
+    )
+
+
+def _acted_after_entering(run: RunResult, holder: str) -> bool:
+    """Return whether a node emitted anything after ``Entered``, without a crash in between."""
+    own = [seen for _, node, seen, _ in run.stream if node == holder]
+    return any(kind_of(a) == "Entered" and not isinstance(b, NodeEvent) for a, b in pairwise(own))
+
+
+def _possible_suspicions(run: RunResult) -> list[str]:
+    """Name the users' own observations in a run, which no contract recognizes."""
+    emitted = {type(seen): seen for _, _, seen, _ in run.observations}
+    return [
+        cls.__name__
+        for cls, seen in emitted.items()
+        if kind_of(seen) not in OBSERVATION_ROLES and not cls.__module__.startswith("splitbrain.")
+    ]
 
 
 def is_measurable(run: RunResult, family: str) -> bool:
@@ -267,16 +327,3 @@ def _unmet_need(run: RunResult, contract: Contract) -> str | None:
     if mismatch is None and contract is _DETECTOR and not detector_names(run):
         return DETECTOR_NEEDS
     return mismatch
-
-
-def _knows(run: RunResult, name: str) -> bool:
-    """Return whether the protocol emits, defines or imports an observation.
-
-    If it does, the observation's absence is behavior to judge, not missing instrumentation.
-    """
-    modules = (base.__module__ for cls in run.scenario.kinds.classes for base in cls.__mro__)
-    return (
-        is_bundled(run.scenario)
-        or any(type(one[2]).__name__ == name for one in run.observations)
-        or any(hasattr(sys.modules.get(module), name) for module in modules)
-    )

@@ -5,68 +5,112 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import declaration_of, field_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import stable_from
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.cluster import OperationRecord
+    from splitbrain.sim.cluster import Cluster, OperationRecord
+    from splitbrain.sim.cluster.node import Node
+
+EQUAL_REPLICAS = Obligation(
+    "converged", "replicas compared", "no replicas were compared", liveness=True
+)
+ACKNOWLEDGED_UPDATES = Obligation(
+    "acknowledged-updates",
+    "final values",
+    text="the replicas' final value reflects the updates that were acknowledged to clients",
+)
+OBLIGATIONS = (EQUAL_REPLICAS, ACKNOWLEDGED_UPDATES)
+
+
+class _ChangedFields(set[str]):
+    """The watched fields that changed on some node after its first boot."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__()
+
+
+def watch_field(cluster: Cluster, p: Mapping[str, Any]) -> None:
+    """Note whether a field ever changes, because its final value may equal its first."""
+    field, changed = str(p["field"]), cluster.get_or_create_shared_state(_ChangedFields)
+    booted: dict[NodeId, object] = {}
+
+    def compare(node: Node) -> None:
+        if field not in changed:
+            value = getattr(node.process, field)
+            if value is not booted.setdefault(node.id, value) and value != booted[node.id]:
+                changed.add(field)
+
+    for node in cluster.non_byzantine_nodes.values():
+        if hasattr(node.process, field):
+            add_after_step_callback(node, compare)
 
 
 def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check that all live nodes hold equal values in field ``p["field"]`` at the end of the run.
 
-    Node kinds that lack the field are skipped. Tombstones in a map (entries whose ``death`` is not
-    None) are ignored, because nodes discard them at different times. For the bundled CRDTs and
+    Node kinds that lack the field are skipped. Tombstones in a map (see `_is_tombstone`)
+    are ignored, because nodes discard them at different times. For the bundled CRDTs and
     anti-entropy, the common value must also match the updates that were acknowledged to clients.
     """
     field, nodes, kinds = str(p["field"]), run.cluster.nodes, run.scenario.kinds
+    evidence = Evidence(*OBLIGATIONS)
     with_field = [k for k in kinds if all(hasattr(nodes[name].process, field) for name in k.nodes)]
     if not with_field:
         classes = " and ".join(cls.__name__ for cls in kinds.classes)
         available = ", ".join(
             dict.fromkeys(f for cls in kinds.classes for f in spec_of(cls).fields)
         )
-        return Unknown(
-            f"nothing to compare: {classes} has no field {field!r}; available fields: {available}"
-        )
+        why = f"{classes} has no field {field!r}; available fields: {available}"
+        return evidence.undecided(EQUAL_REPLICAS, f"nothing to compare: {why}")
     correct = run.cluster.non_byzantine_nodes  # includes clients
     up = [n for kind in with_field for n in kind.nodes if n in correct and correct[n].up]
     if len(up) < 2:
-        live_nodes = f"only {up[0]} is up" if up else "no node is up"
-        return Unknown(
-            f"nothing to compare: {live_nodes} at the end; comparing {field} needs two nodes "
-            "that are running"
-        )
-    values = {name: getattr(run.cluster.nodes[name].process, field) for name in up}
+        live = f"only {up[0]} is up" if up else "no node is up"
+        why = f"{live} at the end; comparing {field} needs two nodes that are running"
+        return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why}")
+    values = {name: getattr(nodes[name].process, field) for name in up}
     found = difference(values, field)
     problems = None if found else _value_problems(run, up, field)
-    if problems is not None and (problem := next(problems, None)):
-        return build_violation(f"all live nodes agree, but {problem}", tuple(up), run.end_us)
-    if not any(value or isinstance(value, int) for value in values.values()):  # 0 is a value
-        return Unknown(
-            f"nothing to compare: the field {field} is empty on all live nodes ({', '.join(up)})"
-        )
-    if not any(map(_succeeded, run.history)) and values == initial_values(run.scenario, up, field):
-        return Unknown(
-            f"nothing to compare: no operation changed the field {field} on any live node "
-            f"({', '.join(up)})"
-        )
+    evidence.count(ACKNOWLEDGED_UPDATES, int(problems is not None))
+    for problem in problems or ():
+        why = f"all live nodes agree, but {problem}"
+        return evidence.violate(ACKNOWLEDGED_UPDATES, why, up, run.end_us)
+    if why := _describe_inactivity(run, values, field, differ=found is not None):
+        return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
+    stable_us = stable_from(run)
+    if found is not None and run.end_us <= stable_us:
+        why = "the run ended before the last fault did, so convergence cannot be checked"
+        return evidence.undecided(EQUAL_REPLICAS, f"{why}; increase the scenario's duration")
+    if run.end_us < stable_us:
+        why = "the run ended while a fault was in force, so convergence cannot be checked"
+        return evidence.undecided(EQUAL_REPLICAS, why)
+    evidence.count(EQUAL_REPLICAS, len(up))
     if found is not None:
-        if run.end_us <= stable_from(run):
-            return Unknown(
-                "the run ended before the last fault did, so convergence cannot be "
-                "checked; increase the scenario's duration"
-            )
-        return build_violation(found[1], found[0], run.end_us)
-    if run.end_us < stable_from(run):
-        return Unknown("the run ended while a fault was in force, so convergence cannot be checked")
+        return evidence.violate(EQUAL_REPLICAS, found[1], found[0], run.end_us)
     verified = "" if problems is None else ", which matches the acknowledged updates"
-    return Ok(f"{len(values)} nodes hold the same {field}{verified}")
+    return evidence.verdict(f"{len(values)} nodes hold the same {field}{verified}")
+
+
+def _describe_inactivity(
+    run: RunResult, values: Mapping[NodeId, object], field: str, *, differ: bool
+) -> str:
+    if not any(value or isinstance(value, int) for value in values.values()):  # 0 is a value
+        return f"the field {field} is empty on all live nodes"
+    if field in run.cluster.get_or_create_shared_state(_ChangedFields):
+        return ""
+    if differ and any(map(_succeeded, run.history)):
+        return ""
+    unchanged = values == initial_values(run.scenario, values, field)
+    return f"no operation changed the field {field} on any live node" if unchanged else ""
 
 
 def _value_problems(run: RunResult, up: list[NodeId], field: str) -> Iterator[str] | None:
@@ -108,7 +152,14 @@ def _without_tombstones(value: object) -> object:
     """Return a map without its tombstones, or any other value unchanged."""
     if not isinstance(value, Mapping):
         return value
-    return {key: one for key, one in value.items() if getattr(one, "death", None) is None}
+    return {key: one for key, one in value.items() if not _is_tombstone(one)}
+
+
+def _is_tombstone(entry: object) -> bool:
+    """Return whether ``death`` is set, and the entry either has no value or declares that role."""
+    return field_of(entry, "death") is not None and (
+        field_of(entry, "value", entry) is None or "death" in declaration_of(type(entry)).fields
+    )
 
 
 def _first_difference(a: str, one: object, b: str, other: object) -> str:

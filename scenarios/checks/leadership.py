@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import field_of, has_role
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.sim.check.elections import (
     BECAME,
@@ -18,9 +19,11 @@ from splitbrain.sim.check.elections import (
     extract_leader_events,
     term_or_ballot_of,
 )
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.invariants import ClusterState, EventuallyAlways
-from splitbrain.sim.check.result import Result, Skipped, Unknown
+from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
+from splitbrain.sim.check.stream import NODE_EVENTS, STOPS
 from splitbrain.sim.cluster.roles import role_of
 
 if TYPE_CHECKING:
@@ -30,7 +33,15 @@ if TYPE_CHECKING:
 
 ROLE_MONITOR = "roles"
 """The key of a run's `RoleMonitor` in ``RunResult.attached``."""
-_NO_LEADER = "no live node has the role leader"
+ONE_LEADER = Obligation("eventual-leader", "final periods", liveness=True)
+OBLIGATIONS = (ONE_LEADER,)
+
+
+class _LeaderMonitor(EventuallyAlways):
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__(cluster, _exactly_one_leader)
+        # If the leader may be Byzantine, only a surplus of correct leaders is a violation.
+        self.surplus = EventuallyAlways(cluster, _at_most_one_leader) if cluster.byzantine else None
 
 
 def watch_leaders(cluster: Cluster, parameters: Mapping[str, Any]) -> EventuallyAlways:
@@ -38,7 +49,7 @@ def watch_leaders(cluster: Cluster, parameters: Mapping[str, Any]) -> Eventually
 
     Such a period occurs whenever the leader changes.
     """
-    return EventuallyAlways(cluster, _exactly_one_leader)
+    return _LeaderMonitor(cluster)
 
 
 def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Result:
@@ -46,27 +57,46 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
 
     From the check's deadline until the end of the run, the same live node must be the only leader.
     """
-    monitor: EventuallyAlways = run.attached["eventual-leader"]
+    monitor: _LeaderMonitor = run.attached["eventual-leader"]
+    evidence, due_us = Evidence(ONE_LEADER), stable_from(run) + parameters["bound_us"]
     if not any(map(_can_lead, monitor.present.processes)):
         needs = 'a field `role`: the string "leader", or an enum with the member LEADER'
         why = "no live process has a field `role` that could identify a leader"
-        return Unknown(why, skipped=(Skipped("eventual-leader", needs),))
-    result = monitor.result(stable_from(run) + parameters["bound_us"])
-    byzantine = [node for node in run.scenario.nodes if node in run.cluster.byzantine]
-    if byzantine and result.verdict == "violated" and _NO_LEADER in result.why:
-        return Unknown(f"no correct node is the leader; {', '.join(byzantine)} (Byzantine) may be")
-    return result
+        return evidence.undecided(ONE_LEADER, why, needs)
+    found = monitor.result(due_us)
+    byzantine = ", ".join(node for node in run.scenario.nodes if node in run.cluster.byzantine)
+    if isinstance(found, Violated) and byzantine and monitor.surplus:
+        evidence.undecided(
+            ONE_LEADER, f"no correct node is the leader; {byzantine} (Byzantine) may be"
+        )
+        found = monitor.surplus.result(due_us)
+    if isinstance(found, Unknown):
+        return evidence.undecided(ONE_LEADER, found.why)
+    evidence.count(ONE_LEADER)
+    if isinstance(found, Ok):
+        return evidence.verdict(found.why, found.evidence)
+    at = found.counterexample
+    return evidence.violate(
+        ONE_LEADER, found.happened, at.nodes, at.time_us, at.event_ids, explanation=at.explanation
+    )
+
+
+def _leaders(state: ClusterState) -> list[str]:
+    return [node for node, process in state.items() if role_of(process) == "leader"]
 
 
 def _exactly_one_leader(state: ClusterState) -> str | None:
-    leaders = [node for node, process in state.items() if role_of(process) == "leader"]
-    if len(leaders) > 1:
+    if len(leaders := _leaders(state)) > 1:
         return f"{' and '.join(leaders)} are leaders"
-    return None if leaders else _NO_LEADER
+    return None if leaders else "no live node has the role leader"
+
+
+def _at_most_one_leader(state: ClusterState) -> str | None:
+    return _exactly_one_leader(state) if _leaders(state) else None
 
 
 def _can_lead(process: object) -> bool:
-    role = getattr(process, "role", 0)
+    role = field_of(process, "role", 0)
     if isinstance(role, Enum):
         return any(name.lower() == "leader" for name in type(role).__members__)
     return role is None or isinstance(role, str)
@@ -79,8 +109,15 @@ class RoleMonitor:
         self.events: list[LeaderEvent] = []
         self._leading: dict[str, tuple[object, int]] = {}  # node → incarnation, term
         for node in cluster.non_byzantine_nodes.values():
-            if hasattr(node.process, "role"):
+            if has_role(node.process, "role"):
                 add_after_step_callback(node, self._after_step)
+
+        def note_stop(node: str, kind: str, event: int) -> None:
+            if NODE_EVENTS.get(kind) in STOPS and node in self._leading:
+                del self._leading[node]
+                self.events.append((cluster.now, node, kind, 0))
+
+        cluster.lifecycle_observers.append(note_stop)
 
     def _after_step(self, node: Node) -> None:
         process, before = node.process, self._leading.pop(node.id, None)
@@ -95,9 +132,10 @@ class RoleMonitor:
 
 def leadership_changes(run: RunResult) -> list[LeaderEvent]:
     """Return a run's leader events: the emitted ones if both kinds occur, else those by role."""
-    emitted = extract_leader_events(run.honest(run.observations))
+    events = extract_leader_events(run.honest(run.stream))
+    emitted = [kind for _, _, kind, _ in events if kind in (BECAME, STEPPED)]
     monitor: RoleMonitor | None = run.attached.get(ROLE_MONITOR)
-    if monitor is None or {kind for _, _, kind, _ in emitted} == {BECAME, STEPPED}:
-        return emitted
-    by_role = monitor.events
-    return emitted if emitted and len(by_role) <= len(emitted) else by_role
+    if monitor is None or len(set(emitted)) == 2:
+        return events
+    by_role = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in monitor.events)
+    return events if emitted and by_role <= len(emitted) else monitor.events

@@ -8,10 +8,10 @@ from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.scenarios.checks.broadcast import broadcasts
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
-    down_times,
     pair_records,
     rumor_arrivals,
 )
@@ -34,6 +34,7 @@ from splitbrain.sim.check.elections import summarize_elections
 from splitbrain.sim.check.gossip import measure_spread
 from splitbrain.sim.check.qos import summarise_pooled_qos
 from splitbrain.sim.check.stale_reads import failed_and_stale_fractions
+from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
 if TYPE_CHECKING:
@@ -115,12 +116,16 @@ def _qos_pairs(run: RunResult) -> dict[str, Any]:
 
 def _false_suspicions(run: RunResult) -> dict[str, Any]:
     """Count each node's false suspicions, and list the live peers it suspected most often."""
-    downs = down_times(run)
+    down: set[str] = set()
     found: dict[str, dict[str, int]] = {}
-    for at_us, node, seen, _ in run.honest(run.settled):
-        if type(seen).__name__ == "Suspect":
-            peer = seen.peer  # type: ignore[attr-defined]
-            if not any(start <= at_us < end for start, end in downs.get(peer, ())):
+    for _, node, seen, _ in run.stream:
+        if seen is NodeEvent.CRASH:
+            down.add(node)
+        elif seen is NodeEvent.RECOVER:
+            down.discard(node)
+        elif kind_of(seen) == "Suspect" and node not in run.cluster.byzantine:
+            peer = field_of(seen, "peer")
+            if peer not in down:
                 accused = found.setdefault(node, {})
                 accused[peer] = accused.get(peer, 0) + 1
     return {
@@ -168,7 +173,7 @@ def _freshness(run: RunResult) -> dict[str, Any]:
     A conflicting read returns several concurrent versions of a value (siblings).
     """
     observations = run.honest(run.observations)
-    siblings = sum(type(seen).__name__ == "SiblingsRead" for _, _, seen, _ in observations)
+    siblings = sum(kind_of(seen) == "SiblingsRead" for _, _, seen, _ in observations)
     return failed_and_stale_fractions(operations_of(run), siblings)
 
 
@@ -177,7 +182,7 @@ def _elections(run: RunResult) -> dict[str, Any]:
 
     Return {} if no node ever became leader.
     """
-    held = summarize_elections(leadership_changes(run), run.cluster.lifecycle, run.end_us)
+    held = summarize_elections(leadership_changes(run), (), run.end_us)
     return {} if held is None else held.to_json()
 
 
@@ -185,10 +190,10 @@ def _decisions(run: RunResult) -> dict[str, Any]:
     """Measure how many servers learned the consensus decision, when (µs) and in which round."""
     first: dict[str, tuple[int, Any]] = {}
     for at, node, seen, _ in run.honest(run.settled):
-        if type(seen).__name__ in LEARNED:
+        if kind_of(seen) in LEARNED:
             first.setdefault(node, (at, seen))
     times = sorted(at for at, _ in first.values())
-    rounds = [seen.round for _, seen in first.values() if type(getattr(seen, "round", None)) is int]
+    rounds = [seen.round for _, seen in first.values() if type(field_of(seen, "round")) is int]
     return {
         "learned_by": len(first),
         "first_us": times[0] if times else None,

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import kind_of
 from splitbrain.sim.check.clocks import clock_metrics
-from splitbrain.sim.check.result import Result, Skipped, Unknown
-from splitbrain.sim.check.snapshots import check_snapshot_totals
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.snapshots import CONSERVATION, check_snapshot_totals
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -18,9 +20,7 @@ def check_snapshots(run: RunResult) -> Result:
     total = run.attached["snapshots"]
     if not total:
         needs = "a numeric field `balance` whose default is the node's initial amount"
-        return Unknown(
-            f"nothing to check: expected {needs}", skipped=(Skipped("snapshots", needs),)
-        )
+        return Evidence().undecided(CONSERVATION, f"nothing to check: expected {needs}", needs)
     return check_snapshot_totals(run.honest(run.settled), run.scenario.nodes, total)
 
 
@@ -36,7 +36,7 @@ def clocks(run: RunResult) -> dict[str, Any]:
 def critical_sections(run: RunResult) -> dict[str, Any]:
     """Count critical-section entries, and the messages sent per entry."""
     observations = run.honest(run.settled)
-    entered = Counter(node for _, node, seen, _ in observations if type(seen).__name__ == "Entered")
+    entered = Counter(node for _, node, seen, _ in observations if kind_of(seen) == "Entered")
     entries = entered.total()
     return {
         "entries": entries,

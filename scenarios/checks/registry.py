@@ -18,7 +18,7 @@ from splitbrain.scenarios.checks.checker_inputs import (
 )
 from splitbrain.scenarios.checks.commit import check_atomic_commit, check_atomic_transactions
 from splitbrain.scenarios.checks.contracts import check_under_contract
-from splitbrain.scenarios.checks.convergence import converged
+from splitbrain.scenarios.checks.convergence import converged, watch_field
 from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
 from splitbrain.scenarios.checks.histories import (
     check_linearizability,
@@ -44,11 +44,12 @@ from splitbrain.sim.check import broadcast, detectors, gossip
 from splitbrain.sim.check.agreement import AcceptorMonitor, check_agreement_and_validity
 from splitbrain.sim.check.clocks import check_clock_condition
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
 from splitbrain.sim.check.liveness import check_bounded_progress
 from splitbrain.sim.check.mutual_exclusion import check_mutual_exclusion
 from splitbrain.sim.check.replicated_log import attach_log_checker
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.check.snapshots import total_balance
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.programs.lifecycle import AppUsage
@@ -146,6 +147,7 @@ def _from_monitor(check: str) -> Checker:
 
 
 def _per_detector(
+    rule: Obligation,
     check_records: Callable[[Sequence[PairRecord], RunResult, Parameters], Result],
 ) -> Checker:
     def checker(run: RunResult, parameters: Parameters) -> Result | dict[str, Result]:
@@ -156,7 +158,8 @@ def _per_detector(
             if wanted in ("", name)
         }
         if not results:
-            return Unknown(f"no detector {wanted!r} in this run; available: {', '.join(records)}")
+            why = f"no detector {wanted!r} in this run; available: {', '.join(records)}"
+            return Evidence().undecided(rule, why)
         return results if len(records) > 1 else results.popitem()[1]
 
     return checker
@@ -176,7 +179,8 @@ def _check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]
         for rumor, informed in rumor_arrivals(run).items()
     }
     if not results:
-        return Unknown("no rumor was published, so there is no delivery to check")
+        why = "no rumor was published, so there is no delivery to check"
+        return Evidence().lacks(gossip.DELIVERY, why)
     return results if len(results) > 1 else results.popitem()[1]
 
 
@@ -202,16 +206,20 @@ _BUNDLED: dict[str, Check] = {
             "strong-completeness",
             "every correct node permanently suspects every crashed node within the time bound",
             _BOUND,
-            _per_detector(lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"])),
+            _per_detector(
+                detectors.STRONG_COMPLETENESS,
+                lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"]),
+            ),
         ),
         Check(
             "eventual-strong-accuracy",
             "correct nodes stop suspecting each other within the time bound after the last fault",
             _BOUND,
             _per_detector(
+                detectors.EVENTUAL_STRONG_ACCURACY,
                 lambda r, run, p: detectors.check_eventual_strong_accuracy(
                     r, stable_from(run), p["bound_us"]
-                )
+                ),
             ),
         ),
         Check(
@@ -220,16 +228,20 @@ _BUNDLED: dict[str, Check] = {
             "suspected (◇P)",
             _BOUND,
             _per_detector(
+                detectors.STRONG_COMPLETENESS,
                 lambda r, run, p: detectors.check_eventually_perfect(
                     r, stable_from(run), p["bound_us"]
-                )
+                ),
             ),
         ),
         Check(
             "strong-accuracy",
             "no node is ever suspected while it is up",
             {"bound_us": 0, "detector": ""},
-            _per_detector(lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"])),
+            _per_detector(
+                detectors.STRONG_ACCURACY,
+                lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"]),
+            ),
         ),
         Check(
             "delivered-to-all",
@@ -381,7 +393,7 @@ _BUNDLED: dict[str, Check] = {
             "mutual-exclusion",
             "at most one node is in the critical section at a time",
             {},
-            lambda run, p: check_mutual_exclusion(run.honest(run.settled), run.cluster.lifecycle),
+            lambda run, p: check_mutual_exclusion(run.honest(run.stream), ()),
         ),
         Check(
             "snapshots",
@@ -419,6 +431,7 @@ _BUNDLED: dict[str, Check] = {
             "all live nodes hold the same data at the end of the run",
             {"field": "data"},
             converged,
+            watch_field,
         ),
     )
 }

@@ -6,37 +6,47 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.all_reduce import check_all_reduce_results, mean_time_in_collectives
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.training import training_time_breakdown
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
+GOODPUT = Obligation(
+    "training-goodput",
+    "jobs",
+    "goodput needs exactly one node that reports the job's phases",
+    liveness=True,
+)
+OBLIGATIONS = (GOODPUT,)
+
 
 def check_all_reduce(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check the result and duration of every collective."""
-    return check_all_reduce_results(
-        list(run.settled), run.cluster.lifecycle, p["bound_us"], run.end_us
-    )
+    return check_all_reduce_results(run.stream, (), p["bound_us"], run.end_us)
 
 
 def check_training_goodput(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check a job's goodput against a goal, and name the largest loss if it falls short."""
-    found, goal = training(run), p["at_least"]
+    evidence, found, goal = Evidence(GOODPUT), training(run), p["at_least"]
     if not 0 < goal <= 1:
-        return Unknown(f"expected at_least as a fraction above 0 and up to 1, got {goal}")
+        why = f"expected at_least as a fraction above 0 and up to 1, got {goal}"
+        return evidence.undecided(GOODPUT, why)
     if not found:
-        return Unknown("goodput needs exactly one node that reports the job's phases")
+        return evidence.verdict()
+    evidence.count(GOODPUT)
     why = f"goodput is {found['goodput']:.1%}"
-    if found["goodput"] >= goal:
-        for op in run.history:
-            if type(op.call).__name__ == "FailMachines" and op.outcome and op.outcome.kind != "ok":
-                return Unknown(f"{why}, but FailMachines had no effect: {op.outcome.value}")
-        return Ok(why)
-    largest = max(found["lost"], key=found["lost"].get)
-    return build_violation(
-        f"{why}, below {goal:.1%}; the largest loss is {largest}", (), run.end_us, ()
-    )
+    if found["goodput"] < goal:
+        largest = max(found["lost"], key=found["lost"].get)
+        why = f"{why}, below {goal:.1%}; the largest loss is {largest}"
+        return evidence.violate(GOODPUT, why, (), run.end_us)
+    for op in run.history:
+        if type(op.call).__name__ == "FailMachines" and op.outcome and op.outcome.kind != "ok":
+            evidence.undecided(
+                GOODPUT, f"{why}, but FailMachines had no effect: {op.outcome.value}"
+            )
+    return evidence.verdict(why)
 
 
 def collectives(run: RunResult) -> dict[str, Any]:
@@ -46,4 +56,4 @@ def collectives(run: RunResult) -> dict[str, Any]:
 
 def training(run: RunResult) -> dict[str, Any]:
     """Measure a training job's goodput, its lost time by cause, and its mean time to failure."""
-    return training_time_breakdown(list(run.settled), run.cluster.lifecycle, run.end_us)
+    return training_time_breakdown(run.stream, (), run.end_us)

@@ -15,7 +15,16 @@ from collections.abc import Container, Iterable, Mapping
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import (
+    Obligation,
+    Ok,
+    Result,
+    Skipped,
+    Unknown,
+    Violated,
+    build_violation,
+)
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
@@ -188,8 +197,9 @@ def check_agreement_and_validity(
             continue
         learned.setdefault(node, at)
         if value not in proposed:
-            why = f"validity: {node} chose {value!r}, which nobody proposed"
-            return build_violation(why, (node,), at, (event,))
+            why = f"{node} chose {value!r}, which nobody proposed"
+            rule = Obligation("validity", "learned values", title="validity", kind="validity")
+            return Evidence().violate(rule, why, (node,), at, (event,))
         if first is None:
             first = (at, node, value, event)
         elif first[2] != value:

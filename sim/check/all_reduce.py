@@ -6,43 +6,67 @@ from collections.abc import Iterable, Sequence
 from math import fsum, isfinite, isnan
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.protocols.contract import kind_of
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stats import mean
+from splitbrain.sim.check.stream import STOPS, merge_by_time
 from splitbrain.sim.units import format_duration
 
 Record = tuple[int, str, Any, int]
 _FLOAT_ERROR = 1e-9
+
+CONTRIBUTIONS = Obligation(
+    "contributions", "results", text="no rank leaves a collective before all have contributed"
+)
+SUM = Obligation(
+    "sum",
+    "sums",
+    "no collective completed, so there is no result to check",
+    text="every rank's result is the sum of all inputs",
+)
+DEADLINE = Obligation(
+    "deadline",
+    "waits",
+    text="a rank leaves each collective, or crashes, within the time bound",
+    liveness=True,
+)
+OBLIGATIONS = (SUM, CONTRIBUTIONS, DEADLINE)
 
 
 def check_all_reduce_results(
     records: Sequence[Record], lifecycle: Iterable[tuple[int, str, str]], bound_us: int, end_us: int
 ) -> Result:
     """Check every result, and unless ``bound_us`` is 0, that no live rank waits longer for one."""
+    evidence = Evidence(*OBLIGATIONS)
+    stream: list[Record] = merge_by_time(records, lifecycle)
     inputs: dict[Any, dict[str, Any]] = {}
-    results = 0
-    for at_us, node, seen, event in records:
-        if type(seen).__name__ == "Contributed":
+    for at_us, node, seen, event in stream:
+        if kind_of(seen) == "Contributed":
             inputs.setdefault(seen.collective, {})[node] = seen
-        elif type(seen).__name__ == "Reduced":
-            results += 1
-            if error := _describe_wrong_result(node, seen.values, inputs.get(seen.collective, {})):
-                why = f"{node} left collective {seen.collective} {error}"
-                return build_violation(why, (node,), at_us, (event,))
-    if bound_us and (hung := _find_overdue_contributions(records, lifecycle, bound_us, end_us)):
-        nodes = tuple(sorted({node for _, node, _, _ in hung}))
-        why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
-        return build_violation(why, nodes, hung[0][0] + bound_us, (hung[0][3],))
-    if not results:
-        return Unknown("no collective completed, so there is no result to check")
-    return Ok(f"all {results:,} results are the sum of their inputs", {"results": results})
+        elif kind_of(seen) == "Reduced":
+            given, left = (
+                inputs.get(seen.collective, {}),
+                f"{node} left collective {seen.collective}",
+            )
+            ranks = sorted(given[node].ranks) if node in given else [node]
+            evidence.count(CONTRIBUTIONS)
+            if absent := [rank for rank in ranks if rank not in given]:
+                why = f"{left} before {', '.join(absent)} contributed"
+                return evidence.violate(CONTRIBUTIONS, why, (node,), at_us, (event,))
+            evidence.count(SUM)
+            if error := _describe_wrong_result(ranks, seen.values, given):
+                return evidence.violate(SUM, f"{left} {error}", (node,), at_us, (event,))
+    if bound_us:
+        _check_deadlines(evidence, stream, bound_us, end_us)
+    results = evidence[SUM]
+    why = f"all {results:,} results are the sum of their inputs"
+    return evidence.verdict(why, {"results": results})
 
 
 def _describe_wrong_result(
-    node: str, values: tuple[float, ...], inputs: dict[str, Any]
+    ranks: list[str], values: tuple[float, ...], inputs: dict[str, Any]
 ) -> str | None:
-    ranks = sorted(inputs[node].ranks) if node in inputs else [node]
-    if absent := [rank for rank in ranks if rank not in inputs]:
-        return f"before {', '.join(absent)} contributed"
     if sorted(inputs) != ranks or any(sorted(one.ranks) != ranks for one in inputs.values()):
         return "although its contributors disagree about the ranks"
     if any(len(one.values) != len(values) for one in inputs.values()):
@@ -64,30 +88,33 @@ def _describe_wrong_result(
 
 
 def _pair_inputs_with_result_times(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
-    """Pair each contribution with the time of its result, or None."""
+    """Pair each contribution with the time of its result or of its rank's next crash, or None."""
     waits: list[tuple[Record, int | None]] = []
-    pending: dict[tuple[str, Any], list[int]] = {}
+    pending: dict[str, dict[Any, list[int]]] = {}  # rank → collective → indexes into waits
     for record in records:
         at_us, node, seen, _ = record
-        if type(seen).__name__ == "Contributed":
-            pending.setdefault((node, seen.collective), []).append(len(waits))
+        joined = pending.setdefault(node, {})
+        if kind_of(seen) == "Contributed":
+            joined.setdefault(seen.collective, []).append(len(waits))
             waits.append((record, None))
-        elif type(seen).__name__ == "Reduced":
-            for index in pending.pop((node, seen.collective), ()):
-                waits[index] = (waits[index][0], at_us)
+        elif kind_of(seen) == "Reduced" or seen in STOPS:
+            for collective in list(joined) if seen in STOPS else (seen.collective,):
+                for index in joined.pop(collective, ()):
+                    waits[index] = (waits[index][0], at_us)
     return waits
 
 
-def _find_overdue_contributions(
-    records: Iterable[Record], lifecycle: Iterable[tuple[int, str, str]], bound_us: int, end_us: int
-) -> list[Record]:
-    crashes = [(at_us, node) for at_us, node, kind in lifecycle if kind in ("crash", "leave")]
-    return [
-        record
-        for record, left_us in _pair_inputs_with_result_times(records)
-        if (end_us if left_us is None else left_us) - record[0] > bound_us
-        and not any(node == record[1] and 0 <= at - record[0] <= bound_us for at, node in crashes)
-    ]
+def _check_deadlines(evidence: Evidence, stream: list[Record], bound_us: int, end_us: int) -> None:
+    hung = []
+    for record, left_us in _pair_inputs_with_result_times(stream):
+        if (end_us if left_us is None else left_us) - record[0] > bound_us:
+            hung.append(record)
+        elif left_us is not None:
+            evidence.count(DEADLINE)
+    if hung:
+        nodes = sorted({node for _, node, _, _ in hung})
+        why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
+        evidence.violate(DEADLINE, why, nodes, hung[0][0] + bound_us, (hung[0][3],))
 
 
 def mean_time_in_collectives(records: Iterable[Record]) -> dict[str, Any]:

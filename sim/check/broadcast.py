@@ -15,12 +15,46 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations, pairwise
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.gossip import check_eventual_delivery
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, build_violation
+from splitbrain.protocols.contract import kind_of
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.gossip import check_deadlines, delivery_deadlines
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.suspicion_timeline import Span
 
 ObservationRecord = tuple[int, str, object, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
+
+_NO_DELIVERIES = "no node delivered anything, so there is nothing to check"
+NO_CREATION = Obligation(
+    "no-creation", "deliveries", _NO_DELIVERIES, text="only messages that were sent are delivered"
+)
+NO_DUPLICATION = Obligation(
+    "no-duplication", "first deliveries", text="no node delivers a message twice"
+)
+ALL_DELIVER = Obligation(
+    "all-deliver",
+    "deliveries due",
+    "no correct node had to deliver another's message, so there is nothing to check",
+    text="every correct node delivers, within the time bound, each message that a correct node "
+    "broadcasts or delivers",
+    liveness=True,
+)
+FIFO_ORDER = Obligation(
+    "fifo-order",
+    "deliveries with a predecessor",
+    "no node delivered a sender's second message, so there is no order to check",
+)
+CAUSAL_ORDER = Obligation(
+    "causal-order",
+    "deliveries with a predecessor",
+    "no node delivered a message that depends on another, so there is no order to check",
+)
+TOTAL_ORDER = Obligation(
+    "total-order",
+    "pairs of messages",
+    "no two nodes delivered the same two messages, so delivery orders cannot be compared",
+)
+RELIABLE_OBLIGATIONS = (ALL_DELIVER, NO_CREATION, NO_DUPLICATION)
 
 
 class Message(NamedTuple):
@@ -43,9 +77,15 @@ class Step(NamedTuple):
     message: Message
     event: int
 
-    def to_violation(self, why: str) -> Violated:
-        """Return a violation located at this send or delivery."""
-        return build_violation(f"{self.node} {why}", (self.node,), self.at_us, (self.event,))
+    def to_violation(self, why: str) -> Result:
+        """Return a violation located at this send or delivery, for a checker of one's own."""
+        return _violate(Evidence(), Obligation("broadcast", "deliveries"), why, self)
+
+
+def _violate(evidence: Evidence, rule: Obligation, why: str, step: Step, *others: Step) -> Result:
+    nodes = dict.fromkeys(one.node for one in (step, *others) if not one.sent or one is step)
+    events = (one.event for one in (*others, step))
+    return evidence.violate(rule, f"{step.node} {why}", nodes, step.at_us, events)
 
 
 def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> list[Step]:
@@ -53,37 +93,32 @@ def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> l
     found = []
     for at, node, observation, event in observations:
         one: Any = observation
-        if type(observation).__name__ == "Sent":
+        if kind_of(observation) == "Sent":
             found.append(Step(at, node, True, Message(node, one.number, one.content), event))
-        elif type(observation).__name__ == "Delivered":
+        elif kind_of(observation) == "Delivered":
             message = Message(one.sender, one.number, one.content)
             found.append(Step(at, node, False, message, event))
     return found
 
 
-_NO_DELIVERIES = Unknown("no node delivered anything, so there is nothing to check")
-
-
-def check_integrity(steps: Sequence[Step]) -> Result:
+def check_integrity(steps: Sequence[Step], *, evidence: Evidence | None = None) -> Result:
     """Check that every delivered message was sent, and that no node delivers it twice."""
-    sent, delivered = set(), set()
+    evidence = evidence or Evidence(NO_CREATION, NO_DUPLICATION)
+    sent: set[Message] = set()
+    delivered: dict[tuple[str, Message], Step] = {}
     for step in steps:
         if step.sent:
             sent.add(step.message)
-        elif step.message not in sent:
-            return step.to_violation(
-                f"delivers {step.message}, which was never sent with that content"
-            )
-        elif (step.node, step.message) in delivered:
-            return step.to_violation(f"delivers {step.message} again")
-        else:
-            delivered.add((step.node, step.message))
-    if not delivered:
-        return _NO_DELIVERIES
-    return Ok(
-        "no message was fabricated or delivered twice",
-        {"sent": len(sent), "delivered": len(delivered)},
-    )
+            continue
+        evidence.count(NO_CREATION)
+        if step.message not in sent:
+            why = f"delivers {step.message}, which was never sent with that content"
+            return _violate(evidence, NO_CREATION, why, step)
+        if (first := delivered.setdefault((step.node, step.message), step)) is not step:
+            return _violate(evidence, NO_DUPLICATION, f"delivers {step.message} again", step, first)
+    evidence.count(NO_DUPLICATION, len(delivered))
+    facts = {"sent": len(sent), "delivered": len(delivered)}
+    return evidence.verdict("no message was fabricated or delivered twice", facts)
 
 
 def check_all_correct_deliver(
@@ -94,42 +129,33 @@ def check_all_correct_deliver(
     stable_us: int,
     bound_us: int,
     end_us: int,
+    evidence: Evidence | None = None,
 ) -> Result:
     """Check that all correct nodes deliver each message that a correct node sends or delivers.
 
     This covers validity and agreement. A node's deadline is ``bound_us`` after the latest of the
     send, ``stable_us`` and its own last recovery. ``downs`` gives each node's downtimes.
     """
+    evidence = evidence or Evidence(ALL_DELIVER)
     correct = {node for node in nodes if not any(to > end_us for _, to in downs.get(node, ()))}
     sent_at: dict[Message, int] = {}
-    deliveries: dict[Message, list[tuple[int, str]]] = {}
-    required: set[Message] = set()
+    deliveries: dict[Message, dict[str, int]] = {}
+    required: dict[Message, int] = {}  # → the event in which a correct node first had it
     for step in steps:
-        deliveries.setdefault(step.message, [])
+        times = deliveries.setdefault(step.message, {})
         if step.sent:
             sent_at.setdefault(step.message, step.at_us)
-        elif step.node in nodes:
-            deliveries[step.message].append((step.at_us, step.node))
+        elif step.at_us <= end_us:
+            times.setdefault(step.node, step.at_us)
         if step.node in correct:
-            required.add(step.message)
-    unknown: Unknown | None = None
-    for message, times in deliveries.items():
-        if message not in required:
-            continue
+            required.setdefault(step.message, step.event)
+    for message, event in required.items():
         start_us = min(max(sent_at.get(message, 0), stable_us), end_us)
-        result = check_eventual_delivery(
-            times, nodes, start_us=start_us, bound_us=bound_us, end_us=end_us, downs=downs
-        )
-        if isinstance(result, Violated):
-            at = result.counterexample
-            return build_violation(f"{message}: {at.explanation}", at.nodes, at.time_us)
-        if isinstance(result, Unknown):
-            unknown = Unknown(f"{message}: {result.why}")
-    if unknown is not None:
-        return unknown
-    if not required:
-        return Unknown("no correct node sent or delivered anything, so there is nothing to check")
-    return Ok(f"all correct nodes delivered {len(required)} messages", {"messages": len(required)})
+        due = delivery_deadlines(nodes, start_us, bound_us, end_us, downs)
+        have = deliveries[message]
+        check_deadlines(evidence, ALL_DELIVER, have, due, start_us, end_us, f"{message}: ", [event])
+    count = len(required)
+    return evidence.verdict(f"all correct nodes delivered {count} messages", {"messages": count})
 
 
 def check_fifo_order(steps: Sequence[Step]) -> Result:
@@ -146,7 +172,9 @@ def check_causal_order(steps: Sequence[Step]) -> Result:
 
 
 def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
-    sent: dict[str, list[Message]] = {}
+    rule = CAUSAL_ORDER if causal else FIFO_ORDER
+    evidence = Evidence(rule)
+    sent: dict[str, list[Step]] = {}
     # Vector clocks of each message (causes) and each node (known). A count per sender suffices: a
     # predecessor of a message also precedes its sender's later messages.
     causes: dict[Message, dict[str, int]] = {}
@@ -156,15 +184,17 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
     for step in steps:
         message, now = step.message, known.setdefault(step.node, {})
         if step.sent:
-            sent.setdefault(step.node, []).append(message)
+            sent.setdefault(step.node, []).append(step)
             causes[message] = dict(now)
             now[step.node] = len(sent[step.node])
             continue
         here = delivered.setdefault(step.node, set())
+        evidence.count(rule, int(bool(causes.get(message))))
         for sender, count in causes.get(message, {}).items():
             for cause in sent[sender][checked[step.node, sender] : count]:
-                if cause not in here:
-                    return step.to_violation(f"delivers {message} before {cause}")
+                if cause.message not in here:
+                    why = f"delivers {message} before {cause.message}"
+                    return _violate(evidence, rule, why, step, cause)
                 checked[step.node, sender] += 1
             if causal:
                 now[sender] = max(count, now.get(sender, 0))
@@ -173,17 +203,13 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
             place = causes[message].get(message.sender, 0) + 1
             now[message.sender] = max(place, now.get(message.sender, 0))
     count = sum(map(len, delivered.values()))
-    if not count:
-        return _NO_DELIVERIES
-    if not any(step.message in causes for step in steps if not step.sent):
-        return Unknown(
-            "no Delivered matches a Sent by sender, number and content, so the order is unknown"
-        )
+    for step in steps:
+        if step.message not in causes and step.message.sender in sent:
+            why = f"no Sent matches the Delivered of {step.message} by number and content"
+            return evidence.undecided(rule, f"{why}, so the order is unknown")
     predecessors = "its causal predecessors" if causal else "its sender's earlier messages"
-    return Ok(
-        f"each message was delivered after {predecessors} ({count} deliveries)",
-        {"deliveries": count},
-    )
+    why = f"each message was delivered after {predecessors} ({count} deliveries)"
+    return evidence.verdict(why, {"deliveries": count})
 
 
 def check_total_order(steps: Sequence[Step]) -> Result:
@@ -192,24 +218,18 @@ def check_total_order(steps: Sequence[Step]) -> Result:
     for step in steps:
         if not step.sent:
             orders.setdefault(step.node, {}).setdefault(step.message, step)
-    pairs = 0
+    evidence = Evidence(TOTAL_ORDER)
     for one, other in combinations(orders.values(), 2):
         places = {message: place for place, message in enumerate(other)}
         common = [step for message, step in one.items() if message in places]
-        pairs += len(common) > 1
+        evidence.count(TOTAL_ORDER, len(common[1:]))
         for earlier, later in pairwise(common):
             if places[earlier.message] > places[later.message]:
-                there = other[later.message].node
-                return later.to_violation(
-                    f"delivers {earlier.message} before {later.message}, but {there} delivers "
+                there = other[later.message]
+                why = (
+                    f"delivers {earlier.message} before {later.message}, but {there.node} delivers "
                     "them in the opposite order"
                 )
-    if not pairs:
-        return Unknown(
-            "no two nodes delivered the same two messages, so delivery orders cannot be compared"
-        )
-    count = sum(map(len, orders.values()))
-    return Ok(
-        f"{len(orders)} nodes delivered in the same order",
-        {"nodes": len(orders), "deliveries": count},
-    )
+                return _violate(evidence, TOTAL_ORDER, why, later, there, earlier)
+    facts = {"nodes": len(orders), "deliveries": sum(map(len, orders.values()))}
+    return evidence.verdict(f"{len(orders)} nodes delivered in the same order", facts)

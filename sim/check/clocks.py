@@ -17,12 +17,29 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 
 ObservationRecord = tuple[int, str, Any, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 
-_CLOCKS = ("lamport", "vector", "hybrid")
+MESSAGES = Obligation(
+    "messages", "messages", "no node received a message from another, so no clocks were compared"
+)
+LAMPORT = Obligation(
+    "lamport", "Lamport timestamps", text="an event's Lamport time exceeds that of its causes"
+)
+VECTOR = Obligation(
+    "vector", "vector timestamps", text="a vector clock counts the events in the causal past"
+)
+HYBRID = Obligation(
+    "hybrid",
+    "hybrid timestamps",
+    text="a hybrid time exceeds that of its causes, and follows their highest physical time",
+)
+_CLOCKS = (LAMPORT, VECTOR, HYBRID)  # each id is the name of the clock's field
+OBLIGATIONS = (MESSAGES, *_CLOCKS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,14 +75,14 @@ def events_with_predecessors(
     known: dict[tuple[str, int], CausalEvent] = {}
     last: dict[str, CausalEvent] = {}
     for at, node, seen, event in observations:
-        if type(seen).__name__ == "Stamped":
+        if kind_of(seen) == "Stamped":
             sent = known.get(seen.heard) if seen.heard else None
             before = tuple(one for one in (last.get(node), sent) if one is not None)
             past: dict[str, int] = {}
             for one in before:
                 past |= {name: max(n, past.get(name, 0)) for name, n in one.past.items()}
             past[node] = past.get(node, 0) + 1
-            latest_us = max(0, getattr(seen, "physical_us", 0), *(one.latest_us for one in before))
+            latest_us = max(0, field_of(seen, "physical_us", 0), *(one.latest_us for one in before))
             now = CausalEvent(at, node, seen, event, past, latest_us)
             yield now, before
             known[node, seen.event] = last[node] = now
@@ -73,20 +90,21 @@ def events_with_predecessors(
 
 def check_clock_condition(observations: Iterable[ObservationRecord]) -> Result:
     """Check the logical clocks of every event against the happened-before relation."""
-    events = messages = clocked = 0
+    evidence, events = Evidence(*OBLIGATIONS), 0
     for now, before in events_with_predecessors(observations):
         events += 1
-        clocked += any(getattr(now.seen, name, None) is not None for name in _CLOCKS)
-        messages += any(one.node != now.node for one in before)
-        if why := next(_describe_clock_violations(now, before), None):
-            nodes = tuple(dict.fromkeys(one.node for one in (*before, now)))
-            return build_violation(why, nodes, now.at_us, (one.id for one in (*before, now)))
-    if not messages:
-        return Unknown("no node received a message from another, so no clocks were compared")
-    if clocked < events:
-        return Unknown("a Stamped observation has no clock; add `lamport`, `vector` or `hybrid`")
-    facts = {"events": events, "messages": messages}
-    return Ok(f"all clocks are correct at each of {events:,} events", facts)
+        clocks = [clock for clock in _CLOCKS if field_of(now.seen, clock.id) is not None]
+        if not clocks:
+            why = "a Stamped observation has no clock; add `lamport`, `vector` or `hybrid`"
+            evidence.undecided(MESSAGES, why)
+        for clock in clocks:
+            evidence.count(clock)
+        evidence.count(MESSAGES, int(any(one.node != now.node for one in before)))
+        for clock, why in _clock_violations(now, before):
+            nodes = dict.fromkeys(one.node for one in (*before, now))
+            return evidence.violate(clock, why, nodes, now.at_us, (e.id for e in (*before, now)))
+    facts = {"events": events, "messages": evidence[MESSAGES]}
+    return evidence.verdict(f"all clocks are correct at each of {events:,} events", facts)
 
 
 def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
@@ -101,9 +119,7 @@ def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
     # a was emitted first, so b cannot precede it
     concurrent = sum(not b.causally_follows(a) for a, b in apart)
     hybrid = [
-        one.seen.hybrid.l - one.seen.physical_us
-        for one in events
-        if getattr(one.seen, "hybrid", None)
+        one.seen.hybrid.l - one.seen.physical_us for one in events if field_of(one.seen, "hybrid")
     ]
     return {
         "events": len(events),
@@ -112,34 +128,29 @@ def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
     }
 
 
-def _describe_clock_violations(now: CausalEvent, before: tuple[CausalEvent, ...]) -> Iterator[str]:
-    """Yield a message for each clock of an event that contradicts its causal predecessors."""
-    lamport, vector = getattr(now.seen, "lamport", None), getattr(now.seen, "vector", None)
+def _clock_violations(
+    now: CausalEvent, before: tuple[CausalEvent, ...]
+) -> Iterator[tuple[Obligation, str]]:
+    """Yield each clock of an event that contradicts its causal predecessors, with a message."""
+    lamport, vector, hybrid = (field_of(now.seen, clock.id) for clock in _CLOCKS)
     for one in before if lamport is not None else ():
-        if getattr(one.seen, "lamport", None) is not None and one.seen.lamport >= lamport:
-            yield (
-                f"{now} has Lamport time {lamport}, but {one}, which happened before it, has "
-                f"{one.seen.lamport}"
-            )
+        if (earlier := field_of(one.seen, "lamport")) is not None and earlier >= lamport:
+            cause = f"{one}, which happened before it, has {earlier}"
+            yield LAMPORT, f"{now} has Lamport time {lamport}, but {cause}"
     counts = {} if vector is None else dict(getattr(vector, "counts", vector))
     if vector is not None and {node: n for node, n in counts.items() if n} != now.past:
-        yield (
-            f"{now} has the vector clock {_format_vector(counts)}, not {_format_vector(now.past)}"
-        )
-    if (hybrid := getattr(now.seen, "hybrid", None)) is None:
+        expected = _format_vector(now.past)
+        yield VECTOR, f"{now} has the vector clock {_format_vector(counts)}, not {expected}"
+    if hybrid is None:
         return
     for one in before:
-        earlier = getattr(one.seen, "hybrid", None)
+        earlier = field_of(one.seen, "hybrid")
         if earlier is not None and (earlier.l, earlier.c) >= (hybrid.l, hybrid.c):
-            yield (
-                f"{now} has the hybrid time {hybrid.l}.{hybrid.c}, "
-                f"but {one}, which happened before it, has {earlier.l}.{earlier.c}"
-            )
+            cause = f"{one}, which happened before it, has {earlier.l}.{earlier.c}"
+            yield HYBRID, f"{now} has the hybrid time {hybrid.l}.{hybrid.c}, but {cause}"
     if hybrid.l != now.latest_us:
-        yield (
-            f"{now} has the hybrid time {hybrid.l}, but the highest physical time in its causal "
-            f"past is {now.latest_us}"
-        )
+        highest = f"the highest physical time in its causal past is {now.latest_us}"
+        yield HYBRID, f"{now} has the hybrid time {hybrid.l}, but {highest}"
 
 
 def _format_vector(counts: Mapping[str, int]) -> str:

@@ -17,12 +17,16 @@ Coordinators must emit ``Began(tx, participants)`` and ``Counted(tx, participant
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping, Sized
+from collections import Counter
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Literal, get_args
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated, build_violation
+from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.units import format_duration
 
 ObservationRecord = tuple[int, str, object, int]
@@ -40,6 +44,19 @@ MayBlock = Literal["any-crash", "coordinator-down", "all-uncertain", "total-fail
 """
 MAY_BLOCK: tuple[MayBlock, ...] = get_args(MayBlock)
 
+DECISIONS = Obligation("decisions", "decided transactions", "no transaction was ever decided")
+AC1, AC2, AC3, AC4, AC5 = (
+    Obligation(name, unit, title=name, text=text, liveness=name == "AC5")
+    for name, unit, text in (
+        ("AC1", "decisions compared", "all nodes that reach a decision reach the same one"),
+        ("AC2", "repeated decisions", "no node reverses its decision"),
+        ("AC3", "commits", "a node decides commit only if all participants voted yes"),
+        ("AC4", "unanimous votes", "without failures, unanimous yes votes lead to commit"),
+        ("AC5", "decisions due", "all nodes decide within the time bound after the last failure"),
+    )
+)
+OBLIGATIONS = (DECISIONS, AC1, AC2, AC3, AC4, AC5)
+
 
 @dataclass(slots=True)
 class Transaction:
@@ -55,6 +72,8 @@ class Transaction:
     decided: list[tuple[int, str, bool, int]] = field(default_factory=list)
     # participant → length of ``decided`` when it last recovered in doubt
     recovered: dict[str, int] = field(default_factory=dict)
+    # participant → its number of crashes and the event, at a no vote that it has not forgotten
+    refused: dict[str, tuple[int, int]] = field(default_factory=dict)
 
     @property
     def outcome(self) -> bool | None:
@@ -63,6 +82,15 @@ class Transaction:
         It is True for commit, False for abort, and None if no node has decided.
         """
         return self.decided[0][2] if self.decided else None
+
+    def record_vote(self, node: str, yes: bool, at_us: int, event: int, crashes: int) -> None:
+        """Record a vote that ``node`` cast after the given number of crashes."""
+        (self.yes if yes else self.no).setdefault(node, at_us)
+        if not yes and not self.decided:
+            self.refused[node] = crashes, event
+        elif yes and self.refused.get(node, (crashes,))[0] < crashes:
+            # Presumed abort does not force a no vote, so a crash may erase it (R* §3.1).
+            del self.refused[node]
 
     def decided_us(self, node: str) -> int | None:
         """Return when ``node`` first decided, or None if it never did."""
@@ -98,29 +126,28 @@ def parse_vote_or_decision(value: object) -> bool | None:
 def collect_transactions(
     observations: Iterable[ObservationRecord], byzantine: Container[str] = ()
 ) -> dict[Any, Transaction]:
-    """Collect a run's transactions from its observations, in the order they began.
+    """Collect a run's transactions from its observations or stream, in the order they began.
 
     Decisions of Byzantine nodes (``byzantine``) are ignored; their transactions and votes count.
     """
     found: dict[Any, Transaction] = {}
+    crashes: Counter[str] = Counter()
     # A coordinator may emit its own vote before Began, in the same step.
-    begun_first = sorted(observations, key=lambda record: type(record[2]).__name__ != "Began")
+    begun_first = sorted(observations, key=lambda record: kind_of(record[2]) != "Began")
     for at, node, observation, event in begun_first:
-        kind, tx = type(observation).__name__, getattr(observation, "tx", None)
+        kind, tx = kind_of(observation), field_of(observation, "tx")
         one: Any = observation
         if kind == "Began":
             nodes = one.participants
             ordered = sorted(nodes) if isinstance(nodes, frozenset) else nodes
             found.setdefault(tx, Transaction(tx, node, tuple(ordered), at))
+        elif observation is NodeEvent.CRASH:
+            crashes[node] += 1
         elif tx not in found:
             continue
         elif kind in ("Voted", "InDoubt"):
-            votes = (
-                found[tx].yes
-                if kind == "InDoubt" or parse_vote_or_decision(one.yes)
-                else found[tx].no
-            )
-            votes.setdefault(node, at)
+            yes = kind == "InDoubt" or bool(parse_vote_or_decision(one.yes))
+            found[tx].record_vote(node, yes, at, event, crashes[node])
             if kind == "InDoubt":
                 found[tx].recovered[node] = len(found[tx].decided)
         elif kind == "Counted":
@@ -140,6 +167,8 @@ def check_commit_properties(
     down: Iterable[str] = (),
     may_block: MayBlock = "any-crash",
     never_crashed: Container[str] = (),
+    crashes_known: bool = False,
+    evidence: Evidence | None = None,
 ) -> Result:
     """Check the atomic commitment properties AC1 to AC5.
 
@@ -153,33 +182,19 @@ def check_commit_properties(
         may_block: When the survivors may wait for the nodes in ``down``.
         never_crashed: Coordinators that must decide even if no participant waits for them. Others
             may have forgotten the transaction in a crash.
+        crashes_known: Whether ``found`` was collected from a stream, which shows every crash. Only
+            then, or without failures, is a no vote known to stand despite a later yes.
+        evidence: The caller's evidence, if it has findings of its own.
     """
-    for one in found.values():
-        rules = (
-            (
-                _check_ac1_agreement,
-                _check_ac2_irrevocability,
-                _check_ac3_commit_validity,
-                _check_ac4_non_triviality,
-            )
-            if failure_free
-            else (_check_ac1_agreement, _check_ac2_irrevocability, _check_ac3_commit_validity)
-        )
-        for rule in rules:
-            if (broken := rule(one)) is not None:
-                return broken
-    termination: Result | None = None
-    if bound_us is not None:
-        survivors = _Survivors(tuple(down), may_block, never_crashed)
-        termination = _check_ac5_termination(
-            found, max(stable_us or 0, 0), bound_us, end_us, survivors
-        )
-        if isinstance(termination, Violated):
-            return termination
+    evidence = evidence or Evidence(*OBLIGATIONS)
     decided = [one for one in found.values() if one.decided]
-    if not decided:
-        began = f"{_format_transaction_count(found)} began, and none was ever decided"
-        return Unknown(began if found else "no transaction began")
+    evidence.count(DECISIONS, len(decided))
+    for one in decided:
+        refused = one.refused if crashes_known or failure_free else {}
+        for rule, why, at, nodes, events in _safety_violations(
+            evidence, one, refused, failure_free
+        ):
+            return evidence.violate(rule, _with_tx(why, one), nodes, at, events)
     committed = sum(one.outcome is True for one in decided)
     facts: dict[str, object] = {
         "transactions": len(found),
@@ -187,77 +202,58 @@ def check_commit_properties(
         "aborted": len(decided) - committed,
         "open": len(found) - len(decided),
     }
-    if termination is not None:
-        if not isinstance(termination, Ok):
-            return termination
-        facts |= termination.facts()
-    was_or_were = "was" if len(decided) == 1 else "were"
-    return Ok(
-        f"{_format_transaction_count(decided)} {was_or_were} decided with no disagreement", facts
-    )
+    if bound_us is not None and found:
+        survivors = _Survivors(tuple(down), may_block, never_crashed)
+        stable_us = max(stable_us or 0, 0)
+        slowest_us = _check_termination(evidence, found, stable_us, bound_us, end_us, survivors)
+        facts |= {"judged": evidence[AC5], "slowest_us": slowest_us}
+    count = "1 transaction was" if len(decided) == 1 else f"{len(decided)} transactions were"
+    return evidence.verdict(f"{count} decided with no disagreement", facts)
 
 
-def _format_transaction_count(some: Sized) -> str:
-    """Format a count, such as ``3 transactions``."""
-    return f"{len(some)} transaction{'s' * (len(some) != 1)}"
-
-
-def _build_violation(
-    one: Transaction, at: int, nodes: tuple[str, ...], events: Any, why: str
-) -> Violated:
-    return build_violation(f"{why} (transaction {format_tx_id(one.tx)})", nodes, at, events)
+def _with_tx(why: str, one: Transaction) -> str:
+    return f"{why} (transaction {format_tx_id(one.tx)})"
 
 
 def _decision_name(commit: bool) -> str:
     return "commit" if commit else "abort"
 
 
-def _check_ac1_agreement(one: Transaction) -> Violated | None:
-    first = one.decided[0] if one.decided else None
+def _safety_violations(
+    evidence: Evidence, one: Transaction, refused: Mapping[str, tuple[int, int]], failure_free: bool
+) -> Iterator[tuple[Obligation, str, int, tuple[str, ...], tuple[int, ...]]]:
+    """Count the instances of AC1 to AC4; yield violations as (rule, why, time, nodes, events)."""
+    first_us, first, outcome, first_event = one.decided[0]
+    deciders = len({node for _, node, _, _ in one.decided})
+    evidence.count(AC1, deciders - 1)
+    evidence.count(AC2, len(one.decided) - deciders)
     for at, node, commit, event in one.decided:
-        assert first is not None
-        if commit != first[2] and node != first[1]:
+        if commit != outcome and node != first:
             why = (
-                f"AC1: {first[1]} decided {_decision_name(first[2])} "
-                f"at {format_duration(first[0])}, "
+                f"{first} decided {_decision_name(outcome)} at {format_duration(first_us)}, "
                 f"{node} decided {_decision_name(commit)} at {format_duration(at)}"
             )
-            return _build_violation(one, at, (first[1], node), (first[3], event), why)
-    return None
-
-
-def _check_ac2_irrevocability(one: Transaction) -> Violated | None:
-    last: dict[str, tuple[bool, int]] = {}
+            yield AC1, why, at, (first, node), (first_event, event)
     for at, node, commit, event in one.decided:
-        before = last.setdefault(node, (commit, event))
-        if before[0] != commit:
-            why = (
-                f"AC2: {node} decided {_decision_name(before[0])} and then {_decision_name(commit)}"
-            )
-            return _build_violation(one, at, (node,), (before[1], event), why)
-    return None
-
-
-def _check_ac3_commit_validity(one: Transaction) -> Violated | None:
-    for at, node, commit, event in one.decided:
-        without = [p for p in one.participants if one.yes.get(p, at + 1) > at]
-        if commit and without:
-            why = f"AC3: {node} decided commit, but {', '.join(without)} had not voted yes"
-            return _build_violation(one, at, (node, *without), (event,), why)
-    return None
-
-
-def _check_ac4_non_triviality(one: Transaction) -> Violated | None:
-    """Check AC4: without failures, a transaction commits if all participants vote yes.
-
-    A vote that arrives after the first decision counts as a failure, and so permits an abort.
-    """
-    for at, node, commit, event in one.decided[:1]:
-        arrived = all(one.counted.get(p, at + 1) <= at for p in one.participants)
-        if not commit and arrived and not one.no:
-            why = f"AC4: {node} decided abort, although all had voted yes and nothing had failed"
-            return _build_violation(one, at, (node,), (event,), why)
-    return None
+        if commit != outcome:  # by AC1, this is the node that decided first
+            why = f"{node} decided {_decision_name(outcome)} and then {_decision_name(commit)}"
+            yield AC2, why, at, (node,), (first_event, event)
+    if outcome:
+        evidence.count(AC3, int(bool(one.participants)))
+        if without := [p for p in one.participants if one.yes.get(p, first_us + 1) > first_us]:
+            why = f"{first} decided commit, but {', '.join(without)} had not voted yes"
+            yield AC3, why, first_us, (first, *without), (first_event,)
+        if against := [p for p in one.participants if p in refused]:
+            why = f"{first} decided commit, but {', '.join(against)} had voted no"
+            votes = (refused[p][1] for p in against)
+            yield AC3, why, first_us, (first, *against), (*votes, first_event)
+    # A vote that arrives after the first decision counts as a failure, and so permits an abort.
+    arrived = all(one.counted.get(p, first_us + 1) <= first_us for p in one.participants)
+    if failure_free and not one.no and (outcome or arrived):
+        evidence.count(AC4)
+        if not outcome:
+            why = f"{first} decided abort, although all had voted yes and nothing had failed"
+            yield AC4, why, first_us, (first,), (first_event,)
 
 
 @dataclass(frozen=True, slots=True)
@@ -295,20 +291,24 @@ class _Survivors:
         return False
 
 
-def _check_ac5_termination(
+def _check_termination(
+    evidence: Evidence,
     found: Mapping[Any, Transaction],
     stable_us: int,
     bound_us: int,
     end_us: int,
     survivors: _Survivors,
-) -> Result:
+) -> int:
+    """Check AC5, and return the longest time that a decision took."""
     if survivors.down and survivors.may_block == "any-crash":
-        return Unknown(
+        why = (
             f"AC5 cannot be checked: {', '.join(survivors.down)} is still down at the "
             "end; set may_block to check the survivors (AC5, termination, otherwise "
             "applies only once every node has recovered)"
         )
-    checked, slowest = 0, 0
+        evidence.undecided(AC5, why)
+        return 0
+    slowest = 0
     for one in found.values():
         start = max(one.began_us, stable_us)
         if start + bound_us > end_us or survivors.is_allowed_to_block(one):
@@ -316,16 +316,15 @@ def _check_ac5_termination(
         for node in survivors.nodes_required_to_decide(one):
             at = one.durably_decided_us(node)
             if at is not None and at <= start + bound_us:
-                checked, slowest = checked + 1, max(slowest, at - start)
+                evidence.count(AC5)
+                slowest = max(slowest, at - start)
             elif not survivors.may_have_forgotten(one, node):
-                why = f"AC5: {node} had not decided {format_duration(bound_us)} after the failures"
-                return _build_violation(one, start + bound_us, (node,), (), why)
-    if not checked:
-        return Unknown(
-            "AC5: the run ended before any transaction's decision deadline, so termination "
-            "cannot be checked"
-        )
-    return Ok("all decided", {"judged": checked, "slowest_us": slowest})
+                why = f"{node} had not decided {format_duration(bound_us)} after the failures"
+                evidence.violate(AC5, _with_tx(why, one), (node,), start + bound_us)
+    if not evidence[AC5]:
+        why = "no decision was due before the end of the run, so termination cannot be checked"
+        evidence.undecided(AC5, AC5.render(why))
+    return slowest
 
 
 def in_doubt_periods(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.sim.check.agreement import ObservationRecord
 from splitbrain.sim.check.commit import Transaction
 from splitbrain.sim.check.result import Skipped
@@ -17,8 +18,8 @@ def find_inconclusive_reasons(
 ) -> Iterator[tuple[str, Skipped]]:
     """Yield the reasons why the absence of a violation does not show that a property held."""
     every = found.values()
-    decisions = (one[2] for one in observations if type(one[2]).__name__ == "Decided")
-    if any(getattr(one, "tx", None) not in found for one in decisions):
+    decisions = (one[2] for one in observations if kind_of(one[2]) == "Decided")
+    if any(field_of(one, "tx") not in found for one in decisions):
         needs = "Began(tx, participants) with the same tx as in Decided"
         yield "a transaction was decided that never began", Skipped("AC1", needs)
     if not any(one.participants for one in every):

@@ -15,20 +15,43 @@ monitor-target pair of the run.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from splitbrain.sim.check.evidence import combine_results
-from splitbrain.sim.check.result import (
-    Counterexample,
-    Ok,
-    Result,
-    Unknown,
-    Violated,
-)
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.suspicion_timeline import Change, PairRecord
 from splitbrain.sim.units import format_duration as shown
+
+
+def _property(
+    name: str, unit: str, if_none: str, text: str = "", *, liveness: bool = True
+) -> Obligation:
+    rule = name.replace(" ", "-")
+    return Obligation(rule, unit, f"{name}: {if_none}", name, text=text, liveness=liveness)
+
+
+_CRASH = "no process with a correct monitor crashed permanently: completeness was not exercised"
+_BOTH_UP = "monitor and target were never up together: accuracy was not exercised"
+_CORRECT_PAIR = "there is no pair of correct processes: accuracy was not exercised"
+STRONG_COMPLETENESS = _property(
+    "strong completeness",
+    "pairs with a crashed target",
+    _CRASH,
+    "every correct node permanently suspects every crashed node within the time bound",
+)
+EVENTUAL_STRONG_ACCURACY = _property(
+    "eventual strong accuracy",
+    "pairs of correct nodes",
+    _CORRECT_PAIR,
+    "correct nodes stop suspecting each other within the time bound after the last fault",
+)
+STRONG_ACCURACY = _property("strong accuracy", "monitored pairs", _BOTH_UP, liveness=False)
+WEAK_COMPLETENESS = _property("weak completeness", "crashed targets", _CRASH)
+WEAK_ACCURACY = _property("weak accuracy", "unsuspected targets", _CORRECT_PAIR, liveness=False)
+EVENTUAL_WEAK_ACCURACY = _property("eventual weak accuracy", "trusted targets", _CORRECT_PAIR)
+EVENTUALLY_PERFECT_OBLIGATIONS = (STRONG_COMPLETENESS, EVENTUAL_STRONG_ACCURACY)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,9 +94,7 @@ def check_strong_completeness(
     The deadline is ``bound_us`` after the latest of the crash, the monitor's last recovery and
     ``stable_from_us``. Returns Unknown if no process crashed.
     """
-    return _check_every_pair(
-        "strong completeness", records, _make_completeness_check(bound_us, stable_from_us), _CRASH
-    )
+    return _evaluate(records, {STRONG_COMPLETENESS: _completeness_check(bound_us, stable_from_us)})
 
 
 def check_weak_completeness(
@@ -83,11 +104,7 @@ def check_weak_completeness(
 
     The deadline is as in :func:`check_strong_completeness`.
     """
-    check_pair = _make_completeness_check(bound_us, stable_from_us)
-    targets = [
-        _combine_requiring_any(answers) for answers in _results_by_target(records, check_pair)
-    ]
-    return _verdict_from_pair_results("weak completeness", targets, _CRASH, "target")
+    return _evaluate(records, {WEAK_COMPLETENESS: _completeness_check(bound_us, stable_from_us)})
 
 
 def check_strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
@@ -97,7 +114,7 @@ def check_strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> R
     Suspicions are tolerated for ``bound_us`` after either node recovers, but not after the start of
     the run.
     """
-    return _check_every_pair("strong accuracy", records, _make_accuracy_check(bound_us), _BOTH_UP)
+    return _evaluate(records, {STRONG_ACCURACY: _accuracy_check(bound_us)})
 
 
 def check_weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
@@ -105,12 +122,7 @@ def check_weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Res
 
     As in ``check_strong_accuracy``, suspicions are tolerated for ``bound_us`` after a recovery.
     """
-    correct = [r for r in records if r.permanent_crash_us() is None]
-    targets = [
-        _combine_requiring_all(answers)
-        for answers in _results_by_target(correct, _make_accuracy_check(bound_us))
-    ]
-    return _weak_accuracy_verdict("weak accuracy", targets)
+    return _evaluate(records, {WEAK_ACCURACY: _accuracy_check(bound_us)})
 
 
 def check_eventual_strong_accuracy(
@@ -122,8 +134,8 @@ def check_eventual_strong_accuracy(
     global stabilisation time) and the last recovery of either node. From then on the monitor must
     trust the target. Returns Unknown if the run does not continue past the deadline.
     """
-    check_pair = _make_eventual_accuracy_check(stable_from_us, bound_us)
-    return _check_every_pair("eventual strong accuracy", records, check_pair, _CORRECT_PAIR)
+    accuracy = _eventual_accuracy_check(stable_from_us, bound_us)
+    return _evaluate(records, {EVENTUAL_STRONG_ACCURACY: accuracy})
 
 
 def check_eventual_weak_accuracy(
@@ -133,25 +145,20 @@ def check_eventual_weak_accuracy(
 
     The deadline for "eventually" is the same as in ``check_eventual_strong_accuracy``.
     """
-    check_pair = _make_eventual_accuracy_check(stable_from_us, bound_us)
-    targets = [
-        _combine_requiring_all(answers) for answers in _results_by_target(records, check_pair)
-    ]
-    return _weak_accuracy_verdict("eventual weak accuracy", targets)
+    accuracy = _eventual_accuracy_check(stable_from_us, bound_us)
+    return _evaluate(records, {EVENTUAL_WEAK_ACCURACY: accuracy})
 
 
 def check_perfect_detector(records: Sequence[PairRecord], bound_us: int) -> Result:
     """Check for a perfect failure detector (class P): strong completeness and strong accuracy."""
-    return combine_results(
-        [check_strong_completeness(records, bound_us), check_strong_accuracy(records, bound_us)]
-    )
+    complete, accurate = _completeness_check(bound_us, None), _accuracy_check(bound_us)
+    return _evaluate(records, {STRONG_COMPLETENESS: complete, STRONG_ACCURACY: accurate})
 
 
 def check_strong_detector(records: Sequence[PairRecord], bound_us: int) -> Result:
     """Check for a strong failure detector (class S): strong completeness and weak accuracy."""
-    return combine_results(
-        [check_strong_completeness(records, bound_us), check_weak_accuracy(records, bound_us)]
-    )
+    complete, accurate = _completeness_check(bound_us, None), _accuracy_check(bound_us)
+    return _evaluate(records, {STRONG_COMPLETENESS: complete, WEAK_ACCURACY: accurate})
 
 
 def check_eventually_perfect(
@@ -164,10 +171,9 @@ def check_eventually_perfect(
     Returns Unknown if no process crashed, because completeness was not exercised. Use
     :func:`check_eventual_strong_accuracy` to check accuracy alone.
     """
-    complete = check_strong_completeness(records, bound_us, stable_from_us)
-    return combine_results(
-        [complete, check_eventual_strong_accuracy(records, stable_from_us, bound_us)]
-    )
+    complete = _completeness_check(bound_us, stable_from_us)
+    accurate = _eventual_accuracy_check(stable_from_us, bound_us)
+    return _evaluate(records, {STRONG_COMPLETENESS: complete, EVENTUAL_STRONG_ACCURACY: accurate})
 
 
 def check_eventually_strong(
@@ -177,10 +183,9 @@ def check_eventually_strong(
 
     This requires strong completeness and eventual weak accuracy.
     """
-    complete = check_strong_completeness(records, bound_us, stable_from_us)
-    return combine_results(
-        [complete, check_eventual_weak_accuracy(records, stable_from_us, bound_us)]
-    )
+    complete = _completeness_check(bound_us, stable_from_us)
+    accurate = _eventual_accuracy_check(stable_from_us, bound_us)
+    return _evaluate(records, {STRONG_COMPLETENESS: complete, EVENTUAL_WEAK_ACCURACY: accurate})
 
 
 def check_eventually_weak(
@@ -193,16 +198,15 @@ def check_eventually_weak(
 
     Chandra, Hadzilacos, Toueg, JACM 43(4), 1996.
     """
-    complete = check_weak_completeness(records, bound_us, stable_from_us)
-    return combine_results(
-        [complete, check_eventual_weak_accuracy(records, stable_from_us, bound_us)]
-    )
+    complete = _completeness_check(bound_us, stable_from_us)
+    accurate = _eventual_accuracy_check(stable_from_us, bound_us)
+    return _evaluate(records, {WEAK_COMPLETENESS: complete, EVENTUAL_WEAK_ACCURACY: accurate})
 
 
 # --- checks of one monitor-target pair --------------------------------------------------------
 
 
-def _make_completeness_check(bound_us: int, stable_from_us: int | None) -> _PairChecker:
+def _completeness_check(bound_us: int, stable_from_us: int | None) -> _PairChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
@@ -221,7 +225,7 @@ def _make_completeness_check(bound_us: int, stable_from_us: int | None) -> _Pair
     return check_pair
 
 
-def _make_eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker:
+def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
@@ -256,7 +260,7 @@ def _check_output_after_deadline(
     return _PairViolation(record, wrong, what)
 
 
-def _make_accuracy_check(bound_us: int) -> _PairChecker:
+def _accuracy_check(bound_us: int) -> _PairChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
@@ -294,16 +298,16 @@ def _require_nonnegative_bound(bound_us: int) -> None:
 
 # --- from pairs to the run --------------------------------------------------------------------
 
-_CRASH = "no process with a correct monitor crashed permanently: completeness was not exercised"
-_BOTH_UP = "monitor and target were never up together: accuracy was not exercised"
-_CORRECT_PAIR = "there is no pair of correct processes: accuracy was not exercised"
 
-
-def _check_every_pair(
-    name: str, records: Iterable[PairRecord], check_pair: _PairChecker, missing: str
-) -> Result:
-    answers = [answer for answer in map(check_pair, records) if answer is not None]
-    return _verdict_from_pair_results(name, answers, missing, "pair")
+def _evaluate(records: Sequence[PairRecord], rules: Mapping[Obligation, _PairChecker]) -> Result:
+    evidence, summaries = Evidence(*rules), []
+    facts: dict[str, object] = {}
+    for rule, check_pair in rules.items():
+        if rule in (WEAK_ACCURACY, EVENTUAL_WEAK_ACCURACY):
+            summaries.append(_require_some_target(evidence, facts, rule, records, check_pair))
+        else:
+            summaries.append(_require_every_case(evidence, facts, rule, records, check_pair))
+    return evidence.verdict("; ".join(summaries), facts if len(rules) == 1 else ())
 
 
 def _results_by_target(
@@ -344,57 +348,65 @@ def _pair_result_tiebreak_key(answer: _PairResult) -> int:
     return answer.change.time_us if isinstance(answer, _PairViolation) else -answer.due_us
 
 
-def _verdict_from_pair_results(
-    name: str, answers: Sequence[_PairResult], missing: str, unit: str
-) -> Result:
-    """Return the verdict for a failure-detector property that must hold in every case checked.
+def _require_every_case(
+    evidence: Evidence,
+    facts: dict[str, object],
+    rule: Obligation,
+    records: Sequence[PairRecord],
+    check_pair: _PairChecker,
+) -> str:
+    """Record a property that every pair, or every target, must satisfy; describe a pass."""
+    if rule is WEAK_COMPLETENESS:
+        by_target = _results_by_target(records, check_pair)
+        unit, answers = "target", [_combine_requiring_any(answers) for answers in by_target]
+    else:
+        unit, answers = "pair", [one for one in map(check_pair, records) if one is not None]
+    evidence.count(rule, sum(not isinstance(answer, _Pending) for answer in answers))
+    if answers:
+        worst = _combine_requiring_all(answers)
+        _record_failure(evidence, rule, worst, answers, unit)
+        facts |= {f"{unit}s": len(answers), "shortest_watch_us": _pair_result_tiebreak_key(worst)}
+    return f"{rule.title} held for all {len(answers)} {unit}s"
 
-    ``answers`` has one result per monitor-target pair, or one per monitored node.
-    """
-    if not answers:
-        return Unknown(f"{name}: {missing}")
-    worst = _combine_requiring_all(answers)
-    if isinstance(worst, _PairViolation):
-        return _build_violation(name, worst)
-    pending = [answer for answer in answers if isinstance(answer, _Pending)]
-    if pending:
-        return _run_too_short_verdict(name, pending, len(answers), unit)
-    watched = min(_pair_result_tiebreak_key(answer) for answer in answers)
-    facts = {f"{unit}s": len(answers), "shortest_watch_us": watched}
-    return Ok(f"{name} held for all {len(answers)} {unit}s", facts)
 
-
-def _weak_accuracy_verdict(name: str, targets: Sequence[_PairResult]) -> Result:
-    """Return the verdict for weak accuracy, which needs only one correct node to go unsuspected.
-
-    ``targets`` has one result for each correct node that was monitored.
-    """
+def _require_some_target(
+    evidence: Evidence,
+    facts: dict[str, object],
+    rule: Obligation,
+    records: Sequence[PairRecord],
+    check_pair: _PairChecker,
+) -> str:
+    """Record weak accuracy, for which one unsuspected correct node suffices; describe a pass."""
+    correct = [record for record in records if record.permanent_crash_us() is None]
+    targets = [_combine_requiring_all(one) for one in _results_by_target(correct, check_pair)]
     if not targets:
-        return Unknown(f"{name}: {_CORRECT_PAIR}")
+        return ""
     best = _combine_requiring_any(targets)
-    if isinstance(best, _PairViolation):
-        return _build_violation(name, best, f"all {len(targets)} correct targets; the last: ")
-    pending = [answer for answer in targets if isinstance(answer, _Pending)]
-    if isinstance(best, _Pending):
-        return _run_too_short_verdict(name, pending, len(targets), "target")
-    kept = [answer.record.target for answer in targets if isinstance(answer, _PairHeld)]
-    return Ok(f"{name} held: {best.record.target} was not suspected", {"unsuspected": kept})
+    facts["unsuspected"] = kept = [t.record.target for t in targets if isinstance(t, _PairHeld)]
+    evidence.count(rule, len(kept))
+    prefix = f"all {len(targets)} correct targets; the last: "
+    _record_failure(evidence, rule, best, targets, "target", prefix)
+    return f"{rule.title} held: {best.record.target} was not suspected"
 
 
-def _build_violation(name: str, broken: _PairViolation, prefix: str = "") -> Violated:
-    record, change = broken.record, broken.change
-    events = () if change.event_id < 0 else (change.event_id,)
-    nodes = (record.monitor, record.target)
-    shown = Counterexample(nodes, change.time_us, events, broken.what)
-    return Violated(f"{name}: {prefix}{broken.what}", shown)
-
-
-def _run_too_short_verdict(
-    name: str, pending: Sequence[_Pending], total: int, unit: str
-) -> Unknown:
-    last = max(pending, key=lambda answer: answer.due_us)
-    return Unknown(
-        f"{name}: the run ended at {shown(last.record.end_us)}, before the deadline for "
-        f"{len(pending)} of {total} {unit}s (the latest deadline is {shown(last.due_us)}); "
-        "run longer or give a smaller bound"
-    )
+def _record_failure(
+    evidence: Evidence,
+    rule: Obligation,
+    decisive: _PairResult,
+    answers: Sequence[_PairResult],
+    unit: str,
+    prefix: str = "",
+) -> None:
+    """Record the result that decides a property, unless it held."""
+    if isinstance(decisive, _PairViolation):
+        record, (at_us, _, event), what = decisive.record, decisive.change, decisive.what
+        nodes = (record.monitor, record.target)
+        evidence.violate(rule, prefix + what, nodes, at_us, (event,), explanation=what)
+    elif isinstance(decisive, _Pending):
+        due = [answer.due_us for answer in answers if isinstance(answer, _Pending)]
+        why = (
+            f"the run ended at {shown(decisive.record.end_us)}, before the deadline for {len(due)} "
+            f"of {len(answers)} {unit}s (the latest deadline is {shown(max(due))}); run longer or "
+            "give a smaller bound"
+        )
+        evidence.undecided(rule, rule.render(why))

@@ -15,10 +15,15 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any, NamedTuple
 
+from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.sim.check.stream import STOPS
 from splitbrain.sim.check.suspicion_timeline import Span
 
 LeaderEvent = tuple[int, str, str, int]
-"""A leadership change: ``(time in µs, node, "BecameLeader" or "SteppedDown", term)``."""
+"""A leadership change: ``(time in µs, node, "BecameLeader" or "SteppedDown", term)``.
+
+The kind may also be ``crash`` or ``leave``, which keeps these in the order of execution.
+"""
 Lifecycle = tuple[int, str, str]
 """A node lifecycle event: ``(time in µs, node, kind)``, such as ``crash`` or ``leave``."""
 
@@ -123,7 +128,7 @@ class Elections:
 def term_or_ballot_of(holder: object) -> int:
     """Return the term, ballot number or view of a process or observation, or 0 if it has none."""
     for name in ("current_term", "term", "ballot", "view"):
-        value = getattr(holder, name, None)
+        value = field_of(holder, name)
         number = value[0] if isinstance(value, tuple) and value else value
         if type(number) is int:
             return number
@@ -131,11 +136,11 @@ def term_or_ballot_of(holder: object) -> int:
 
 
 def extract_leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[LeaderEvent]:
-    """Extract the ``BecameLeader`` and ``SteppedDown`` events from a run's observations."""
+    """Extract ``BecameLeader``, ``SteppedDown``, crashes and departures from a run's stream."""
     return [
-        (at, node, kind, term_or_ballot_of(observation))
-        for at, node, observation, _ in observations
-        if (kind := type(observation).__name__) in (BECAME, STEPPED)
+        (at, node, seen.value if seen in STOPS else kind_of(seen), term_or_ballot_of(seen))
+        for at, node, seen, _ in observations
+        if kind_of(seen) in (BECAME, STEPPED) or seen in STOPS
     ]
 
 

@@ -8,12 +8,13 @@ site), and the delays t_ave and t_last. Times may be µs or cycle numbers; resul
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from math import ceil
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.units import format_duration as shown
 
@@ -21,6 +22,18 @@ if TYPE_CHECKING:
     from fractions import Fraction
 
 COVERAGES = (0.5, 0.9, 0.99, 0.9999)
+
+DELIVERY = Obligation(
+    "eventual-delivery",
+    "nodes reached",
+    "fewer than two nodes are correct, and none had to receive anything, so there is no delivery "
+    "to check",
+    title="eventual delivery",
+    kind="eventual delivery",
+    liveness=True,
+)
+AGREEMENT = DELIVERY._replace(id="agreement", title="agreement", kind="agreement")
+OBLIGATIONS = (DELIVERY,)
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,11 +152,11 @@ def check_eventual_delivery(
     Returns Unknown if the run ends before an uninformed node's deadline, or if the only correct
     node had the update from the start.
     """
-    _validate_time_arguments(start_us, bound_us, end_us)
+    evidence = Evidence(DELIVERY)
     have = _validated_arrival_times(informed, nodes, end_us)
-    due = _delivery_deadlines(nodes, start_us, bound_us, end_us, downs or {})
-    waiting = {node: at for node, at in due.items() if have.get(node, end_us + 1) > start_us}
-    return _check_delivery("eventual delivery", have, waiting, end_us, len(due))
+    due = delivery_deadlines(nodes, start_us, bound_us, end_us, downs or {})
+    check_deadlines(evidence, DELIVERY, have, due, start_us, end_us)
+    return _verdict(evidence, DELIVERY, have, due, start_us)
 
 
 def check_agreement(
@@ -161,56 +174,61 @@ def check_agreement(
     any correct node receives it. Returns Unknown if no correct node ever had the update.
     """
     have = _validated_arrival_times(informed, nodes, end_us)
-    correct = _delivery_deadlines(nodes, 0, 0, end_us, downs or {})
-    times = [have[node] for node in correct if node in have]
-    if not times:
-        return Unknown(
-            "agreement: no correct node ever had the update, so there is nothing to check"
-        )
-    _validate_time_arguments(min(times), bound_us, end_us)
-    due = _delivery_deadlines(nodes, min(times), bound_us, end_us, downs or {})
-    waiting = {node: at for node, at in due.items() if have.get(node) != min(times)}
-    return _check_delivery("agreement", have, waiting, end_us, len(due))
+    correct = delivery_deadlines(nodes, 0, 0, end_us, downs or {})
+    start_us = min((have[node] for node in correct if node in have), default=None)
+    if start_us is None:
+        why = "agreement: no correct node ever had the update, so there is nothing to check"
+        return Evidence().lacks(AGREEMENT, why)
+    evidence = Evidence(AGREEMENT)
+    due = delivery_deadlines(nodes, start_us, bound_us, end_us, downs or {})
+    check_deadlines(evidence, AGREEMENT, have, due, start_us, end_us)
+    return _verdict(evidence, AGREEMENT, have, due, start_us)
 
 
-def _check_delivery(
-    name: str, have: Mapping[str, int], due: Mapping[str, int], end_us: int, correct: int
-) -> Result:
-    """Check that each correct node that lacked the update received it in time.
-
-    ``due`` maps each of these nodes to its deadline.
-    """
-    late = [
-        (at, node) for node, at in due.items() if at <= end_us and _lacks_update(have, node, at)
-    ]
+def check_deadlines(
+    evidence: Evidence,
+    rule: Obligation,
+    have: Mapping[str, int],
+    due: Mapping[str, int],
+    start_us: int,
+    end_us: int,
+    prefix: str = "",
+    events: Iterable[int] = (),
+) -> None:
+    """Record whether each node in ``due`` got an update in time; ``have`` says when it did."""
+    waiting = {node: at for node, at in due.items() if _lacks_update(have, node, start_us)}
+    pending = [node for node, at in waiting.items() if at > end_us and node not in have]
+    # A sole correct node that had the update from the start is its source.
+    evidence.count(rule, len(due) - len(pending) if waiting or len(due) > 1 else 0)
+    late = [(at, n) for n, at in waiting.items() if at <= end_us and _lacks_update(have, n, at)]
     if late:
-        return _missed_update_violation(name, have, late, len(due))
-    pending = [node for node in due if _lacks_update(have, node, end_us)]
-    if pending:
-        return Unknown(
-            f"{name}: the run ended at {shown(end_us)}, while {len(pending)} of {len(due)} nodes "
-            f"still had time to receive the update ({pending[0]} until {shown(due[pending[0]])})"
+        at, node = min(late)
+        got = f"got it only at {shown(have[node])}" if node in have else "never got it"
+        why = f"{prefix}{node} should have had the update by {shown(at)} and {got}"
+        share = "" if prefix else f" ({len(late)} of {len(waiting)} nodes were late)"
+        evidence.violate(rule, why + share, (node,), at, events, explanation=why)
+    elif pending:
+        why = (
+            f"{prefix}the run ended at {shown(end_us)}, while {len(pending)} of {len(waiting)} "
+            f"nodes still had time to receive the update ({pending[0]} until "
+            f"{shown(due[pending[0]])})"
         )
-    if not due and correct < 2:
-        return Unknown(
-            f"{name}: the only correct node had the update from the start, so there is no "
-            f"delivery to check"
-        )
-    last = max(have[node] for node in due or have)
-    had = correct - len(due)
+        evidence.undecided(rule, rule.render(why))
+
+
+def _verdict(
+    evidence: Evidence,
+    rule: Obligation,
+    have: Mapping[str, int],
+    due: Collection[str],
+    start_us: int,
+) -> Result:
+    waited = [have[node] for node in due if have.get(node, start_us) > start_us]
+    had = len(due) - len(waited)
     first = f" ({had} had it from the start)" if had else ""
-    why = f"{name}: all {correct} correct nodes received the update{first}"
-    return Ok(why, {"nodes": correct, "waited": len(due), "last_us": last})
-
-
-def _missed_update_violation(
-    name: str, have: Mapping[str, int], late: Sequence[tuple[int, str]], total: int
-) -> Violated:
-    at, node = min(late)
-    got = f"got it only at {shown(have[node])}" if node in have else "never got it"
-    what = f"{node} should have had the update by {shown(at)} and {got}"
-    more = f" ({len(late)} of {total} nodes were late)"
-    return Violated(f"{name}: {what}{more}", Counterexample((node,), at, (), what))
+    why = rule.render(f"all {len(due)} correct nodes received the update{first}")
+    last = max(waited or have.values(), default=None)
+    return evidence.verdict(why, {"nodes": len(due), "waited": len(waited), "last_us": last})
 
 
 def _lacks_update(have: Mapping[str, int], node: str, time_us: int) -> bool:
@@ -236,7 +254,7 @@ def _validated_arrival_times(
     return {node: time for node, time in have.items() if time <= end_us}
 
 
-def _delivery_deadlines(
+def delivery_deadlines(
     nodes: Sequence[str],
     start_us: int,
     bound_us: int,
@@ -244,6 +262,7 @@ def _delivery_deadlines(
     downs: Mapping[str, Sequence[Span]],
 ) -> dict[str, int]:
     """Return the delivery deadline of each node that is up at the end of the run."""
+    _validate_time_arguments(start_us, bound_us, end_us)
     due = {}
     for node in nodes:
         ends = [to for start, to in downs.get(node, ()) if start <= end_us]

@@ -9,13 +9,24 @@ instead.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.protocols.contract import kind_of
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.stream import STOPS, NodeEvent, merge_by_time
 
 ObservationRecord = tuple[int, str, object, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
+
+EXCLUSION = Obligation(
+    "mutual-exclusion",
+    "entries after another node's",
+    "fewer than two nodes entered their critical section, so mutual exclusion was not tested",
+)
+OBLIGATIONS = (EXCLUSION,)
 
 
 def check_mutual_exclusion(
@@ -23,25 +34,30 @@ def check_mutual_exclusion(
 ) -> Result:
     """Check that no node entered the critical section while another was in it.
 
-    ``lifecycle`` holds ``(time in µs, node, kind)`` events; ``crash`` and ``leave`` count as exits.
+    A crash or departure counts as an exit. Pass a run's stream as ``observations``, or else its
+    ``(time in µs, node, kind)`` events as ``lifecycle``.
     """
-    events = [(at, node, type(seen).__name__, event) for at, node, seen, event in observations]
-    events += [(at, node, "Left", -1) for at, node, kind in lifecycle if kind in ("crash", "leave")]
+    evidence, stream = Evidence(EXCLUSION), merge_by_time(observations, lifecycle)
     inside: dict[str, int] = {}  # node → the event with which it entered
-    entries = 0
-    for at, node, kind, event in sorted(events, key=lambda one: one[0]):
-        if kind == "Left":
+    entries: Counter[str] = Counter()
+    for at, node, seen, event in stream:
+        if isinstance(seen, NodeEvent):
+            if seen in STOPS:
+                inside.pop(node, None)
+        elif kind_of(seen) == "Left":
             inside.pop(node, None)
-        elif kind == "Entered":
-            entries += 1
-            if inside:
-                other, since = next(iter(inside.items()))
+        elif kind_of(seen) == "Entered":
+            entries[node] += 1
+            evidence.count(EXCLUSION, int(len(entries) > 1))
+            for other, since in inside.items():
                 why = f"{node} entered the critical section while {other} was inside"
-                return build_violation(why, (other, node), at, (since, event))
+                left = any(kind_of(record[2]) == "Left" for record in stream)
+                hint = "" if left else f"{why}; no node ever emitted Left()"
+                nodes, events = (other, node), (since, event)
+                return evidence.violate(EXCLUSION, why, nodes, at, events, explanation=hint)
             inside[node] = event
-    if not entries:
-        return Unknown("no node entered its critical section, so mutual exclusion was not tested")
-    return Ok(f"none of {entries:,} critical sections overlapped", {"entries": entries})
+    total = entries.total()
+    return evidence.verdict(f"none of {total:,} critical sections overlapped", {"entries": total})
 
 
 def at_most_one_in_critical_section(state: Any) -> str | None:

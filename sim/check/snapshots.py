@@ -13,10 +13,15 @@ from collections.abc import Collection, Iterable
 from numbers import Real
 from typing import Any
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 
 ObservationRecord = tuple[int, str, Any, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
+
+CONSERVATION = Obligation("snapshots", "complete snapshots", "no snapshot was completed")
+OBLIGATIONS = (CONSERVATION,)
 
 
 def check_snapshot_totals(
@@ -27,16 +32,16 @@ def check_snapshot_totals(
     Only snapshots that all ``nodes`` have completed are checked.
     """
     parts: dict[Any, list[ObservationRecord]] = {}
-    complete = in_flight = 0
+    evidence, in_flight = Evidence(CONSERVATION), 0
     for one in observations:
         at, node, observation, _ = one
-        if type(observation).__name__ != "Recorded" or node not in nodes:
+        if kind_of(observation) != "Recorded" or node not in nodes:
             continue
         taken = parts.setdefault(observation.snapshot, [])
         taken.append(one)
         if len(taken) < len(nodes) or len({part[1] for part in taken}) < len(nodes):
             continue
-        complete += 1
+        evidence.count(CONSERVATION)
         arrived = sum(part.arrived for _, _, part, _ in taken)
         found = arrived + sum(part.balance for _, _, part, _ in taken)
         in_flight += arrived > 0
@@ -46,11 +51,13 @@ def check_snapshot_totals(
                 f"snapshot {format_snapshot_id(observation.snapshot)} sums to {found} instead of "
                 f"{total}: {off}"
             )
-            return build_violation(why, tuple(nodes), at, (event for *_, event in taken))
+            return evidence.violate(CONSERVATION, why, nodes, at, (event for *_, event in taken))
+    complete = evidence[CONSERVATION]
     if not complete:
-        return Unknown(f"nothing to check: no snapshot was completed ({len(parts)} started)")
+        why = f"nothing to check: no snapshot was completed ({len(parts)} started)"
+        return evidence.lacks(CONSERVATION, why)
     facts = {"snapshots": complete, "with_something_on_its_way": in_flight}
-    return Ok(f"each of {complete:,} snapshots sums to {total}", facts)
+    return evidence.verdict(f"each of {complete:,} snapshots sums to {total}", facts)
 
 
 def total_balance(processes: Iterable[Any]) -> int:
@@ -58,7 +65,7 @@ def total_balance(processes: Iterable[Any]) -> int:
 
     Called before the run starts, this gives the total that every snapshot must add up to.
     """
-    balances: list[Any] = [getattr(process, "balance", 0) for process in processes]
+    balances: list[Any] = [field_of(process, "balance", 0) for process in processes]
     return sum(balance for balance in balances if is_numeric_amount(balance))
 
 

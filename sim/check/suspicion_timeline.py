@@ -8,7 +8,8 @@ function of time: an *S-transition* changes it to "suspected", a *T-transition* 
 Conventions:
 
 * Downtimes are half-open, ``[from, to)``. One that lasts until ``end_us`` is a permanent crash. A
-  node that is up at the end is *correct* (eventually always up, in the crash-recovery model).
+  node that is up at the end is *correct* (eventually always up, in the crash-recovery model). An
+  empty downtime is a crash and a recovery in the same microsecond.
 * A transition at time t applies from t on; of several at the same time, the last wins.
 * A monitor's output is ignored while the monitor is down.
 """
@@ -96,9 +97,9 @@ class PairRecord:
     def _validate_downtimes(self, name: str, downs: Sequence[Span]) -> None:
         until = -_FOREVER
         for start, end in downs:
-            if start >= end or start < until:
+            if start > end or start < until:
                 self._raise_invalid(
-                    f"{name} {downs} must be (from, to), from < to, sorted and disjoint"
+                    f"{name} {downs} must be (from, to), from ≤ to, sorted and disjoint"
                 )
             until = end
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from operator import itemgetter
 from typing import Any
+
+from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.sim.check.stream import NodeEvent, merge_by_time
 
 PHASES = ("training", "detection", "waiting", "restart")
 LOSSES = ("checkpoints", "detection", "waiting", "restart", "recomputation")
@@ -53,14 +55,12 @@ class _Ledger:
         self.detect_stall()
         self.record_interruption()
         self.reclassify_unsaved_time("recomputation", self.now_us)
-        self.ranks, self.schedule_us = (
-            getattr(seen, "ranks", ()),
-            getattr(seen, "schedule_us", None),
-        )
+        self.ranks, self.schedule_us = field_of(seen, "ranks", ()), field_of(seen, "schedule_us")
         self.phase = seen.phase if self.down.isdisjoint(self.ranks) else "detection"
         self.progress_us = self.now_us
 
-    def apply_event(self, node: str, kind: str, seen: Any) -> None:
+    def apply_event(self, node: str, seen: Any) -> None:
+        kind = kind_of(seen)
         if kind == "JobPhase":
             self.enter_phase(seen)
         elif kind == "Checkpointed":
@@ -69,9 +69,9 @@ class _Ledger:
         elif kind == "Reduced":
             self.longest_step_us = max(self.longest_step_us, self.now_us - self.progress_us)
             self.progress_us = self.now_us
-        elif kind == "recover":
+        elif seen is NodeEvent.RECOVER:
             self.down.discard(node)
-        elif kind == "crash":
+        elif seen is NodeEvent.CRASH:
             self.down.add(node)
             # A coarse model's own node stands for all ranks.
             if node in self.ranks or self.schedule_us:
@@ -88,14 +88,15 @@ def training_time_breakdown(
 
     Unsaved work counts as productive if the job is still training at the end.
     """
-    events = [(at_us, node, type(seen).__name__, seen) for at_us, node, seen, _ in records]
-    if len({node for _, node, kind, _ in events if kind == "JobPhase"}) != 1 or not end_us:
+    if (
+        len({node for _, node, seen, _ in records if kind_of(seen) == "JobPhase"}) != 1
+        or not end_us
+    ):
         return {}
     ledger = _Ledger()
-    changes = [(at_us, node, kind, None) for at_us, node, kind in lifecycle]
-    for at_us, node, kind, seen in sorted(changes + events, key=itemgetter(0)):
+    for at_us, node, seen, _ in merge_by_time(records, lifecycle):
         ledger.advance_time_to(at_us)
-        ledger.apply_event(node, kind, seen)
+        ledger.apply_event(node, seen)
     ledger.advance_time_to(end_us)
     ledger.detect_stall()
     ledger.reclassify_unsaved_time(

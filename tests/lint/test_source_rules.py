@@ -32,6 +32,7 @@ CONTRACT = {
         "splitbrain.protocols.step",
         "splitbrain.protocols.values",
         "splitbrain.protocols.client",
+        "splitbrain.protocols.contract",
     ),
     *("splitbrain.protocols.spec", "splitbrain.protocols.canonical"),
     *("splitbrain.protocols.durations", "splitbrain.protocols.persistent_map"),

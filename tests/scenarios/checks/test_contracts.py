@@ -234,7 +234,13 @@ COUNTED = [*VOTED, at("n1", "Counted", tx=1, participant="n2")]
             "unknown",
             "Sent(",
         ),
-        ("mutual-exclusion", [at("n1", "Entered"), at("n2", "Entered")], "unknown", "Left()"),
+        ("mutual-exclusion", [at("n1", "Entered"), at("n2", "Entered")], "violated", "inside"),
+        (
+            "mutual-exclusion",
+            [at("n1", "Entered"), at("n1", "Exited"), at("n2", "Entered")],
+            "unknown",
+            "Left()",
+        ),
         ("clock-condition", stamps(None, None), "unknown", "no clock"),
         ("clock-condition", stamps(Map({"n1": 1, "n2": 0}), Map({"n1": 1, "n2": 1})), "ok", "2"),
         ("clock-condition", stamps(Map({"n1": 1}), Map({"n2": 1})), "violated", "vector"),
@@ -306,6 +312,7 @@ WELL_FORMED = [
 
 
 @pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:Mixed.monitors is state")
 @settings(max_examples=100, deadline=None)
 @given(st.data())
 def test_checks_and_reports_survive_arbitrary_states_and_observations(data: st.DataObject) -> None:

@@ -52,8 +52,10 @@ def test_fifo_order_rejects_reordering_and_gaps() -> None:
     assert check_fifo_order(broadcast_steps("a+1", "a+2", "b:a1", "b:a2")).verdict == "ok"
     late = check_fifo_order(broadcast_steps("a+1", "a+2", "b:a2", "b:a1"))
     assert wrong(late) == "b delivers message 2 of a before message 1 of a"
-    assert late.counterexample.event_ids == (2,)
-    assert check_fifo_order(broadcast_steps("a+1", "b:a1", "b+1", "c:b1", "c:a1")).verdict == "ok"
+    assert late.counterexample.event_ids == (0, 2)  # the overtaken send, and the delivery
+    unrelated = ("a+1", "b:a1", "b+1", "c:b1", "c:a1")
+    assert check_fifo_order(broadcast_steps(*unrelated)).verdict == "unknown"
+    assert check_fifo_order(broadcast_steps(*unrelated, "a+2", "c:a2")).verdict == "ok"
 
 
 def test_causal_order_is_transitive() -> None:

@@ -11,7 +11,7 @@ from tests.sim.check.test_qos import S, T, pair
     ("more", "message"),
     [
         ({"start": 200}, "start_us 200 is after end_us 100"),
-        ({"downs": ((5, 5),)}, "from < to"),
+        ({"downs": ((5, 4),)}, "from ≤ to"),
         ({"downs": ((5, 9), (8, 12))}, "sorted and disjoint"),
         ({"monitor_downs": ((8, 12), (1, 2))}, "sorted and disjoint"),
         ({"crash_us": 50, "downs": ((40, 60),)}, "beyond the last crash at 50"),
