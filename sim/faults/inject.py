@@ -188,8 +188,8 @@ class Injector:
 
     def collect_fault_usage(self) -> list[Usage]:
         """Collect and return how many nodes, messages or writes each fault affected."""
-        for index, rules in self._network.rules.items():
-            self.usage[index].touched = sum(rule.touched for rule in rules)
+        for index in self._network.rules:
+            self.usage[index].touched = self._network.count_effects(index)
         return self.usage
 
     def faults_without_effect(self) -> list[Usage]:

@@ -15,6 +15,7 @@ from splitbrain.sim.faults.in_flight import apply_fault_to_in_flight
 from splitbrain.sim.faults.network_faults import (
     HoldRule,
     LinkFaultRule,
+    LinkRule,
     MessageFaultRule,
     PartitionRule,
 )
@@ -46,6 +47,8 @@ class NetworkEffects:
     def _install_rule(
         self, usage: Usage, rule: Rule, ending: Callable[[], None] | None = None
     ) -> Undo:
+        if isinstance(rule, LinkRule):
+            rule.is_up, rule.is_fifo = self._is_up, self._is_fifo
         self.cluster.network.rules.append(rule)
         self.rules[usage.index] = [rule]
 
@@ -56,6 +59,20 @@ class NetworkEffects:
                 ending()
 
         return remove_rule
+
+    def _is_up(self, node: NodeId) -> bool:
+        # Before time advances, a node that is not up may just be waiting for its turn to boot.
+        return node in self.cluster.nodes and (self.cluster.nodes[node].up or not self.cluster.now)
+
+    def _is_fifo(self, src: NodeId, dst: NodeId) -> bool:
+        sender = self.cluster.nodes.get(src)
+        wire = None if sender is None else self.cluster.network.get_or_create_link(sender, dst)
+        return wire is not None and wire.fifo is not None
+
+    def count_effects(self, index: int) -> int:
+        """Return how many messages a fault touched, or 0 if that changed nothing."""
+        rules = self.rules[index]
+        return sum(r.touched for r in rules if not isinstance(r, LinkRule) or r.effective)
 
     def _start_partition(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times

@@ -24,7 +24,23 @@ Pairs = frozenset[tuple[NodeId, NodeId]]
 Groups = Sequence[Sequence[NodeId]]
 
 
-class PartitionRule(Rule):
+class LinkRule(Rule):
+    """A rule that affects whole links, where it may touch messages without changing anything.
+
+    ``effective`` tells whether it did change something. Dropping a message to a crashed node does
+    not, nor does an attempt to reorder a FIFO link.
+    """
+
+    effective = False
+    is_up: Callable[[NodeId], bool] = staticmethod(lambda node: True)
+    is_fifo: Callable[[NodeId, NodeId], bool] = staticmethod(lambda src, dst: False)
+
+    def _drop(self, envelope: Envelope, reason: str) -> Drop:
+        self.effective = self.effective or self.is_up(envelope.dst)
+        return Drop(reason)
+
+
+class PartitionRule(LinkRule):
     """Drops messages that cross a partition, as decided by ``blocked(src, dst)``."""
 
     def __init__(self, blocked: Callable[[NodeId, NodeId], bool]) -> None:
@@ -38,7 +54,7 @@ class PartitionRule(Rule):
         if not self.blocked(envelope.src, envelope.dst):
             return PASS
         self.touched += 1
-        return Drop(self.reason)
+        return self._drop(envelope, self.reason)
 
     def blocked_links(self, nodes: Sequence[NodeId]) -> list[tuple[list[NodeId], list[NodeId]]]:
         """List the blocked links as (senders, destinations they cannot reach) pairs."""
@@ -97,7 +113,7 @@ def _make_separation_predicate(
     return lambda a, b: a in side and b in side and side[a] != side[b]
 
 
-class LinkFaultRule(Rule):
+class LinkFaultRule(LinkRule):
     """A network rule that drops, delays, duplicates, corrupts or reorders a link's messages."""
 
     def __init__(self, fault: Link, pairs: Pairs, rng: Random, reason: str) -> None:
@@ -114,17 +130,19 @@ class LinkFaultRule(Rule):
     def _draw_verdict(self, envelope: Envelope) -> Verdict:
         fault, random = self.fault, self.rng.random
         if fault.loss and random() < fault.loss:
-            return Drop(f"loss ({self.reason})")
+            return self._drop(envelope, f"loss ({self.reason})")
         changed = None
         if fault.corrupt and random() < fault.corrupt:
             if fault.corrupt_mode == "drop":
-                return Drop(f"corrupt ({self.reason})")
+                return self._drop(envelope, f"corrupt ({self.reason})")
             damaged = corrupt_random_field(envelope.message, self.rng)
             changed = None if damaged is envelope.message else damaged
         after = fault.delay_us
         if fault.jitter_us:
             after += int(random() * (fault.jitter_us + 1))
+        self.effective |= changed is not None or after > 0
         if fault.reorder and random() < fault.reorder:
+            self.effective = self.effective or not self.is_fifo(envelope.src, envelope.dst)
             after += 1 + int(random() * fault.reorder_us)
         first = None
         if changed is not None:
@@ -132,6 +150,7 @@ class LinkFaultRule(Rule):
         elif after:
             first = Deliver(after)
         if fault.duplicate and random() < fault.duplicate:
+            self.effective = True
             return Duplicate(1 + int(random() * (fault.duplicate_us or fault.reorder_us)), first)
         return first or PASS
 

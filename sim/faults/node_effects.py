@@ -195,7 +195,8 @@ class NodeEffects:
         for node in slowed:
             node.slow_down(fault.factor)
         before_boot = self.cluster.now == 0
-        _record_affected_nodes(usage, hit, sum(node.up or before_boot for node in slowed))
+        running = sum(node.up or before_boot for node in slowed)
+        _record_affected_nodes(usage, hit, running if fault.factor > 1 else 0)
 
         def stop(end: int) -> None:
             for node in slowed:
@@ -211,7 +212,9 @@ class NodeEffects:
         drift = isinstance(fault, f.ClockDrift)
         amount = fault.ppm if drift else fault.by_us
         self._change_clocks(hit, amount, drift, cause)
-        _record_affected_nodes(usage, hit, 0 if amount == 0 else None)
+        # Drift also changes timers. A jump changes only what ctx.now() returns.
+        exposed = sum(drift or self.cluster.nodes[node].spec.clock for node in hit)
+        _record_affected_nodes(usage, hit, exposed if amount else 0)
 
         def stop(end: int) -> None:
             if not isinstance(fault, f.ClockStep):
