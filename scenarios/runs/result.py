@@ -16,8 +16,8 @@ from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.runs.code_digest import code_digest, program_references
 from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.scenarios.runs.failed_admin_operations import RejectionCount, rejected_operations
-from splitbrain.sim.check.evidence import combine_results
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import StreamOrder
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
@@ -28,6 +28,9 @@ SCHEMA = "splitbrain.run/1"
 
 Observation = tuple[int, NodeId, object, int]
 """An emitted observation: time (µs), node, value and trace event id (-1 without a trace)."""
+
+FAULTS_TAKE_EFFECT = Obligation("faults-take-effect", "listed faults")
+OPERATIONS_SUCCEED = Obligation("operations-succeed", "types of administrative operation")
 
 
 @dataclass(slots=True)
@@ -138,18 +141,19 @@ class RunResult:
         nemesis may miss (such as crashing the leader when there is none); they are reported as
         unused and do not change the verdict.
         """
-        result = combine_results(found for _, found in self.checks)
-        written = [u for u in self.unused if u.fault in self.scenario.faults.faults]
-        if written and result.verdict == "ok":
-            texts = "; ".join(
-                describe(usage.fault) + usage.trigger_status_suffix for usage in written
-            )
-            return Unknown(f"the checks hold, but a fault had no effect: {texts}")
-        never = [one for one in self.refused if one.always]
-        if never and result.verdict == "ok":
+        checks = combine_results(found for _, found in self.checks)
+        evidence = Evidence()
+        evidence.include(checks, CHECKS_HOLD)
+        if idle := [u for u in self.unused if u.fault in self.scenario.faults.faults]:
+            texts = "; ".join(describe(u.fault) + u.trigger_status_suffix for u in idle)
+            why = f"the checks hold, but a fault had no effect: {texts}"
+            evidence.undecided(FAULTS_TAKE_EFFECT, why)
+        if never := [one for one in self.refused if one.always]:
             texts = "; ".join(f"{one.operation}: {one.last}" for one in never)
-            return Unknown(f"the checks hold, but an operation never succeeded: {texts}")
-        return result
+            why = f"the checks hold, but an operation never succeeded: {texts}"
+            evidence.undecided(OPERATIONS_SUCCEED, why)
+        result = evidence.verdict()
+        return checks if result.verdict == checks.verdict else result  # with the checks' own counts
 
     @property
     def passed(self) -> bool:
