@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from hashlib import blake2b
 from pathlib import Path
 from time import monotonic
@@ -24,8 +25,12 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.cache_file import append_row, check_cache_file, recover_rows
+from splitbrain.sim.check.evidence import combine_results
+from splitbrain.sim.check.result import Verdict
 
 Raw = dict[str, Any]
+
+_BEST_FIRST = ("ok", "unknown", "violated")
 
 
 class BudgetExhausted(Exception):
@@ -64,6 +69,24 @@ def fails_without_seeded_bug(raw: Mapping[str, Any], seed: int, kind: str) -> bo
     return "mistake" in raw and kind in kinds_of(right, seed)[0]
 
 
+def _verdict_without_faults(raw: Mapping[str, Any], seed: int) -> Verdict:
+    _, run = kinds_of({**raw, "faults": []}, seed)
+    return "unknown" if run is None else combine_results(one for _, one in run.checks).verdict
+
+
+def _is_liveness_failure(case: Case, kind: str) -> bool:
+    """Return whether a case violates a liveness rule, or a check of the run's final state."""
+    _, run = kinds_of(case.raw, case.seed)
+    if run is None or run.error is not None:
+        return False
+    return any(
+        (found.obligation is not None and found.obligation.liveness)
+        or found.counterexample.time_us >= run.end_us
+        for name, found in failures(run)
+        if name == kind
+    )
+
+
 def describe_case(case: Case, kind: str) -> str:
     """Rerun a failing case and describe its failure in one paragraph."""
     return narrate_failure(
@@ -81,6 +104,11 @@ class CandidateRunner:
         seconds: The wall-clock limit, or None.
         file: The cache file.
         smaller: Called for each failing candidate with the attempt count and the case.
+
+    Attributes:
+        original: The case that is being shrunk. If it is a liveness failure, a candidate without
+            its faults must do as well as this case does without its own. Otherwise the search could
+            remove a write, or the time to replicate it, and a correct protocol would fail too.
     """
 
     def __init__(
@@ -96,6 +124,7 @@ class CandidateRunner:
         self.kind, self.seeds, self._smaller = kind, seeds, smaller
         self.made = 0  # candidates actually run
         self.asked = 0  # candidates attempted, including cache hits
+        self.original: Case | None = None
         self._runs = runs
         self._deadline = None if seconds is None else monotonic() + seconds
         self._file = file
@@ -107,7 +136,7 @@ class CandidateRunner:
         Return a ``Case`` if the run has the kind of failure being minimized, and None otherwise.
         """
         self.asked += 1
-        key = _key(raw, seed)
+        key = _key(raw, seed, self.original)
         if key not in self._outcomes:
             at_us = self._outcomes[key] = self._run(raw, seed)
             if self._file is not None:
@@ -143,12 +172,26 @@ class CandidateRunner:
 
     def _fails_at(self, raw: Raw, seed: int) -> int | None:
         at_us = kinds_of(raw, seed)[0].get(self.kind)
-        return None if at_us is None or fails_without_seeded_bug(raw, seed, self.kind) else at_us
+        if at_us is None or fails_without_seeded_bug(raw, seed, self.kind):
+            return None
+        if self._acceptable and _verdict_without_faults(raw, seed) not in self._acceptable:
+            return None
+        return at_us
+
+    @cached_property
+    def _acceptable(self) -> tuple[str, ...]:
+        """The verdicts that a candidate may have without its faults; empty if any will do."""
+        case = self.original
+        if case is None or not _is_liveness_failure(case, self.kind):
+            return ()
+        control = _verdict_without_faults(case.raw, case.seed)
+        return () if control == "violated" else _BEST_FIRST[: _BEST_FIRST.index(control) + 1]
 
 
-def _key(raw: Raw, seed: int) -> str:
+def _key(raw: Raw, seed: int, original: Case | None) -> str:
     code = code_digest(*modules_named(raw))
-    text = json.dumps([raw, seed, code], sort_keys=True, ensure_ascii=True)
+    control = original and [original.raw, original.seed]
+    text = json.dumps([raw, seed, code, control], sort_keys=True, ensure_ascii=True)
     return blake2b(text.encode(), digest_size=16).hexdigest()
 
 

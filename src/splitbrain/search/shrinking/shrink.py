@@ -98,6 +98,7 @@ class Shrinker:
 
     def __init__(self, case: Case, tries: CandidateRunner) -> None:
         self.best, self.tries = case, tries
+        tries.original = case
         end_us = from_value(case.raw).duration_us
         self.rest_us = max(0, end_us - last_event_us(case.raw))
         self._configuration = ConfigurationShrinker(

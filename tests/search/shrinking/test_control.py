@@ -1,0 +1,62 @@
+"""A shrunk liveness failure must still be one that a correct protocol passes."""
+
+import splitbrain as sb
+
+
+@sb.operation
+class Announce:
+    pass
+
+
+@sb.message
+class Notice:
+    pass
+
+
+@sb.timer
+class Repeat:
+    pass
+
+
+@sb.process
+class Announcer:
+    peers: tuple[sb.NodeId, ...]
+    repeats: bool = False
+    informed: bool = sb.durable(False)
+
+    @sb.on_operation(Announce)
+    def announce(self, ctx, id, operation):
+        self.informed = True
+        self.send_notices(ctx, Repeat())
+        ctx.reply(id, sb.ok())
+
+    @sb.on_timer(Repeat)
+    def send_notices(self, ctx, timer):
+        for peer in self.peers:
+            ctx.send(peer, Notice())
+        if self.repeats:
+            ctx.set_timer(Repeat(), after=100 * sb.MS)
+
+    @sb.on(Notice)
+    def receive_notice(self, ctx, src, notice):
+        self.informed = True
+
+
+def all_informed(state):
+    return all(process.informed for process in state.processes)
+
+
+def test_shrinking_keeps_the_input_that_a_correct_protocol_needs():
+    scenario = {
+        "name": "notice",
+        "title": "A notice is lost",
+        "protocol": Announcer,
+        "nodes": 2,
+        "duration": "4s",
+        "workload": [{"at": "1s", "node": "n1", "invoke": "Announce"}],
+        "faults": [{"at": "900ms", "for": "200ms", "partition": {"isolate": "n2"}}],
+        "checks": [{"finally": {"that": all_informed}}],
+    }
+    minimal = sb.shrink(sb.run(scenario))
+    assert minimal.run().verdict.verdict == "violated"
+    assert minimal.run(parameters={"repeats": True}).passed
