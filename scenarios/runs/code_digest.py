@@ -134,7 +134,7 @@ def _collect(name: str, file: Path, sources: dict[str, bytes]) -> None:
         for inside, path in _files(root, module):
             if path.as_posix() not in sources:
                 sources[path.as_posix()] = data = (root / path).read_bytes()
-                waiting += _imports(data, inside)
+                waiting += imported_names(data, inside)
 
 
 def _files(root: Path, module: str) -> Iterator[tuple[str, Path]]:
@@ -148,7 +148,7 @@ def _files(root: Path, module: str) -> Iterator[tuple[str, Path]]:
             yield ".".join(parts[: end - 1]), path.with_suffix(".py")
 
 
-def _imports(source: bytes, package: str) -> Iterator[str]:
+def imported_names(source: bytes, package: str) -> Iterator[str]:
     """Yield the modules that ``source`` may import; ``from a import b`` yields ``a.b``."""
     try:
         nodes = list(ast.walk(ast.parse(source)))

@@ -29,9 +29,11 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import validate_coverage_conditions
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO, check_writable
+from splitbrain.scenarios.runs.user_files import watch_data_files
 from splitbrain.search.campaign.campaign import FAILING_VERDICTS, Campaign, Stop, run_campaign
 from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure, new_seeds
+from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep_table import choose_metrics
 from splitbrain.sim.campaign import pools
 from splitbrain.views.plots.campaign_and_sweep_results import read_multi_run_folder
@@ -119,7 +121,8 @@ def campaign(
     """Fuzz a scenario: run it with many seeds and group the failures by kind.
 
     Each seed gives different latencies, losses and timeouts, and different faults if the scenario
-    has a ``nemesis``. A run that raises an exception counts as a failure.
+    has a ``nemesis``. A run that raises an exception counts as a failure. Each warning that
+    seeds raise is issued once, at the end.
 
     Args:
         wanted: The scenario, in any form that `load` accepts.
@@ -156,6 +159,8 @@ def campaign(
             "failures after which the campaign stops"
         )
     stop, seed_s = Stop(stop_after, seconds(time)), seconds(seed_time)
+    if out is not None:
+        watch_data_files()
     overrides = dotted(changes)
     scenario = load_with(wanted, overrides)
     source: Path | Scenario
@@ -172,11 +177,14 @@ def campaign(
             with folder:  # the summary's commands, and `fixed`, need a scenario file
                 (path / SCENARIO).write_text(yaml_text(dict(scenario.raw)), encoding="utf-8")
         try:
-            complete = run_on_pool(plan, chosen, folder, pool, stop=stop, seed_s=seed_s)
+            complete = run_on_pool(
+                plan, chosen, folder, pool, stop=stop, seed_s=seed_s, resumable=out is not None
+            )
         finally:
             summary = folder.finish()
         many = read_multi_run_folder(path)
         rates = {kind: known_failure(path, kind) for kind in folder.kinds}
+    reissue(summary["warnings"])
     return CampaignResult(
         many,
         tuple(choose_metrics(many.rows, metrics)),

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, chdir, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from time import monotonic
 from typing import Any, Literal
 
 from splitbrain._api.argument_validation import TimeLimit, Workers, output_folder, seconds
@@ -33,11 +34,17 @@ from splitbrain.search.campaign.fix_confidence import (
     known_failure,
     new_seeds,
 )
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.search.campaign.seed_warnings import reissue
+from splitbrain.search.campaign.tally import Tally
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 
 _UNCHANGED = "the code is unchanged since the campaign"
 _FIX_SETTINGS = ("protocol", "parameters", "node_parameters", "mistake")
 """Overrides that can be a fix. Any other, such as removing the faults, changes the test itself."""
+_MAX_SEEDS_PER_NEEDED = 5
+"""Limits the seeds that are run to replace inconclusive ones."""
+_SEEDS_PASS = Obligation("seeds-pass", "new seeds that could have shown the failure")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +56,8 @@ class FixResult(CheckedResult):
         confidence: The requested confidence level.
         seeds: The number of new seeds that were run.
         needed: The number of new seeds that must pass to reach that confidence.
-        inconclusive: The number of new seeds whose verdict was `Unknown`.
+        inconclusive: The number of new seeds that could not have shown the failure, because they
+            ended with an error or did not evaluate its check. They do not count towards ``needed``.
         changed: Whether the code differs from the campaign's, or overrides were given.
         scenario_changed: Whether the scenario was edited since the campaign, or overridden in
             anything but the protocol, its parameters and the seeded bug.
@@ -75,20 +83,18 @@ class FixResult(CheckedResult):
 
     @property
     def outcome(self) -> Literal["passes", "fails", "unknown"]:
-        """The result of the seeds alone; "unknown" if too few ran, or all were inconclusive."""
-        if self.failing_seed is not None:
-            return "fails"
-        return "passes" if self._complete and self.inconclusive < self.seeds else "unknown"
-
-    @property
-    def _complete(self) -> bool:
-        return self.seeds >= self.needed and self.known_seeds_run == len(self.known_seeds)
+        """The result of the seeds alone; "unknown" if too few could have shown the failure."""
+        verdict = self._verdict(None).verdict
+        return "passes" if verdict == "ok" else "fails" if verdict == "violated" else "unknown"
 
     @property
     def caveat(self) -> str | None:
         """The reason why passing seeds would not prove that the bug is fixed, or None."""
-        if 2 * self.inconclusive > self.seeds:
-            return f"{self.inconclusive:,} of the new seeds were inconclusive"
+        if self.inconclusive and self.seeds - self.inconclusive < self.needed:
+            return (
+                f"{self.inconclusive:,} new seeds were inconclusive: they ended with an error, "
+                "did not evaluate the check, or had no effective fault"
+            )
         if not self.changed:
             return _UNCHANGED
         if self.scenario_changed:
@@ -102,18 +108,27 @@ class FixResult(CheckedResult):
         It is `Violated` if a seed failed. It is `Unknown` if too few seeds ran, or if
         ``caveat`` gives a reason to distrust the passing seeds. Otherwise it is `Ok`.
         """
+        return self._verdict(self.caveat)
+
+    def _verdict(self, caveat: str | None) -> Result:
+        evidence = Evidence(_SEEDS_PASS)
+        evidence.count(_SEEDS_PASS, self.seeds - self.inconclusive)
         if self.failures:
             first = self.failures[0]
             hint = "" if self.changed else f" ({_UNCHANGED}; reload the module if you edited it)"
             why = f"seed {self.failing_seed} fails: {first['kind']}: {first['why']}{hint}"
-            return build_violation(why, (), first.get("time_us", 0))
+            return evidence.violate(_SEEDS_PASS, why, time_us=first.get("time_us", 0))
         summary = f"none of {self.seeds:,} new seeds failed with {self.kind!r}"
-        if not self._complete:
-            return Unknown(
+        if evidence[_SEEDS_PASS] < self.needed or self.known_seeds_run < len(self.known_seeds):
+            evidence.undecided(
+                _SEEDS_PASS,
                 f"{summary}, but {self.needed:,} passing seeds are needed to confirm the fix, "
                 f"besides the {len(self.known_seeds):,} that failed before"
+                + (f"; {caveat}" if caveat and self.inconclusive else ""),
             )
-        return Ok(summary) if self.caveat is None else Unknown(f"{summary}, but {self.caveat}")
+        if caveat is not None:
+            evidence.undecided(_SEEDS_PASS, f"{summary}, but {caveat}")
+        return evidence.verdict(summary)
 
     def __repr__(self) -> str:
         return f"<FixResult {self.verdict.verdict}: {self.verdict.why}>"
@@ -135,6 +150,7 @@ def fixed(
     The seeds that failed are run first. Their passing proves little, since any edit can shift the
     schedule, so at least 30 new seeds follow: enough that the old failure rate would show. The test
     stops at the first failure. A new failure kind counts; the campaign's other known kinds do not.
+    A seed that could not have shown the failure, such as one that raised, is replaced by another.
     A pass is evidence that the failure rate dropped, not a proof of correctness.
 
     Python does not notice edits to an imported module. Call ``importlib.reload`` first, or pass
@@ -164,16 +180,18 @@ def fixed(
             before = sb.campaign(scenario, seeds=1000, stop_after=5)
             assert sb.fixed(before, protocol=FixedLock).passed
     """
-    stop = Stop(1, seconds(time))
+    time_s = seconds(time)
     with (
         output_folder(None if out is None else Path(out).absolute()) as path,
         fix_trial(campaign, kind, confidence, dotted(changes), trust=trust) as trial,
     ):
         folder, seeds = trial.open(path)
-        if seeds:
-            run_on_pool(
-                trial.plan, seeds, folder, pool_for(trial.plan.scenario, workers), stop=stop
-            )
+
+        def run(some: Sequence[int], stop: Stop) -> bool:
+            pool = pool_for(trial.plan.scenario, workers)
+            return run_on_pool(trial.plan, some, folder, pool, stop=stop, resumable=out is not None)
+
+        trial.run(folder, seeds, run, time_s)
         return trial.finish(folder)
 
 
@@ -195,31 +213,60 @@ class FixTrial:
     def open(self, path: Path) -> tuple[Folder, Sequence[int]]:
         """Open the results folder, and return it with the seeds that remain to be run."""
         check_writable(path)
-        folder = Folder(path, self.plan, resume=True, fails=self._refutes_fix)
+        folder = Folder(path, self.plan, resume=True, fails=self._refutes_fix, discard_stale=True)
         if folder.bad:
             return folder, ()
+        if remaining := self._remaining(folder):
+            return folder, remaining
+        # Installed libraries are not tracked, so a finished test is run again.
+        seeds = sorted(folder)
+        folder.forget(seeds)
+        return folder, seeds
+
+    def run(
+        self,
+        folder: Folder,
+        seeds: Sequence[int],
+        run_seeds: Callable[[Sequence[int], Stop], bool],
+        time_s: float | None,
+    ) -> bool:
+        """Run ``seeds``, then replacements for those that were inconclusive.
+
+        ``run_seeds`` returns False to end the test, and so does this method then.
+        """
+        began = monotonic()
+        while seeds and not folder.bad:
+            left_s = None if time_s is None else time_s - (monotonic() - began)
+            if not run_seeds(seeds, Stop(1, left_s)):
+                return False
+            seeds = self._remaining(folder) if all(seed in folder for seed in seeds) else ()
+        return True
+
+    def _remaining(self, folder: Folder) -> Sequence[int]:
         known = [seed for seed in self.known.failing_seeds if seed not in folder]
-        remaining = self.needed - sum(seed not in self.known.searched for seed in folder)
-        if not known and remaining <= 0:
-            # The code digest misses libraries and data files, so a stored pass may be out of date.
-            seeds = sorted(folder)
-            folder.forget(seeds)
-            return folder, seeds
+        new, conclusive = self._count_new_seeds(folder)
+        limit = self.needed * (_MAX_SEEDS_PER_NEEDED if conclusive else 1)
+        count = min(self.needed - conclusive, limit - new)
         # A campaign runs its seeds in ascending order.
-        new = new_seeds(remaining, {*folder, *self.known.searched}, above=max(known, default=0))
-        return folder, (*known, *new)
+        more = new_seeds(count, {*folder, *self.known.searched}, above=max(known, default=0))
+        return (*known, *more)
+
+    def _count_new_seeds(self, folder: Folder) -> tuple[int, int]:
+        """Count the new seeds, and those of them that could have shown the failure."""
+        new = [row for row in folder.rows() if row["seed"] not in self.known.searched]
+        return len(new), 0 if Tally(new).nemesis_idle else sum(map(self.known.could_show_in, new))
 
     def finish(self, folder: Folder) -> FixResult:
         """Write the campaign summary, and decide from the seeds' results whether the fix holds."""
-        folder.finish()
-        new = [row["verdict"] for row in folder.rows() if row["seed"] not in self.known.searched]
+        reissue(folder.finish()["warnings"])
+        new, conclusive = self._count_new_seeds(folder)
         failing = next(filter(self._refutes_fix, folder.rows()), None)
         return FixResult(
             kind=self.known.kind,
             confidence=self.confidence,
-            seeds=len(new),
+            seeds=new,
             needed=self.needed,
-            inconclusive=new.count("unknown"),
+            inconclusive=new - conclusive,
             changed=self.changed,
             scenario_changed=self.scenario_changed,
             failing_seed=None if failing is None else failing["seed"],
@@ -281,6 +328,7 @@ def fix_trial(
             raise ArgumentError(f"expected a campaign's result or folder, got {campaign!r}")
         plan = plan_for(load_with(original, overrides), known.command, overrides, metrics=False)
         changed = bool(overrides) or redefined or plan.identity["code"] != known.code
+        changed = changed or bool(known.inputs and known.inputs.changed())
         current = json.loads(json.dumps(without_description(original.raw)))
         edited = current != without_description(known.raw)
         edited |= any(path.partition(".")[0] not in _FIX_SETTINGS for path in overrides)

@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._api.verdicts import CheckedResult
-from splitbrain.search.campaign.campaign import FAILING_VERDICTS
 from splitbrain.search.campaign.sweep_table import points
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.search.campaign.tally import Tally
+from splitbrain.sim.check.result import Result
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 
@@ -45,22 +45,14 @@ class BatchResult(CheckedResult):
     def verdict(self) -> Result:
         """`Violated` if a run failed or raised; else `Unknown` if one was inconclusive; else `Ok`.
 
-        With no runs at all, the verdict is `Unknown`.
+        The verdict is also `Unknown` if there are no runs, or if a nemesis never took effect.
         """
-        if failed := [row for row in self.rows if row["verdict"] in FAILING_VERDICTS]:
-            times = [failure.get("time_us", 0) for failure in failed[0].get("failures", ())]
-            return build_violation(self._describe(failed, "failed"), (), min(times, default=0))
-        if unknown := [row for row in self.rows if row["verdict"] != "ok"]:
-            return Unknown(self._describe(unknown, "were inconclusive"))
-        return (
-            Ok(f"all {len(self.rows):,} runs passed") if self.rows else Unknown("nothing was run")
-        )
+        return Tally(self.rows).verdict()
 
-    def _describe(self, rows: list[dict[str, Any]], outcome: str) -> str:
-        first = rows[0]
-        settings = "".join(f", {path}={value}" for path, value in first["settings"].items())
-        count = f"{len(rows):,} of {len(self.rows):,} runs {outcome}"
-        return f"{count}; seed {first['seed']}{settings}: {first['why']}"
+    @property
+    def warnings(self) -> tuple[Mapping[str, Any], ...]:
+        """Each warning that runs raised: ``category``, ``message``, ``count``, first ``seed``."""
+        return tuple(self.summary.get("warnings", ()))
 
     def __bool__(self) -> bool:
         # Earlier releases returned these results and they were true, so this must not raise.

@@ -28,10 +28,14 @@ from splitbrain._api.multi_run_results import BatchResult
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.run_directory import check_writable
+from splitbrain.scenarios.runs.user_files import watch_data_files
+from splitbrain.search.campaign.job_runner import SEED_S
+from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep import Sweep, run_sweep, sweep_of
 from splitbrain.search.campaign.sweep_store import Store
 from splitbrain.search.campaign.sweep_table import choose_metrics, points, to_json
-from splitbrain.sim.check.result import Ok, Result, Unknown
+from splitbrain.search.campaign.tally import Tally
+from splitbrain.sim.check.result import Result
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 
@@ -46,10 +50,7 @@ class SweepResult(BatchResult):
     @property
     def verdict(self) -> Result:
         """The worst verdict of all runs; `Unknown` instead of `Ok` if the sweep stopped early."""
-        verdict = super().verdict
-        if isinstance(verdict, Ok) and not self.complete:
-            return Unknown(f"the sweep stopped early, after {len(self.rows):,} runs")
-        return verdict
+        return Tally(self.rows).verdict(stopped_early=not self.complete)
 
 
 def sweep(
@@ -60,6 +61,7 @@ def sweep(
     metrics: Sequence[str] = (),
     workers: Workers = 1,
     time: TimeLimit | None = None,
+    seed_time: TimeLimit = "10m",
     out: str | Path | None = None,
     resume: bool = False,
     **changes: Any,
@@ -73,6 +75,7 @@ def sweep(
         metrics: Metrics to summarize, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per core.
         time: Stop when a run ends after this wall-clock time: seconds, or a string like ``"10m"``.
+        seed_time: Count a run as hung after this wall-clock time; 0 disables the limit.
         out: A new folder that receives each run's result as it completes.
         resume: Continue the sweep in ``out``.
         **changes: Scenario overrides for all runs, as for `load`.
@@ -92,6 +95,8 @@ def sweep(
     """
     if resume and out is None:
         raise ArgumentError("resume=True needs out, the folder of the sweep to continue")
+    if out is not None:
+        watch_data_files()
     settings = [(path, tuple(map(with_references, values))) for path, values in vary.items()]
     plan = sweep_of(load(wanted, **changes), settings, seed_list(seeds))
     for index in range(0, len(plan), len(plan.seeds)):
@@ -100,8 +105,10 @@ def sweep(
         if worker_count(workers) > 1:
             require_importable_by_workers(raw)
     runner = SweepRunner(plan, None if out is None else Path(out))
-    runner.run(workers, time_s=seconds(time), resume=resume)
-    return runner.result(metrics)
+    runner.run(workers, time_s=seconds(time), resume=resume, seed_s=seconds(seed_time) or 0)
+    result = runner.result(metrics)
+    reissue(result.warnings)
+    return result
 
 
 class _TimeLimitReached(Exception):
@@ -123,8 +130,10 @@ class SweepRunner:
         time_s: float | None,
         resume: bool,
         progress: Callable[[int, int], None] | None = None,
+        seed_s: float = SEED_S,
+        isolate: bool = False,
     ) -> None:
-        """Run the remaining jobs. ``progress`` receives the completed and total run counts."""
+        """Run the remaining jobs. The last three arguments are those of `run_sweep`."""
         start = monotonic()
         store: Store | None = None
 
@@ -141,8 +150,16 @@ class SweepRunner:
                 check_writable(self.folder)
                 store = stack.enter_context(Store(self.folder, self.plan, resume=resume))
                 self.rows.update((row["job"], row) for row in store.done)
-            count, done = worker_count(workers), [*self.rows.values()]
-            rows = run_sweep(self.plan, workers=count, done=done, keep=add, progress=progress)
+            rows = run_sweep(
+                self.plan,
+                workers=worker_count(workers),
+                done=[*self.rows.values()],
+                keep=add,
+                progress=progress,
+                seed_s=seed_s,
+                inputs=None if store is None else store.inputs,
+                isolate=isolate,
+            )
             if store is not None:
                 store.finish(rows)
 
@@ -151,5 +168,7 @@ class SweepRunner:
         plan, rows = self.plan, tuple(self.rows[job] for job in sorted(self.rows))
         chosen = tuple(choose_metrics(rows, metrics))
         many = ManyRuns("sweep", plan.name, plan.digest, plan.seeds, rows, plan.vary)
-        summary = to_json(plan, points(plan, rows, chosen))
-        return SweepResult(many, chosen, summary, len(rows) == len(plan), self.folder)
+        complete = len(rows) == len(plan)
+        totals = Tally(rows).to_json(stopped_early=not complete)
+        summary = {**to_json(plan, points(plan, rows, chosen)), **totals}
+        return SweepResult(many, chosen, summary, complete, self.folder)

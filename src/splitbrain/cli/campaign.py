@@ -9,7 +9,6 @@ from typing import Any
 import click
 
 from splitbrain.cli.common import (
-    duration,
     json_option,
     override_options,
     print_result,
@@ -20,7 +19,7 @@ from splitbrain.cli.common import (
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.seed_options import given_seed_option, seeds_option
-from splitbrain.cli.seed_runner import pool_of, run_seeds, workers_option
+from splitbrain.cli.seed_runner import pool_of, run_seeds, seed_time_option, workers_option
 
 
 @with_examples(
@@ -64,15 +63,7 @@ from splitbrain.cli.seed_runner import pool_of, run_seeds, workers_option
     "--stop-after", type=click.IntRange(1), metavar="N", help="Stop after N failing seeds."
 )
 @time_option("Start no new seeds after this time, such as 10m.")
-@click.option(
-    "--seed-time",
-    "seed_us",
-    type=duration,
-    metavar="DURATION",
-    default="10m",
-    show_default=True,
-    help="Count a seed as hung if it runs longer than this; 0s: no limit.",
-)
+@seed_time_option
 @click.option(
     "--no-metrics",
     is_flag=True,
@@ -112,8 +103,8 @@ def command(
     files do not depend on the number of workers. Ctrl-C keeps the completed seeds; --resume
     continues, with more seeds if you like.
 
-    Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive,
-    3 if a run raised an error.
+    Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive
+    or the nemesis never took effect, 3 if a run raised an error.
     """
     from splitbrain._api.campaigns import open_campaign
     from splitbrain.report.campaign import report

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -95,9 +95,9 @@ def command(
     many new seeds (at least 30) that an unfixed bug would very likely appear again. Stops at the
     first failing seed. Repeat the command to resume an interrupted test.
 
-    Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first or every new seed was
-    inconclusive. If a pass is no evidence of a fix, as with unchanged code, the report says so
-    ("caveat" in --json).
+    Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first or too few seeds could
+    have shown the failure. If a pass is no evidence of a fix, as with unchanged code, the report
+    says so ("caveat" in --json).
     """
     from splitbrain._api.fix_verification import fix_trial
     from splitbrain.scenarios.runs.run_directory import runs_folder
@@ -112,17 +112,24 @@ def command(
     path = out or runs_folder().resolve() / f"{plan.scenario.name}-fixed-{plan.digest}"
     folder, seeds = trial.open(path)
     if len(folder) and not quiet:
-        note(f"reusing the results in {path}; if a library or data file changed, use a new --out")
-    ended = True
-    if seeds:
-        pool, stop = pool_of(None, workers), Stop(1, time_s)
-        ended = run_seeds(plan, seeds, folder, pool, stop=stop, quiet=quiet, advises=False)
+        note(f"reusing the results in {path}; if an installed library changed, use a new --out")
+
+    def run(some: Sequence[int], stop: Stop) -> bool:
+        pool = pool_of(None, workers)
+        return run_seeds(plan, some, folder, pool, stop=stop, quiet=quiet, advises=False)
+
+    ended = trial.run(folder, seeds, run, time_s)
     result = trial.finish(folder)
     data = {
         "schema": SCHEMA,
         "kind": result.kind,
         "before": {"failures": known.failures, "seeds": known.seeds},
-        "now": {"seeds": result.seeds, "needed": result.needed, "folder": str(path)},
+        "now": {
+            "seeds": result.seeds,
+            "inconclusive": result.inconclusive,
+            "needed": result.needed,
+            "folder": str(path),
+        },
         "known": {"seeds": result.known_seeds, "run": result.known_seeds_run},
         "confidence": confidence,
         "changed": result.changed,
@@ -174,6 +181,8 @@ def _lines(known: KnownFailure, result: FixResult, rerun: str) -> Iterator[str]:
         return
     yield f"now:    {coloured('ok', 'PASSES')}: none of {result.seeds:,} new seeds failed"
     yield f"        nor did the {result.known_seeds_run:,} that failed before"
+    if result.inconclusive:
+        yield f"        {result.inconclusive:,} new seeds were inconclusive and did not count"
     if result.caveat is not None:
         yield f"This does not show that the bug is fixed: {result.caveat}."
         return

@@ -27,7 +27,6 @@ from splitbrain.cli.common import (
     with_examples,
 )
 from splitbrain.cli.error_handling import (
-    EXIT_CODES,
     CommandAborted,
     CommandError,
     RunStopped,
@@ -284,16 +283,18 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     raised after the summary.
     """
     from splitbrain._api.single_run import new_run_folder
+    from splitbrain.report.many_runs import overall_doubt
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
     from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
+    from splitbrain.search.campaign.tally import Tally, evidence_fields
     from splitbrain.views.artifacts import check_folder
 
     check_writable(settings.out or runs_folder())
     results: list[dict[str, Any]] = []
     stopped: dict[int, RunStopped] = {}
     scenario = with_single_run_metrics(scenario)
-    start, timed_out = monotonic(), False
+    start, timed_out, tally = monotonic(), False, Tally()
     for number, seed in enumerate(seeds):
         if number and settings.time_s is not None and monotonic() - start >= settings.time_s:
             if not settings.silent:
@@ -307,11 +308,13 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             run = run_one(scenario, seed, settings)
             folder = folder or new_run_folder(run, overridden=settings.overridden)
             results.append(store_run(run, folder, view=not settings.no_trace))
+            tally.add({"seed": seed, **evidence_fields(run)})
         except KeyboardInterrupt:
             note(f"\n{len(results)} of {len(seeds)} runs are complete and stored")
             raise
         except RunStopped as error:
             stopped[seed] = error
+            tally.add({"seed": seed, "verdict": "error", "why": str(error.__cause__)})
             note(f"{scenario.name} seed {seed}: stopped without a verdict")
             continue
         if not settings.silent:
@@ -319,23 +322,22 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     first = next(iter(stopped.values()), None)
     if first is not None and not results:
         raise first
-    verdicts = [result["verdict"] for result in results]
-    counts = {name: verdicts.count(name) for name in ("ok", "violated", "unknown")}
-    if timed_out:
-        verdicts.append("unknown")
+    totals = tally.to_json(stopped_early=timed_out)
+    counts = {name: tally.verdicts[name] for name in ("ok", "violated", "unknown")}
     data = {
         "schema": MULTI_RUN_SCHEMA,
         "scenario": scenario.name,
         "seeds": list(seeds),
-        "verdict": min(verdicts, key=list(EXIT_CODES).index),
+        **{key: totals[key] for key in ("verdict", "why", "evaluated")},
         "verdicts": counts,
         "runs": results,
         "stopped": list(stopped),
     }
-    print_result(settings.as_json, data, seeds_summary(scenario, results, counts))
+    lines = [*seeds_summary(scenario, results, counts), *overall_doubt(totals)]
+    print_result(settings.as_json, data, lines)
     if first is not None:
         raise first
-    return worst_exit_code(verdicts)
+    return worst_exit_code([totals["verdict"]])
 
 
 # -- one run ------------------------------------------------------------------------------------

@@ -8,7 +8,9 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.cli.common import note
+import click
+
+from splitbrain.cli.common import duration, note
 from splitbrain.cli.options import parse_workers, worker_count_option
 
 if TYPE_CHECKING:
@@ -18,6 +20,15 @@ if TYPE_CHECKING:
 
 workers = parse_workers
 workers_option: Callable[[Any], Any] = worker_count_option()
+seed_time_option: Callable[[Any], Any] = click.option(
+    "--seed-time",
+    "seed_us",
+    type=duration,
+    metavar="DURATION",
+    default="10m",
+    show_default=True,
+    help="Count a seed as hung if it runs longer than this; 0s: no limit.",
+)
 
 
 def pool_of(on: str | None, workers: int) -> Pool:

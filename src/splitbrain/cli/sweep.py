@@ -21,6 +21,7 @@ from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
 from splitbrain.cli.options import out_option, parse_overrides, time_option, worker_count_option
 from splitbrain.cli.progress import end_status, status
 from splitbrain.cli.seed_options import seeds_option
+from splitbrain.cli.seed_runner import seed_time_option
 
 
 @with_examples(
@@ -53,6 +54,7 @@ from splitbrain.cli.seed_options import seeds_option
 @override_options
 @worker_count_option()
 @time_option("Stop at the first run that ends after this time, such as 10m.")
+@seed_time_option
 @json_option
 @out_option("DIR", "Folder for rows.jsonl, which gets one line per completed run.")
 @click.option(
@@ -78,6 +80,7 @@ def command(
     changes: tuple[str, ...],
     workers: int,
     time_s: float | None,
+    seed_us: int,
     as_json: bool,
     out: Path | None,
     resume: bool,
@@ -95,6 +98,7 @@ def command(
     from splitbrain._api.loading import load_with
     from splitbrain._api.sweeps import SweepRunner
     from splitbrain.cli.run_plots import check_plot_path
+    from splitbrain.report.many_runs import evidence_lines
     from splitbrain.search.campaign import sweep_table
     from splitbrain.search.campaign.sweep import parse_vary, sweep_of
 
@@ -106,9 +110,18 @@ def command(
     planned = sweep_of(load_with(name, parse_overrides(changes)), settings, seeds)
     runner, interrupted = SweepRunner(planned, out), False
     try:
-        runner.run(workers, time_s=time_s, resume=resume, progress=None if quiet else _progress)
-    except KeyboardInterrupt:
+        runner.run(
+            workers,
+            time_s=time_s,
+            resume=resume,
+            progress=None if quiet else _progress,
+            seed_s=seed_us / 1e6,
+            isolate=True,
+        )
+    except KeyboardInterrupt as error:
         interrupted = True
+        for where in getattr(error, "__notes__", ()):
+            note(where)
     if len(runner.rows) < len(planned):
         reason = "interrupted" if interrupted else "time limit reached"
         hint = "use --resume to continue" if out else "a sweep can be resumed only with --out DIR"
@@ -116,7 +129,11 @@ def command(
     result = runner.result(metrics)
     rows, chosen = result.rows, result.metrics
     points = sweep_table.points(planned, rows, chosen)
-    print_result(as_json, result.summary, [sweep_table.table(points, chosen)])
+    print_result(
+        as_json,
+        result.summary,
+        [sweep_table.table(points, chosen), *evidence_lines(result.summary, "run")],
+    )
     if (remark := sweep_table.few_seeds_warning(points)) and not (as_json or quiet):
         note(remark)
     if not (metrics or as_json or quiet) and (hint := sweep_table.other_metrics_hint(rows, chosen)):
@@ -128,8 +145,7 @@ def command(
     for row in [row for row in rows if row["verdict"] == "error"][:3]:
         values = " ".join(f"{path}={value}" for path, value in row["settings"].items())
         note(f"seed {row['seed']} {values}: {row['why']}")
-    verdicts = [result.verdict.verdict, *(row["verdict"] for row in rows)]
-    ctx.exit(INTERRUPTED if interrupted else worst_exit_code(verdicts))
+    ctx.exit(INTERRUPTED if interrupted else worst_exit_code([result.summary["verdict"]]))
 
 
 def _progress(done: int, total: int) -> None:

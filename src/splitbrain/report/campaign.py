@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
+from splitbrain.report.many_runs import evidence_lines
 from splitbrain.report.number_format import label_with_unit, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.reading.overrides import format_settings
@@ -33,6 +34,7 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     for reason in summary["unknown"]:
         yield ""
         yield f"{coloured('unknown')}: {_format_seeds(reason, 3)}: {reason['why']}"
+    yield from evidence_lines(summary, "seed")
     yield from _metrics(summary["metrics"])
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
     yield from _coverage(summary["coverage"])

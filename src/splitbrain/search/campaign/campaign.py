@@ -16,28 +16,21 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
-from splitbrain.search.campaign.crash_report import hung_at, interrupted_at
-from splitbrain.search.campaign.seed_job import (
-    FAILING_VERDICTS,
-    Campaign,
-    SeedJob,
-    digest_of,
-    hung_row,
-    worker_died_row,
-)
-from splitbrain.search.campaign.sweep import CampaignError
+from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.job_runner import SEED_S, run_jobs
+from splitbrain.search.campaign.seed_job import Campaign, SeedJob, digest_of
+from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.pools import Pool
 from splitbrain.sim.campaign.result_store import Row
-from splitbrain.sim.campaign.scheduler import ChunkScheduler
 
 if TYPE_CHECKING:
     from splitbrain.search.campaign.campaign_directory import Folder
 
 __all__ = [
     "FAILING_VERDICTS",
+    "SEED_S",
     "Campaign",
     "CampaignError",
     "SeedJob",
@@ -46,9 +39,6 @@ __all__ = [
     "plan_campaign",
     "run_campaign",
 ]
-
-SEED_S = 600.0
-"""The default wall-clock limit per seed, in seconds. Most seeds take milliseconds."""
 
 
 def plan_campaign(
@@ -93,6 +83,7 @@ def run_campaign(
     stop: Stop = Stop(),
     chunk: int | None = None,
     seed_s: float = SEED_S,
+    resumable: bool = True,
     progress: Callable[[Row | None], None] = lambda row: None,
     clock: Callable[[], float] = time.monotonic,
 ) -> bool:
@@ -104,43 +95,37 @@ def run_campaign(
     A seed that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung, and the others
     continue. ``progress`` is called with each new result row, and periodically with None.
     KeyboardInterrupt propagates, with notes giving the source location of each running seed.
+
+    Unless ``resumable`` is false, the folder also records the data files that the seeds read.
     """
     began, before = clock(), len(folder)
     pending = [seed for seed in seeds if seed not in folder] if before else seeds
 
-    def enough() -> bool:
+    def enough(next_seed: int) -> bool:
         if stop.after_s is not None and clock() - began >= stop.after_s:
             return True
         if stop.failures is None or len(folder.bad) < stop.failures:
             return False
-        before_this = [seed for seed in folder.bad if seed < drive.next_key_to_submit]
+        before_this = [seed for seed in folder.bad if seed < next_seed]
         return len(before_this) >= stop.failures  # higher seeds are from an earlier campaign
 
     new: list[int] = []
-    with TemporaryDirectory(prefix="splitbrain-", ignore_cleanup_errors=True) as notes:
-        job = replace(campaign.job(), limit_s=seed_s, notes=notes)
-        drive = ChunkScheduler(
-            job, pending, pool, chunk=chunk, stop=enough, tick=lambda: progress(None),
-            ended=lambda seed: hung_row(seed, hung_at(notes, seed)),
+
+    def keep(seed: int, row: Row) -> None:
+        folder.keep(row)
+        new.append(seed)
+        progress(row)
+
+    job = replace(campaign.job(), limit_s=seed_s, watches_data=resumable)
+    try:
+        run_jobs(
+            lambda notes: replace(job, notes=notes), pending, pool, keep,
+            inputs=folder.inputs, chunk=chunk, stop=enough, tick=lambda: progress(None),
         )  # fmt: skip
-        try:
-            for outcome in drive.run_and_yield_outcomes():
-                row = worker_died_row(outcome.key) if outcome.dead else outcome.value
-                # Workers show no warnings. Findings depend on a worker's earlier seeds: store none.
-                for finding in row.pop("nondeterminism", ()):
-                    finding.warn()
-                folder.keep(row)
-                new.append(row["seed"])
-                progress(row)
-        except KeyboardInterrupt as error:
-            pool.close(kill=True)  # terminated workers report their source locations
-            for where in interrupted_at(notes):
-                error.add_note(where)
-            raise
-        finally:
-            if stop.failures is not None:
-                last = _last_seed_to_keep(pending, folder, stop.failures)
-                folder.forget(seed for seed in new if seed > last)
+    finally:
+        if stop.failures is not None:
+            last = _last_seed_to_keep(pending, folder, stop.failures)
+            folder.forget(seed for seed in new if seed > last)
     return all(seed in folder for seed in seeds)
 
 

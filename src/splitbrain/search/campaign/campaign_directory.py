@@ -3,6 +3,7 @@
 runs/raft-split-brain-campaign-1a2b3c4d/
     campaign.json   the scenario and code digest, which must match on resume
     seeds.jsonl     one result row per seed, sorted by seed when the campaign finishes
+    inputs.json     digests of the user's other modules and data files, if there are any
     summary.json    statistics over all rows
 
 The files contain no wall-clock times or worker identities, so they are reproducible.
@@ -19,9 +20,11 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.runs.run_directory import runs_folder
-from splitbrain.search.campaign.seed_job import FAILING_VERDICTS, WORKER_DIED, Campaign
+from splitbrain.search.campaign.errors import CampaignError, check_empty
+from splitbrain.search.campaign.seed_job import WORKER_DIED, Campaign
+from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.summary import summarise
-from splitbrain.search.campaign.sweep import CampaignError, check_empty
+from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
@@ -44,11 +47,12 @@ class Folder:
     """A campaign's result folder. Enter it as a context manager, then add rows with `keep`.
 
     With ``resume``, existing rows are reused, except for seeds that hung or whose worker died. The
-    predicate ``fails`` selects the rows that count as failures.
+    predicate ``fails`` selects the rows that count as failures. With ``discard_stale``, rows whose
+    inputs have changed are dropped instead of refused.
 
     Raises:
-        CampaignError: If the folder belongs to another campaign, or already has results and
-            ``resume`` is False.
+        CampaignError: If the folder belongs to another campaign, if a file that its results depend
+            on has changed, or if it already has results and ``resume`` is False.
     """
 
     def __init__(
@@ -58,6 +62,7 @@ class Folder:
         *,
         resume: bool = False,
         fails: Callable[[Row], bool] = lambda row: row["verdict"] in FAILING_VERDICTS,
+        discard_stale: bool = False,
     ) -> None:
         self.path, self._campaign, self._fails = path, campaign, fails
         self._rows = Rows(path / SEEDS, "seed")
@@ -66,6 +71,11 @@ class Folder:
         self.bad: dict[int, None] = {}
         self.kinds: dict[str, int] = {}  # failure kind → count
         self._check(resume)
+        self.inputs = StoredInputs(path)
+        if discard_stale and self.inputs.changed():
+            self._rows.write(())
+            self.inputs.clear()
+        self.inputs.check_unchanged()
         for seed, line in self._rows.read().items():
             self._load_row(seed, line)
 

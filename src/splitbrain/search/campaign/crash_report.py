@@ -11,7 +11,7 @@ import os
 import re
 import signal
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import cache
 from multiprocessing import parent_process
@@ -30,9 +30,10 @@ _AT = "was at "
 
 
 @contextmanager
-def crash_reporting(folder: str, seed: int) -> Iterator[None]:
+def crash_reporting(folder: str, seed: int, key: int | None = None) -> Iterator[None]:
     """Leave a crash report in ``folder`` if this worker is terminated while it runs ``seed``.
 
+    The report is filed under ``key``, by default the seed; a sweep runs each seed several times.
     In the main process, add the source location to KeyboardInterrupt as a note instead.
     """
     if not folder or parent_process() is None or not hasattr(os, "pwrite"):
@@ -42,7 +43,7 @@ def crash_reporting(folder: str, seed: int) -> Iterator[None]:
             error.add_note(f"seed {seed} was at {describe_error_location(error)}")
             raise
         return
-    os.pwrite(_file(folder), b"%20d\n" % seed, 0)
+    os.pwrite(_file(folder), b"%20d\n" % (seed if key is None else key), 0)
     yield
 
 
@@ -68,9 +69,10 @@ _worker_lifetime = ExitStack()
 """Contexts that stay open for the lifetime of the worker."""
 
 
-def interrupted_at(folder: str) -> list[str]:
+def interrupted_at(folder: str, seed_of: Callable[[int], int] = lambda key: key) -> list[str]:
     """Describe the source location of each seed that was running at the time of an interrupt."""
-    return [f"seed {seed} {text}" for seed, text in sorted(_read(folder)) if text.startswith(_AT)]
+    reports = sorted(_read(folder))
+    return [f"seed {seed_of(key)} {text}" for key, text in reports if text.startswith(_AT)]
 
 
 def hung_at(folder: str, seed: int) -> list[str]:

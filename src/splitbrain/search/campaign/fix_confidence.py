@@ -21,8 +21,9 @@ from typing import Any
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
-from splitbrain.search.campaign.sweep import CampaignError
-from splitbrain.sim.campaign.result_store import Rows, decode_row
+from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.stored_inputs import StoredInputs
+from splitbrain.sim.campaign.result_store import Row, Rows, decode_row
 from splitbrain.sim.validation import did_you_mean
 
 _FIRST, _LAST = 10**6, 10**9
@@ -47,6 +48,8 @@ class KnownFailure:
         home: The campaign's working directory, if the scenario file is still there.
         raw: The scenario as plain data.
         failing_seeds: The seeds that had this failure, in ascending order.
+        check: The check that failed; empty if the failure is an exception or a hang.
+        inputs: The user's files that the campaign depended on, besides those in ``code``.
     """
 
     kind: str
@@ -60,6 +63,21 @@ class KnownFailure:
     home: Path | None = None
     raw: Mapping[str, Any] = field(default_factory=dict)
     failing_seeds: tuple[int, ...] = ()
+    check: str = ""
+    inputs: StoredInputs | None = field(default=None, compare=False)
+
+    def could_show_in(self, row: Row) -> bool:
+        """Return whether a seed would have had this failure if it had triggered the bug.
+
+        It would not if it ended with an error, or if the check was missing, was inconclusive or
+        stopped at another violation. A listed fault without effect also disqualifies the seed.
+        """
+        if row["verdict"] == "error" or not self.check:
+            return row["verdict"] in ("ok", "violated")
+        # Campaigns of earlier releases did not store which of several invariants failed.
+        names = [n for n in row.get("evaluated", ()) if self.check in (n, n.partition("[")[0])]
+        unfinished = (*row["failures"], *row.get("undecided", ()))
+        return bool(names) and not any(one.get("check") in ("", *names) for one in unfinished)
 
     def needed(self, confidence: float) -> int:
         """Return how many new seeds must pass to show statistically that the failure rate fell."""
@@ -91,12 +109,12 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
     pin_hash_seed(identity.get("hash_seed"))
     rows = [*map(decode_row, Rows(folder / SEEDS, "seed").read().values())]
     places: dict[str, list[int]] = {}
-    reasons: dict[str, str] = {}
+    firsts: dict[str, Row] = {}
     for place, row in enumerate(rows, 1):
         for failure in row["failures"]:
             name = current_kind(failure["kind"])
             of_kind = places.setdefault(name, [])
-            reasons.setdefault(name, failure["why"])
+            firsts.setdefault(name, failure)
             if of_kind[-1:] != [place]:
                 of_kind.append(place)
     if not places:
@@ -112,7 +130,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         kind,
         len(places[kind]),
         len(rows),
-        reasons[kind],
+        firsts[kind]["why"],
         tuple(places),
         frozenset(row["seed"] for row in rows),
         command,
@@ -122,6 +140,8 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         ),
         identity["raw"],
         tuple(sorted(rows[place - 1]["seed"] for place in places[kind])),
+        "" if "traceback" in firsts[kind] else firsts[kind].get("check", kind.partition(": ")[0]),
+        StoredInputs(folder),
     )
 
 

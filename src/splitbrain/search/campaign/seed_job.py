@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import math
+import os
 import pickle
 import sys
 import threading
@@ -22,7 +23,7 @@ from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain._version import __version__
 from splitbrain.scenarios.checks.metrics import with_single_run_metrics
-from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind, failures
+from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -32,9 +33,12 @@ from splitbrain.scenarios.runs.code_digest import (
     program_references,
     user_module_sources,
 )
+from splitbrain.scenarios.runs.user_files import watcher_for
 from splitbrain.search.campaign.coverage import Probe, declared_coverage, faults_of
-from splitbrain.search.campaign.sweep import CampaignError
-from splitbrain.search.campaign.sweep_table import flatten_metrics
+from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.seed_warnings import recorded_warnings
+from splitbrain.search.campaign.tally import FAILING_VERDICTS as FAILING_VERDICTS
+from splitbrain.search.campaign.tally import evidence_fields
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.validation import FieldError
@@ -43,8 +47,6 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import Cluster
 
-FAILING_VERDICTS = ("violated", "error")
-"""The verdicts that make a seed count as failing."""
 WORKER_DIED = "error: its worker died"
 _GC_THRESHOLD = 50_000
 """More objects than most runs keep. A higher value only lets handlers' cyclic garbage pile up."""
@@ -99,12 +101,7 @@ class Campaign:
 
     def job(self) -> SeedJob:
         """Create the picklable job that a worker calls for each seed."""
-        source = self.scenario.source
-        raw = pickle.dumps(dict(self.scenario.raw), protocol=5)
-        path = None if source is None else str(source)
-        own = user_module_sources(*modules_named(self.scenario.raw))
-        code, programs = self.identity["code"], program_references(self.scenario.raw)
-        return SeedJob(raw, path, self.metrics, code, tuple(own.items()), programs=programs)
+        return SeedJob.for_scenario(self.scenario.raw, self.scenario.source, metrics=self.metrics)
 
 
 def digest_of(identity: Mapping[str, Any]) -> str:
@@ -145,6 +142,9 @@ class SeedJob:
         notes: The folder for crash reports, or "" for none.
         hashing: The hash seed of the process that started the campaign.
         programs: The hash of the scenario's executables at the start of the campaign, if any.
+        references: The scenario's references to code.
+        watches_data: Whether the row's ``inputs`` include data files, besides modules.
+        coverage: Whether to measure coverage and flatten the metrics, as a campaign does.
     """
 
     raw: bytes
@@ -156,16 +156,37 @@ class SeedJob:
     notes: str = ""
     hashing: int | None = hash_seed.CURRENT
     programs: tuple[str, ...] = ()
+    references: tuple[str, ...] = ()
+    watches_data: bool = False
+    coverage: bool = True
 
-    def __call__(self, seed: int) -> Row:
-        """Run the scenario with ``seed`` and return the result row.
+    @classmethod
+    def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
+        """Create the job for a scenario, given as plain data, with the code as it is now."""
+        references = modules_named(raw)
+        return cls(
+            pickle.dumps(dict(raw), protocol=5),
+            None if source is None else str(source),
+            metrics,
+            code_digest(*references),
+            tuple(user_module_sources(*references).items()),
+            programs=program_references(raw),
+            references=references,
+        )
+
+    def __call__(self, seed: int, key: int | None = None) -> Row:
+        """Run the scenario with ``seed`` and return the result row. ``key`` names a crash report.
 
         If the run raises an exception or hangs, the row records that as a failure.
         """
         from splitbrain.search.campaign.crash_report import crash_reporting
 
-        with _RUN_LOCK, rare_gc(_GC_THRESHOLD), crash_reporting(self.notes, seed):
-            return self._row(seed)
+        with _RUN_LOCK, rare_gc(_GC_THRESHOLD), crash_reporting(self.notes, seed, key):
+            watcher = watcher_for(self.references, self.code, os.getcwd())
+            row = watcher.call(partial(self._row, seed), data=self.watches_data)
+            digested = _module_names(self.own)
+            files = {path: name for path, name in watcher.files.items() if name not in digested}
+        return {**row, "inputs": files} if files else row
 
     def _row(self, seed: int) -> Row:
         try:
@@ -173,6 +194,16 @@ class SeedJob:
         except ScenarioError as error:
             raise CampaignError(str(error)) from None
         probe = Probe(scenario.nodes)
+        with recorded_warnings() as warned:
+            row = self._outcome(scenario, seed, probe)
+        self._check_programs(seed)
+        drawn = {"drawn": dict(scenario.drawn)} if scenario.drawn else {}
+        row = {"seed": seed, **drawn, **row, **({"warnings": warned} if warned else {})}
+        if self.coverage:
+            row |= {"metrics": flatten_metrics(row["metrics"]), **_coverage_fields(probe)}
+        return row
+
+    def _outcome(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
         try:
             run = partial(self._run, scenario, seed, probe)
             row = call_with_timeout(self.limit_s or math.inf, run)
@@ -187,9 +218,7 @@ class SeedJob:
             row = _exception_fields(error)
         finally:
             probe.release()
-        self._check_programs(seed)
-        drawn = {"drawn": dict(scenario.drawn)} if scenario.drawn else {}
-        return {"seed": seed, **drawn, **row, **_coverage_fields(probe)}
+        return row
 
     def _check_programs(self, seed: int) -> None:
         """Reject a result of another build: unlike modules, executables are read at every boot."""
@@ -203,16 +232,22 @@ class SeedJob:
         from splitbrain.scenarios.runner import run_scenario
         from splitbrain.search.confirmation import confirm_failure
 
+        watch = probe.watch if self.coverage else None
         if not scenario.kinds.has_asyncio:
-            return _result_fields(run_scenario(scenario, seed, trace=False, prepare=probe.watch))
-        run = run_scenario(scenario, seed, trace=False, prepare=probe.watch, raises=False)
+            return _result_fields(run_scenario(scenario, seed, trace=False, prepare=watch))
+        run = run_scenario(scenario, seed, trace=False, prepare=watch, raises=False)
         probe.release()
-        confirm_failure(run)
+        if finding := confirm_failure(run):
+            finding.warn()
         if run.replayable and self.hashing not in (None, hash_seed.CURRENT):
-            run.nondeterminism += (Finding("hash-seed", "a worker's failure", scenario.name),)
-        if run.error is None:
-            return _result_fields(run)
-        return {**_exception_fields(run.error), "nondeterminism": run.nondeterminism}
+            Finding("hash-seed", "a worker's failure", scenario.name).warn()
+        return _result_fields(run) if run.error is None else _exception_fields(run.error)
+
+
+@lru_cache(maxsize=1)
+def _module_names(sources: tuple[tuple[str, bytes], ...]) -> frozenset[str]:
+    paths = (path.removesuffix(".py").removesuffix("/__init__") for path, _ in sources)
+    return frozenset(path.replace("/", ".") for path in paths)
 
 
 @lru_cache(maxsize=1)  # two campaigns on one worker may have two modules of the same name
@@ -241,18 +276,28 @@ def _scenario(job: SeedJob) -> Scenario:
 
 def _result_fields(run: RunResult) -> Row:
     return {
-        "verdict": run.verdict.verdict,
-        "why": run.verdict.why,
-        "failures": [
-            {"kind": kind, "why": result.why, "time_us": result.counterexample.time_us}
-            for kind, result in failures(run)
-        ],
-        "metrics": flatten_metrics(run.metrics),
+        **evidence_fields(run),
+        "metrics": run.metrics,
         **({"situations": run.situations} if run.situations else {}),
-        **({"nondeterminism": run.nondeterminism} if run.nondeterminism else {}),
         "faults": faults_of(run.usage),
         "delivered": run.cluster.delivered_count,
     }
+
+
+def flatten_metrics(metrics: Mapping[str, Any], prefix: str = "") -> dict[str, float]:
+    """Flatten nested metrics to numbers keyed by dotted path, dropping confidence intervals."""
+    found: dict[str, float] = {}
+    for name, value in metrics.items():
+        path = f"{prefix}{name}"
+        if isinstance(value, Mapping):
+            single = value.get("value")
+            if isinstance(single, (int, float)):
+                found[path] = float(single)
+            else:
+                found.update(flatten_metrics(value, f"{path}."))
+        elif isinstance(value, (int, float)) and not isinstance(value, bool):
+            found[path] = float(value)
+    return found
 
 
 def _exception_fields(error: Exception) -> Row:

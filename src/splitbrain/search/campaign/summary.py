@@ -5,14 +5,14 @@ Rows are processed in seed order, so the same rows always give a byte-identical 
 
 from __future__ import annotations
 
-import re
 import shlex
 from array import array
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
-from splitbrain.search.campaign.sweep_table import VERDICTS
+from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
+from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
 
 if TYPE_CHECKING:
@@ -21,21 +21,17 @@ if TYPE_CHECKING:
 
 
 SCHEMA = "splitbrain.campaign/1"
-WORST_FIRST = ("error", "violated", "unknown")
-MAX_LISTED_SEEDS = 10
-"""The maximum number of example seeds listed per failure kind."""
 _PERCENTS = (0, 5, 50, 95, 100)
 _NAMES = ("min", "p5", "p50", "p95", "max")
 
 
 def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
     """Build the campaign summary as plain data. ``rows`` must be sorted by seed."""
-    totals = _Totals()
+    totals, tally = _Totals(), Tally()
     for row in rows:
         totals.add(row)
-    done, counts = totals.seeds, totals.verdicts
-    found = [name for name in WORST_FIRST if counts[name]]
-    verdict = found[0] if found else "ok" if done else "unknown"
+        tally.add(row)
+    done, counts = totals.seeds, tally.verdicts
     bad = counts["violated"] + counts["error"]
     return {
         "schema": SCHEMA,
@@ -44,11 +40,9 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         "command": shlex.join(campaign.command),
         "campaign": campaign.digest,
         "seeds": {"done": len(done), "which": ranges(done)},
-        "verdict": verdict,
-        "verdicts": counts,
+        **tally.to_json(),
         "failing": _share(bad, len(done)),
         "failures": _kinds(totals.failures, len(done), campaign.command),
-        "unknown": _reasons(totals.unknown),
         "metrics": {path: _distribution(found) for path, found in totals.metrics.items()},
         **_coverage_conditions(totals),
         "coverage": _coverage(campaign.declared, totals),
@@ -60,9 +54,7 @@ class _Totals:
 
     def __init__(self) -> None:
         self.seeds = array("q")
-        self.verdicts = dict.fromkeys(VERDICTS, 0)
         self.failures: dict[str, dict[str, Any]] = {}
-        self.unknown: dict[str, list[int]] = {}
         self.metrics: dict[str, array[float]] = {}
         self.faults: dict[str, list[int]] = {}
         self.situations: dict[str, list[tuple[int, int]]] = {}
@@ -75,11 +67,8 @@ class _Totals:
     def add(self, row: Row) -> None:
         seed = row["seed"]
         self.seeds.append(seed)
-        self.verdicts[row["verdict"]] += 1
         for failure in row["failures"]:
             self._fail(seed, {**failure, "drawn": row.get("drawn")})
-        if row["verdict"] == "unknown":
-            self.unknown.setdefault(_reason(row["why"]), []).append(seed)
         for path, value in row["metrics"].items():
             self.metrics.setdefault(path, array("d")).append(value)
         for name, (reached, steps, *_) in row.get("situations", {}).items():
@@ -124,6 +113,7 @@ def _kind(
             commands[what] = shell.join(["splitbrain", what, *words, "--kind", kind])
     return {
         "kind": kind,
+        **{key: first[key] for key in ("check", "rule") if key in first},
         **_share(len(seeds), runs),
         "seeds": list(seeds[:MAX_LISTED_SEEDS]),
         "why": first["why"],
@@ -140,19 +130,6 @@ def _share(count: int, runs: int) -> dict[str, Any]:
         "share": count / runs if runs else None,
         "interval": interval.to_json() if interval else None,
     }
-
-
-def _reasons(found: Mapping[str, Sequence[int]]) -> list[dict[str, Any]]:
-    reasons = sorted(found.items(), key=lambda item: (-len(item[1]), item[0]))
-    return [
-        {"why": why, "count": len(seeds), "seeds": list(seeds[:MAX_LISTED_SEEDS])}
-        for why, seeds in reasons
-    ]
-
-
-def _reason(why: str) -> str:
-    """Normalize a verdict message for grouping: mask its numbers and truncate it."""
-    return re.sub(r"\d[\d.,]*", "…", why)[:120]
 
 
 # -- metrics ------------------------------------------------------------------------------------

@@ -12,16 +12,21 @@ from __future__ import annotations
 
 import hashlib
 import json
+import pickle
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from functools import partial
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._version import __version__
+from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
+from splitbrain.search.campaign.errors import CampaignError as CampaignError
+from splitbrain.search.campaign.job_runner import SEED_S, run_jobs
+from splitbrain.search.campaign.seed_job import SeedJob
+from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
-from splitbrain.sim.campaign.scheduler import ChunkScheduler
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -33,18 +38,10 @@ Progress = Callable[[int, int], None]
 """A progress callback that receives the completed and the total number of runs."""
 
 MAX_SWEEP_RUNS = 100_000
-_DIED = "the worker process died"
-
-
-class CampaignError(ValueError):
-    """Raised for an invalid campaign or sweep. The message says how to correct it."""
-
-
-def check_empty(folder: Path, what: str) -> None:
-    """Raise CampaignError if the folder for a new campaign or sweep already contains files."""
-    if folder.is_dir() and any(folder.iterdir()):
-        problem = f"this folder holds other files and no {what} results"
-        raise CampaignError(f"{folder}: {problem}; choose a new or empty folder with --out")
+_ROW_FIELDS = (
+    *("seed", "verdict", "why", "metrics", "drawn"),
+    *("failures", "undecided", "evaluated", "nemesis", "warnings"),
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,9 +85,6 @@ class Sweep:
     @property
     def digest(self) -> str:
         """A hex digest of the sweep's inputs: scenario, settings, seeds and code."""
-        from splitbrain.scenarios.reading.overrides import with_overrides
-        from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
-
         varied = [{path: value} for path, values in self.vary for value in values]
         raws = [self.raw, *(with_overrides(self.raw, one) for one in varied)]
         code = code_digest(*dict.fromkeys(path for raw in raws for path in modules_named(raw)))
@@ -170,7 +164,6 @@ def _check(sweep: Sweep) -> None:
 
 def _scenario(sweep: Sweep, job: Job) -> Any:
     from splitbrain.scenarios.loader import from_value
-    from splitbrain.scenarios.reading.overrides import with_overrides
 
     return from_value(with_overrides(sweep.raw, job.settings), sweep.source)
 
@@ -178,27 +171,31 @@ def _scenario(sweep: Sweep, job: Job) -> Any:
 # -- running ----------------------------------------------------------------------------------
 
 
-def run_job(sweep: Sweep, index: int) -> Row:
-    """Run one job without a trace and return its row. An exception gives the verdict "error".
+@dataclass(frozen=True, slots=True)
+class _SweepJob:
+    """Runs one job of a sweep as a campaign runs a seed.
 
-    A row has the keys ``job``, ``settings``, ``seed``, ``verdict``, ``why`` and ``metrics``, and
-    ``drawn`` if the seed drew a configuration.
+    ``by_code`` has a template for each set of references to code, since settings can change those.
     """
-    from splitbrain.scenarios.checks.metrics import with_single_run_metrics
-    from splitbrain.scenarios.runner import run_scenario
 
-    job = sweep.job(index)
-    try:
-        run = run_scenario(with_single_run_metrics(_scenario(sweep, job)), job.seed, trace=False)
-    except Exception as error:  # an error under one setting must not abort the sweep
-        return _row(job, "error", f"{type(error).__name__}: {error}", {})
-    row = _row(job, run.verdict.verdict, run.verdict.why, run.metrics)
-    return {**row, "drawn": dict(run.scenario.drawn)} if run.scenario.drawn else row
+    sweep: Sweep
+    by_code: Mapping[tuple[str, ...], SeedJob]
+    notes: str
+
+    def __call__(self, index: int) -> Row:
+        job = self.sweep.job(index)
+        raw = with_overrides(self.sweep.raw, job.settings)
+        template = self.by_code[modules_named(raw)]
+        return replace(template, raw=pickle.dumps(raw), notes=self.notes)(job.seed, index)
 
 
-def _row(job: Job, verdict: str, why: str, metrics: Mapping[str, Any]) -> Row:
-    row = {"job": job.index, "settings": dict(job.settings), "seed": job.seed}
-    return {**row, "verdict": verdict, "why": why, "metrics": metrics}
+def _templates(sweep: Sweep, **options: Any) -> dict[tuple[str, ...], SeedJob]:
+    firsts = map(sweep.job, range(0, len(sweep), len(sweep.seeds)))
+    raws = {modules_named(r): r for r in (with_overrides(sweep.raw, j.settings) for j in firsts)}
+    return {
+        code: replace(SeedJob.for_scenario(raw, sweep.source, metrics=True), **options)
+        for code, raw in raws.items()
+    }
 
 
 def run_sweep(
@@ -208,32 +205,42 @@ def run_sweep(
     done: Iterable[Row] = (),
     keep: Callable[[Row], None] | None = None,
     progress: Progress | None = None,
+    seed_s: float = SEED_S,
+    inputs: StoredInputs | None = None,
+    isolate: bool = False,
 ) -> list[Row]:
     """Run a sweep and return all rows in job order, skipping the jobs that have a row in ``done``.
 
     ``keep`` is called with each new row as it arrives, so no result is lost when KeyboardInterrupt
-    stops the workers and propagates.
+    stops the workers and propagates. A row has the keys ``job`` and ``settings``, and those of a
+    campaign's row except for coverage; its metrics are nested.
+
+    A run that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung. ``inputs`` receives
+    the user's files that the rows depend on. With ``isolate``, even one worker is a subprocess.
     """
     if workers < 1:
         raise CampaignError(f"workers: expected at least 1, got {workers}")
     found = {row["job"]: row for row in done}
     pending = [index for index in range(len(sweep)) if index not in found]
-    for row in _rows(sweep, pending, min(workers, len(pending))):
-        found[row["job"]] = row
+
+    def add(index: int, outcome: Row) -> None:
+        fields = {key: outcome[key] for key in _ROW_FIELDS if key in outcome}
+        row = found[index] = {"job": index, "settings": dict(sweep.job(index).settings), **fields}
         if keep is not None:
             keep(row)
         if progress is not None:
             progress(len(found), len(sweep))
-    return [found[index] for index in sorted(found)]
 
-
-def _rows(sweep: Sweep, jobs: Sequence[int], workers: int) -> Iterator[Row]:
-    pool: Pool = ProcessPool(workers) if workers > 1 else InlinePool()
+    templates = _templates(sweep, limit_s=seed_s, watches_data=inputs is not None, coverage=False)
+    workers = min(workers, len(pending)) or 1
+    pool: Pool = ProcessPool(workers) if isolate or workers > 1 else InlinePool()
     finished = False
     try:
-        for outcome in ChunkScheduler(partial(run_job, sweep), jobs, pool).run_and_yield_outcomes():
-            died = outcome.dead
-            yield _row(sweep.job(outcome.key), "error", _DIED, {}) if died else outcome.value
+        run_jobs(
+            lambda notes: _SweepJob(sweep, templates, notes), pending, pool, add,
+            inputs=inputs, seed_of=lambda index: sweep.job(index).seed,
+        )  # fmt: skip
         finished = True
     finally:
         pool.close(kill=not finished)
+    return [found[index] for index in sorted(found)]

@@ -10,7 +10,9 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from splitbrain.search.campaign.sweep import CampaignError, Sweep, check_empty
+from splitbrain.search.campaign.errors import CampaignError, check_empty
+from splitbrain.search.campaign.stored_inputs import StoredInputs
+from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row, try_decode_row
 
 if TYPE_CHECKING:
@@ -26,7 +28,8 @@ class Store(Rows):
 
     Raises:
         CampaignError: If the file belongs to a sweep with different settings, seeds, scenario or
-            code, or if it exists and ``resume`` is False.
+            code, if a file that its results depend on has changed, or if it exists and ``resume``
+            is False.
     """
 
     def __init__(self, folder: Path, sweep: Sweep, *, resume: bool) -> None:
@@ -43,6 +46,8 @@ class Store(Rows):
             self._check(resume)
         else:
             check_empty(folder, "sweep")
+        self.inputs = StoredInputs(folder)
+        self.inputs.check_unchanged()
         rows = map(decode_row, self.read().values())
         self.done = [row for row in rows if row["verdict"] != "error"]
 

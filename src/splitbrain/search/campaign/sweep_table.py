@@ -9,11 +9,13 @@ from typing import Any, Protocol
 
 from splitbrain.report.number_format import label_with_unit, unit_of
 from splitbrain.report.table import columns
-from splitbrain.search.campaign.sweep import CampaignError, Sweep
+from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.seed_job import flatten_metrics as flatten_metrics
+from splitbrain.search.campaign.sweep import Sweep
+from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.check.stats import Interval, mean, student_interval
 
-VERDICTS = ("ok", "violated", "unknown", "error")
 MIN_RELIABLE_SEEDS = 10
 _FRESHNESS_METRICS = ("refused", "stale", "siblings")
 _PROPORTIONS = ("p_a", "residue", "share", "goodput", *_FRESHNESS_METRICS)
@@ -60,22 +62,6 @@ class Point:
     settings: Mapping[str, Any]
     verdicts: Mapping[str, int]
     cells: Mapping[str, Cell]
-
-
-def flatten_metrics(metrics: Mapping[str, Any], prefix: str = "") -> dict[str, float]:
-    """Flatten nested metrics to numbers keyed by dotted path, dropping confidence intervals."""
-    found: dict[str, float] = {}
-    for name, value in metrics.items():
-        path = f"{prefix}{name}"
-        if isinstance(value, Mapping):
-            single = value.get("value")
-            if isinstance(single, (int, float)):
-                found[path] = float(single)
-            else:
-                found.update(flatten_metrics(value, f"{path}."))
-        elif isinstance(value, (int, float)) and not isinstance(value, bool):
-            found[path] = float(value)
-    return found
 
 
 def choose_metrics(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:

@@ -1,0 +1,53 @@
+"""The lines that reports on many runs share: what was evaluated, and which warnings arose."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from textwrap import wrap
+from typing import Any
+
+from splitbrain.report.table import coloured
+
+_MAX_WARNINGS = 10
+_WIDTH = 100
+
+
+def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
+    """Yield a summary's doubt, warnings and counts. ``unit`` is the word for one run."""
+    yield from overall_doubt(summary)
+    warned = summary.get("warnings", ())
+    if warned:
+        yield ""
+    for one in warned[:_MAX_WARNINGS]:
+        runs = f"{one['count']:,} {unit}{'' if one['count'] == 1 else 's'}"
+        yield f"warning: {' '.join(one['message'].split())} ({runs}, first seed {one['seed']})"
+    if len(warned) > _MAX_WARNINGS:
+        yield f"and {len(warned) - _MAX_WARNINGS} more warnings, which --json lists"
+    checks = {check: rules for check, rules in summary.get("evaluated", {}).items() if rules}
+    if checks:
+        yield ""
+        yield f"evaluated, in all {unit}s:"
+    for check, rules in checks.items():
+        counts = ", ".join(f"{rule}={count:,}" for rule, count in rules.items() if count)
+        yield from _wrapped(f"{check}: {counts or 'nothing'}", "  ")
+        if never := ", ".join(rule for rule, count in rules.items() if not count):
+            yield from _wrapped(f"never evaluated: {never}", "    ")
+
+
+def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
+    """Yield why many runs are inconclusive together, if each of them passed."""
+    counts = summary["verdicts"]
+    if summary["verdict"] == "unknown" and counts["ok"] and not counts["unknown"]:
+        yield ""
+        yield f"{coloured('unknown')}: {summary['why']}"
+
+
+def _wrapped(text: str, indent: str) -> list[str]:
+    return wrap(
+        text,
+        _WIDTH,
+        initial_indent=indent,
+        subsequent_indent=indent + "  ",
+        break_on_hyphens=False,
+        break_long_words=False,
+    )

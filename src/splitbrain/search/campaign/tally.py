@@ -1,0 +1,190 @@
+"""Derives the verdict of many runs from their rows: campaigns, sweeps and ``run --seeds``.
+
+`evidence_fields` reduces a run to a few fields of its row, and a `Tally` adds the rows up. Rows of
+earlier releases have only ``verdict`` and ``why``, so every other field is optional.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result, Unknown
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.campaign.result_store import Row
+
+VERDICTS = ("ok", "violated", "unknown", "error")
+FAILING_VERDICTS = ("violated", "error")
+"""The verdicts that make a seed count as failing."""
+MAX_LISTED_SEEDS = 10
+"""The maximum number of example seeds listed per failure kind."""
+_MAX_WARNINGS = 100  # a warning whose text contains a value may differ in every seed
+
+RUNS_PASS = Obligation("runs-pass", "runs", if_none="nothing was run")
+NEMESIS_ACTS = Obligation(
+    "nemesis-takes-effect",
+    "faults of the nemesis",
+    if_none="the checks hold, but no fault of the nemesis took effect in any run; "
+    "check its kinds and targets, or run more seeds",
+)
+
+
+def evidence_fields(run: RunResult) -> Row:
+    """Return the fields of a run's row that a `Tally` reads."""
+    verdict = run.verdict
+    evaluated: dict[str, dict[str, int]] = {}
+    undecided: list[tuple[str, str]] = []
+    labels = {id(result): _check_label(run, name) for name, result in run.checks}
+    for _, result in run.checks:
+        counts = evaluated.setdefault(label := labels[id(result)], {})
+        for obligation, instances in result.evaluated:
+            counts[obligation.id] = counts.get(obligation.id, 0) + instances
+        for skipped in result.skipped:
+            counts.setdefault(skipped.invariant, 0)
+        if isinstance(result, Unknown) and (label, result.rule) not in undecided:
+            undecided.append((label, result.rule))
+    if isinstance(verdict, Unknown) and not undecided:
+        undecided.append(("", verdict.rule))  # such as a listed fault without effect
+    row: Row = {
+        "verdict": verdict.verdict,
+        "why": verdict.why,
+        "failures": [
+            {
+                "kind": kind,
+                "check": labels[id(result)],
+                "rule": result.rule,
+                "why": result.why,
+                "time_us": result.counterexample.time_us,
+            }
+            for kind, result in failures(run)
+        ],
+        "evaluated": evaluated,
+    }
+    if undecided:
+        row["undecided"] = [{"check": check, "rule": rule} for check, rule in undecided]
+    if run.scenario.nemesis is not None:
+        listed = run.scenario.faults.faults
+        row["nemesis"] = sum(1 for one in run.usage if one.touched and one.fault not in listed)
+    return row
+
+
+def _check_label(run: RunResult, name: str) -> str:
+    """Return a check's name without its rumor or detector, of which a run can have many."""
+    check, bracket, _ = name.partition("[")
+    if bracket and any(s.id == check and "that" in s.parameters for s in run.scenario.checks):
+        return name
+    return check
+
+
+@dataclass(slots=True)
+class _Group:
+    """Runs that have something in common: the first one's row, their number and some seeds."""
+
+    first: Row
+    count: int = 0
+    seeds: list[int] = field(default_factory=list[int])
+
+    def add(self, row: Row) -> None:
+        self.count += 1
+        if len(self.seeds) < MAX_LISTED_SEEDS and row["seed"] not in self.seeds:
+            self.seeds.append(row["seed"])
+
+
+class Tally:
+    """Totals over the rows of many runs, which must be added in a reproducible order.
+
+    Attributes:
+        verdicts: The number of runs with each of `VERDICTS`.
+    """
+
+    def __init__(self, rows: Iterable[Row] = ()) -> None:
+        self.verdicts = dict.fromkeys(VERDICTS, 0)
+        self._first: dict[str, Row] = {}  # the first row that failed, and the first inconclusive
+        self._nemesis: int | None = None
+        self._evaluated: dict[str, dict[str, int]] = {}
+        self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
+        self._warnings: dict[tuple[str, str], _Group] = {}
+        for row in rows:
+            self.add(row)
+
+    def add(self, row: Row) -> None:
+        """Add one run's row."""
+        verdict = row["verdict"]
+        self.verdicts[verdict] += 1
+        self._first.setdefault("failed" if verdict in FAILING_VERDICTS else verdict, row)
+        if "nemesis" in row:
+            self._nemesis = (self._nemesis or 0) + row["nemesis"]
+        for check, counts in row.get("evaluated", {}).items():
+            totals = self._evaluated.setdefault(check, {})
+            for rule, instances in counts.items():
+                totals[rule] = totals.get(rule, 0) + instances
+        if verdict == "unknown":
+            rules = tuple((one["check"], one["rule"]) for one in row.get("undecided", ()))
+            self._unknown.setdefault(rules, _Group(row)).add(row)
+        for warning in row.get("warnings", ()):
+            key = warning["category"], warning["message"]
+            if key in self._warnings or len(self._warnings) < _MAX_WARNINGS:
+                self._warnings.setdefault(key, _Group(row)).add(row)
+
+    @property
+    def nemesis_idle(self) -> bool:
+        """Whether the runs had a nemesis, and none of its faults took effect."""
+        return self._nemesis == 0
+
+    def verdict(self, *, stopped_early: bool = False) -> Result:
+        """Derive the verdict of all runs. A run that raised an exception counts as a violation.
+
+        With ``stopped_early``, runs that were asked for are missing, which rules out a pass.
+        """
+        counts, runs = self.verdicts, sum(self.verdicts.values())
+        evidence = Evidence(RUNS_PASS)
+        evidence.count(RUNS_PASS, runs - counts["unknown"])
+        if self._nemesis is not None:
+            evidence.count(NEMESIS_ACTS, self._nemesis)
+        if row := self._first.get("failed"):
+            at_us = min((one.get("time_us", 0) for one in row.get("failures", ())), default=0)
+            share = f"{counts['violated'] + counts['error']:,} of {runs:,} runs failed"
+            evidence.violate(RUNS_PASS, f"{share}; {_describe(row)}", time_us=at_us)
+        if row := self._first.get("unknown"):
+            share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
+            evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")
+        if stopped_early:
+            evidence.undecided(RUNS_PASS, f"stopped early, after {runs:,} runs")
+        return evidence.verdict(f"all {runs:,} runs passed")
+
+    def to_json(self, *, stopped_early: bool = False) -> dict[str, Any]:
+        """Return the keys that the summaries of campaigns, sweeps and ``run --seeds`` share.
+
+        Unlike in `verdict`, an exception has a verdict of its own, as it has its own exit code.
+        """
+        verdict = self.verdict(stopped_early=stopped_early)
+        unknown = sorted(self._unknown.values(), key=lambda group: -group.count)
+        return {
+            "verdict": "error" if self.verdicts["error"] else verdict.verdict,
+            "why": verdict.why,
+            "verdicts": self.verdicts,
+            "unknown": [
+                {
+                    "why": group.first["why"],
+                    "count": group.count,
+                    "seeds": group.seeds,
+                    "undecided": group.first.get("undecided", []),
+                }
+                for group in unknown
+            ],
+            "evaluated": self._evaluated,
+            "warnings": [
+                {"category": category, "message": text, "count": one.count, "seed": one.seeds[0]}
+                for (category, text), one in self._warnings.items()
+            ],
+        }
+
+
+def _describe(row: Row) -> str:
+    settings = "".join(f", {path}={value}" for path, value in row.get("settings", {}).items())
+    return f"seed {row['seed']}{settings}: {row['why']}"
