@@ -56,7 +56,8 @@ def traffic_calls_by_client(
 
     If the scenario scripts its client calls, those are used. Otherwise operations are drawn for
     ``clients`` clients from the command probabilities in ``traffic.mix``. They all use one key, so
-    that they can conflict. Where possible, odd-numbered clients write and the others read.
+    that they can conflict. Where possible, odd-numbered clients write and the others read; a
+    single client reads after a write that returned nothing, which could otherwise be lost unseen.
     """
     if traffic.calls:
         listed: Calls = {}
@@ -69,12 +70,14 @@ def traffic_calls_by_client(
     callers = {n: few.caller(n, few, Random(rng.getrandbits(64))) for n in few.names[:clients]}
     machine = few.initial_machine()
     drawn: Calls = dict.fromkeys(callers, ())
+    is_unseen = False
     for _ in range(DEFAULT_CALLS_PER_CLIENT if max_calls is None else max_calls):
         for index, (name, caller) in enumerate(callers.items()):
-            command = _draw_command(caller, read=bool(index % 2))
+            command = _draw_command(caller, read=bool(index % 2) or is_unseen)
             if isinstance(command, machine.commands):
                 machine, answer = machine.apply(command)
                 caller.heard(command, ok(answer))
+                is_unseen = len(callers) == 1 and answer is None and not is_unseen
             drawn[name] = (*drawn[name], command)
     return drawn
 
