@@ -12,6 +12,7 @@ from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.check.consistency_models import MODELS as CONSISTENCIES
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import (
     MODELS,
     Analysis,
@@ -23,7 +24,8 @@ from splitbrain.sim.check.linearizable import (
     guess_model,
     lookup_builtin_model,
 )
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.linearizable.activity import COMPLETED, OBSERVED
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.from_simulation import call_to_op_key_value, history_from_records
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.validation import FieldError
@@ -50,9 +52,9 @@ def check_linearizability(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         history, model = _history(run, str(parameters["model"]))
         analysis = _analysis(run, history, model, Budget(steps=int(parameters["steps"])))
     except ModelError as error:
-        return Unknown(str(error))
+        return Evidence().undecided(CONSISTENCIES["linearizable"].rule, str(error))
     run.attached["linearizable"] = analysis
-    return _unless_unread(analysis.result, run, history, model)
+    return analysis.result
 
 
 def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], Result]:
@@ -67,28 +69,30 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             within = parameters.get("within_us")
             from splitbrain.sim.check.consistency import check_consistency
 
-            result = check_consistency(
+            return check_consistency(
                 history, model, [name], budget, within=within, linearizable=known
             )[name]
         except ModelError as error:
-            return Unknown(str(error))
-        return _unless_unread(result, run, history, model)
+            return Evidence().undecided(CONSISTENCIES[name].rule, str(error))
 
     return checker
 
 
-def _unless_unread(result: Result, run: RunResult, history: History, model: Model) -> Result:
-    """Turn a pass into Unknown if an asyncio program attempted reads and completed none.
+def consistency_obligations(name: str) -> tuple[Obligation, ...]:
+    """Return what the check of a consistency model, or of linearizability, can report.
 
-    ``node.record`` makes exceptions indeterminate results, so a broken read path would go unseen.
-    A protocol class's exceptions end the run instead.
+    An anomaly may appear with the title and kind of the model that it violates.
     """
-    if result.verdict != "ok" or not run.scenario.kinds.has_asyncio:
-        return result
-    reads = [one for one in history.operations if one.op in model.reads]
-    if not reads or any(one.kind == "ok" for one in reads):
-        return result
-    return Unknown(f"no {reads[0].op} succeeded, so a lost write would go unnoticed")
+    from splitbrain.sim.check.consistency import causal, final_values, registers
+    from splitbrain.sim.check.workloads import counters_and_banks, sets_and_queues
+
+    anomalies = [registers.THIN_AIR_READ] if name != "linearizable" else []
+    if name in ("sequential", "causal"):
+        anomalies += causal.BAD_PATTERNS.values()
+    if name == "eventual":
+        anomalies += [sets_and_queues.LOST, sets_and_queues.UNEXPECTED]
+        anomalies += [counters_and_banks.COUNTER_BOUNDS, final_values.LIST_RESULT]
+    return (COMPLETED, OBSERVED, CONSISTENCIES[name].rule, *anomalies)
 
 
 def _history(run: RunResult, model: str) -> tuple[History, Model]:

@@ -7,8 +7,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
+from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.history.from_simulation import CallDescription, history_from_records
 from splitbrain.sim.history.operations import TRANSACTION, Operation
 
@@ -24,10 +26,11 @@ def isolation_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], Res
     def checker(run: RunResult, parameters: Mapping[str, Any]) -> Result:
         records = [record for record in run.history if isinstance(record.call, Transact)]
         if any(getattr(record.call, "add", None) for record in records):
-            return Unknown(
+            return Evidence().undecided(
+                MODELS[name].rule,
                 "cannot check isolation: a transaction uses `add`, which does not "
                 "return the value that it writes; use `read` and `write` in the "
-                "workload instead"
+                "workload instead",
             )
         recorded = history_from_records(records, model=TRANSACTION, describe=_micro_operations)
         history = replace(recorded, operations=tuple(map(_with_read_values, recorded)))

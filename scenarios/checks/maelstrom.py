@@ -15,12 +15,14 @@ from splitbrain.scenarios.traffic.maelstrom.spec import (
     MaelstromTraffic,
 )
 from splitbrain.sim.check.consistency_models import models_for_history_kind
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget, ModelError, check
-from splitbrain.sim.check.result import Ok, Result, Unknown
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.workloads import final_reads, offset_logs
 from splitbrain.sim.check.workloads.final_reads import check_final_counter, check_final_set
 from splitbrain.sim.check.workloads.offset_logs import check_offset_logs
-from splitbrain.sim.check.workloads.reporting import build_violation
-from splitbrain.sim.check.workloads.sets_and_queues import check_unique_ids
+from splitbrain.sim.check.workloads.reporting import Finding, build_finding, define_anomaly
+from splitbrain.sim.check.workloads.sets_and_queues import DUPLICATE_ID, check_unique_ids
 from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.history.operations import TRANSACTION, History, Operation
 from splitbrain.sim.programs.maelstrom.client import MALFORMED
@@ -38,6 +40,24 @@ PARAMETERS: Mapping[str, int | float | str | None] = {
 }
 REGISTERS = "cas-register"
 _ALIASES = {"strong-serializable": "strict-serializable"}
+_NOT_SUPPORTED = "not-supported"
+
+_WORKLOAD = Obligation("workload", "violations")
+_ECHOES = Obligation("echoes", "echoes", if_none="the run ended before an echo was due")
+_NO_ECHO = define_anomaly("no echo", liveness=True)
+_WRONG_ECHO = define_anomaly("wrong echo")
+_IDS = Obligation("returned-ids", "ids", if_none="no id was returned")
+_REPLIES = Obligation("replies", "successful replies")
+NO_VALID_REPLY = define_anomaly("no valid reply")
+MALFORMED_REPLY = define_anomaly(MALFORMED)
+_AVAILABILITY = Obligation("availability", "operations")
+UNAVAILABLE = define_anomaly("unavailable", liveness=True)
+OBLIGATIONS = (
+    *(_WORKLOAD, _ECHOES, _NO_ECHO, _WRONG_ECHO, _IDS, DUPLICATE_ID, _REPLIES, NO_VALID_REPLY),
+    *(MALFORMED_REPLY, _AVAILABILITY, UNAVAILABLE, *final_reads.OBLIGATIONS),
+    *offset_logs.OBLIGATIONS,
+)
+"""What the check can report, besides the rules of linearizability and of the isolation levels."""
 
 
 def parse_consistency_models(value: object) -> str:
@@ -79,12 +99,13 @@ def is_register_error(o: Operation) -> bool:
 def check_maelstrom(run: RunResult, parameters: Mapping[str, Any]) -> Result | dict[str, Result]:
     """Check a run of a Maelstrom workload, and return a result per aspect."""
     if not (workload := workload_of(run)):
-        return Unknown("expected a Maelstrom workload, such as traffic: {maelstrom: broadcast}")
+        why = "expected a Maelstrom workload, such as traffic: {maelstrom: broadcast}"
+        return Evidence().undecided(_WORKLOAD, why)
     history = history_of(run)
     try:
         results = _check_workload(run, history, parameters)
     except ModelError as error:
-        results = {workload: Unknown(str(error))}
+        results = {workload: Evidence().undecided(_WORKLOAD, str(error))}
     results["replies"] = _check_replies(run, history)
     if parameters["availability"]:
         results["availability"] = _check_availability(run, history, parameters["availability"])
@@ -118,24 +139,29 @@ def _check_workload(
 
 
 def _check_echoes(run: RunResult, history: Sequence[Operation]) -> Result:
+    evidence = Evidence(_ECHOES)
     for o in history:
-        if o.kind != "ok" and o.end is not None:
-            return build_violation(f"no echo: {failure_reason(run, o)}", o)
-        if o.kind == "ok" and to_json_text(o.result) != to_json_text(o.value):
-            return build_violation(
-                f"wrong echo: expected {to_json_text(o.value)}, got {to_json_text(o.result)}", o
-            )
-    if not history or any(o.end is None for o in history):
-        return Unknown("the run ended before an echo was due")
-    return Ok(f"all {len(history):,} payloads came back")
+        if o.end is None:
+            evidence.undecided(_ECHOES, _ECHOES.if_none)
+            continue
+        evidence.count(_ECHOES)
+        if o.kind != "ok":
+            return build_finding(_NO_ECHO, failure_reason(run, o), o).record(evidence)
+        if (got := to_json_text(o.result)) != (sent := to_json_text(o.value)):
+            return build_finding(_WRONG_ECHO, f"expected {sent}, got {got}", o).record(evidence)
+    return evidence.verdict(f"all {len(history):,} payloads came back")
 
 
 def _check_ids(history: Sequence[Operation]) -> Result:
     ids = [replace(o, result="null") if o.result is None else o for o in history if o.kind == "ok"]
-    if not ids:
-        return Unknown("no id was returned")
-    result = check_unique_ids(ids, None)
-    return Ok(f"all {len(ids):,} ids are unique") if result is None else result
+    evidence = Evidence()
+    evidence.count(_IDS, len(ids))
+    found = check_unique_ids(ids, None) if ids else None
+    if isinstance(found, Finding):
+        found.record(evidence)
+    elif found is not None:
+        evidence.undecided(DUPLICATE_ID, found)
+    return evidence.verdict(f"all {len(ids):,} ids are unique")
 
 
 def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
@@ -148,33 +174,48 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
     succeeded = frozenset(o.op for o in answered if not (registers and is_register_error(o)))
     failed = [(o, failure_reason(run, o)) for o in history if o.kind != "ok"]
     others = [(o, reason) for o, reason in failed if o.op not in succeeded]
+    evidence = Evidence()
+    evidence.count(_REPLIES, len(answered))
     for o, reason in others:
-        if reason.startswith((MALFORMED, "not-supported")):
-            return build_violation(f"no valid reply to {o.op}: {reason}", o)
+        if _split_error(reason)[0] in (MALFORMED, _NOT_SUPPORTED):
+            title = f"{NO_VALID_REPLY.title} to {o.op}"
+            rule = NO_VALID_REPLY._replace(title=title, kind=title)
+            return build_finding(rule, reason, o).record(evidence)
     for o, reason in failed:
-        if reason.startswith(MALFORMED):  # the workload's checker never saw this result
-            return build_violation(reason, o)
+        error, text = _split_error(reason)
+        if error == MALFORMED:  # the workload's checker never saw this result
+            return build_finding(MALFORMED_REPLY, text, o).record(evidence)
     for (name, reason), _ in Counter((o.op, reason) for o, reason in others).most_common(1):
         faults = "either the faults prevented it, or " * bool(run.plan)
         hint = f"; {faults}the reply lacks in_reply_to, a newline or a flush" * (
             reason == "timeout"
         )
-        return Unknown(f"no {name} succeeded ({reason}), which Maelstrom reports as invalid{hint}")
+        why = f"no {name} succeeded ({reason}), which Maelstrom reports as invalid{hint}"
+        evidence.undecided(_REPLIES, why)
     if not history:
         nodes = (run.cluster.nodes[name].process for name in run.scenario.kinds.servers)
         late = [f"; {n.me} did not finish {n.phase}" for n in nodes if n.phase != "ready"]
-        return Unknown(f"no operation was invoked{''.join(late[:3])}")
+        evidence.undecided(_REPLIES, f"no operation was invoked{''.join(late[:3])}")
     names = sorted({o.op for o in answered})
-    return Ok(f"each request type succeeded at least once: {', '.join(names)}")
+    return evidence.verdict(f"each request type succeeded at least once: {', '.join(names)}")
+
+
+def _split_error(reason: str) -> tuple[str, str]:
+    """Split the value of an unsuccessful outcome into the error's name and the node's text."""
+    name, _, text = reason.partition(": ")
+    return name, text
 
 
 def _check_availability(run: RunResult, history: Sequence[Operation], required: float) -> Result:
     succeeded, total = sum(o.kind == "ok" for o in history), len(history)
     failed = [o for o in history if o.kind != "ok" and o.end is not None]
     text = f"{succeeded:,} of {total:,} operations succeeded"
+    evidence = Evidence()
+    evidence.count(_AVAILABILITY, total)
     if failed and (total - len(failed)) / total < required:
         why = f"{text}; expected {required * 100:g}%. The first that did not: "
-        return build_violation(f"unavailable: {why}{failure_reason(run, failed[0])}", failed[0])
+        why += failure_reason(run, failed[0])
+        return build_finding(UNAVAILABLE, why, failed[0]).record(evidence)
     if not total or succeeded / total < required:
-        return Unknown(f"{text} before the run ended")
-    return Ok(text)
+        evidence.undecided(_AVAILABILITY, f"{text} before the run ended")
+    return evidence.verdict(text)

@@ -8,7 +8,10 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.values import MS
 from splitbrain.scenarios.checks.maelstrom import (
+    MALFORMED_REPLY,
+    NO_VALID_REPLY,
     REGISTERS,
+    UNAVAILABLE,
     failure_reason,
     history_of,
     is_register_error,
@@ -19,10 +22,11 @@ from splitbrain.scenarios.traffic.maelstrom.spec import SETS
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.check.workloads.final_reads import stable_latencies_and_lost
+from splitbrain.sim.check.workloads.offset_logs import POLL_ORDER, POLL_SKIP, UNEXPECTED_MESSAGE
 from splitbrain.sim.check.workloads.reporting import end_time_or_start
+from splitbrain.sim.check.workloads.sets_and_queues import LOST, UNEXPECTED
 from splitbrain.sim.history.operations import KINDS, History, Operation
 from splitbrain.sim.programs.external.guest import runtime_used_by_run
-from splitbrain.sim.programs.maelstrom.client import MALFORMED
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
 from splitbrain.sim.programs.maelstrom.services import StaleRead
 from splitbrain.sim.units import format_duration
@@ -56,8 +60,8 @@ def maelstrom_statistics(run: RunResult) -> dict[str, Any]:
         ranks = {name: min(size - 1, int(size * q)) for name, q in QUANTILES.items() if size}
         found["stable_latencies_ms"] = {name: latencies[at] // MS for name, at in ranks.items()}
         found |= {"stable_count": size, "lost_count": len(lost)}
-    for kind, violation in failures(run) if run.error is None else ():
-        if difference := _difference(found, history, kind):
+    for _, violation in failures(run) if run.error is None else ():
+        if difference := _difference(found, history, violation.rule):
             found["notes"].append(f"stricter than Maelstrom, which {difference}")
         found["notes"] += [*dict.fromkeys(_stale_reads(run, violation))][-_LISTED:]
     return found
@@ -82,12 +86,12 @@ def count_messages(run: RunResult, history: Sequence[Operation]) -> dict[str, An
     }
 
 
-def _difference(statistics: dict[str, Any], history: Sequence[Operation], kind: str) -> str:
+def _difference(statistics: dict[str, Any], history: Sequence[Operation], rule: str) -> str:
     """Return why Maelstrom may miss this violation, or "" if it would report it too."""
-    anomaly, workload = kind.partition(": ")[2], statistics["workload"]
-    if anomaly.startswith(("unavailable", "no valid reply")):
+    workload = statistics["workload"]
+    if rule in (UNAVAILABLE.id, NO_VALID_REPLY.id):
         return ""
-    if anomaly.startswith(MALFORMED):
+    if rule == MALFORMED_REPLY.id:
         return "treats a malformed reply as an indeterminate result"
     if workload == "lin-kv":
         rest = History.of(o for o in history if not is_register_error(o))
@@ -95,11 +99,11 @@ def _difference(statistics: dict[str, Any], history: Sequence[Operation], kind: 
         return "does not check whether the errors 20 and 22 are justified" * missed
     if workload == "txn-rw-register":
         return "infers fewer dependencies between writes and may accept this history"
-    if anomaly == "lost elements" and not statistics["lost_count"]:
+    if rule == LOST.id and not statistics["lost_count"]:
         return "checks only the read that began last, not the final read of every node"
-    if anomaly.startswith("unexpected"):
+    if rule in (UNEXPECTED.id, UNEXPECTED_MESSAGE.id):
         return "does not look for values that no client wrote"
-    if anomaly in ("poll skip", "nonmonotonic poll"):
+    if rule in (POLL_SKIP.id, POLL_ORDER.id):
         return "compares a poll only with the previous one and may accept this history"
     return ""
 

@@ -25,6 +25,7 @@ traffic:
     - {at: 1500ms, client: c1, put: [k1, before]}
     - {at: 4s, client: c2, put: [k1, after]}
     - {at: 7s, client: c1, put: [k1, healed]}
+    - {at: 7250ms, client: c1, get: k1}
 workload:
   - {at: 1s, node: leader, invoke: TransferLeadership, with: {to: n1}}
   - {at: 2001ms, node: n1, invoke: ChangeMembership, with: {changes: [{add: n5}]}}

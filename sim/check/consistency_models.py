@@ -21,6 +21,8 @@ from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
+from splitbrain.sim.check.result import Obligation
+
 Kind: TypeAlias = Literal["operations", "transactions"]
 """Whether a history consists of single operations or of transactions."""
 _HERE = "splitbrain.sim.check.consistency"
@@ -32,7 +34,7 @@ class Consistency:
     """A consistency model's registry entry.
 
     ``title`` is its name in messages and ``promise`` describes its guarantee. If ``shown`` is set,
-    the model is checked directly even when a stronger one holds.
+    the model is checked directly even when a stronger one holds. ``unit`` is what its rule counts.
     """
 
     name: str
@@ -43,6 +45,12 @@ class Consistency:
     first: tuple[str, ...] = ()
     shown: bool = False
     promise: str = ""
+    unit: str = "violations"
+
+    @property
+    def rule(self) -> Obligation:
+        """The rule under which a violation is reported, unless it has a more specific name."""
+        return Obligation(self.name, self.unit, liveness=self.name == "eventual")
 
 
 def _define_isolation_level(name: str, title: str, *implies: str) -> Consistency:
@@ -88,6 +96,7 @@ MODELS: Mapping[str, Consistency] = {
             f"{_HERE}.sessions:writes_follow_reads",
             first=("linearizable",),
             promise="a client that sees a write also sees the values its writer had read",
+            unit="reads that must see what a writer had read",
         ),
         Consistency(
             "monotonic-reads",
@@ -95,6 +104,7 @@ MODELS: Mapping[str, Consistency] = {
             f"{_HERE}.sessions:monotonic_reads",
             first=("linearizable",),
             promise="no client goes back to an older value than it has read",
+            unit="reads after an earlier read",
         ),
         Consistency(
             "monotonic-writes",
@@ -102,6 +112,7 @@ MODELS: Mapping[str, Consistency] = {
             f"{_HERE}.sessions:monotonic_writes",
             first=("linearizable",),
             promise="a client that sees a write also sees its writer's earlier writes",
+            unit="reads that must see a writer's earlier write",
         ),
         Consistency(
             "read-your-writes",
@@ -109,9 +120,14 @@ MODELS: Mapping[str, Consistency] = {
             f"{_HERE}.sessions:read_your_writes",
             first=("linearizable",),
             promise="every client sees its own writes",
+            unit="reads after an own write",
         ),
         Consistency(
-            "eventual", "eventually consistent", f"{_HERE}.eventual:check_eventual", shown=True
+            "eventual",
+            "eventually consistent",
+            f"{_HERE}.eventual:check_eventual",
+            shown=True,
+            unit="final reads",
         ),
         _define_isolation_level(
             "strict-serializable", "strictly serializable", "strong-session-serializable"

@@ -10,11 +10,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.result import Ok, Result, Unknown, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import OperationRecord
+
+PROGRESS = Obligation(
+    "progress",
+    "operations",
+    if_none="cannot check progress: no operation invoked after the last fault (or the given time) "
+    "completed or reached its deadline; run the workload for longer after that time",
+    liveness=True,
+)
 
 
 def check_bounded_progress(
@@ -30,22 +39,18 @@ def check_bounded_progress(
     checked = [
         r for r in invoked if r.completed_us is not None or r.invoked_us + bound_us <= end_us
     ]
+    evidence = Evidence()
+    evidence.count(PROGRESS, len(checked))
     for record in checked:
         if failure := _describe_failed_or_late_op(record, bound_us):
             text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
             at_us = min(record.invoked_us + bound_us, end_us)
-            return build_violation(text, (record.node,), at_us)
+            return evidence.violate(PROGRESS, text, (record.node,), at_us)
     stable_time = format_duration(stable_us)
-    if not checked:
-        return Unknown(
-            f"cannot check progress: no operation invoked at or after {stable_time} "
-            "completed or reached its deadline; run the workload for longer after that "
-            "time"
-        )
-    took = max((r.completed_us or 0) - r.invoked_us for r in checked)
+    took = max(((r.completed_us or 0) - r.invoked_us for r in checked), default=0)
     facts = {"operations": len(checked), "slowest_us": took}
     n_operations = f"{len(checked)} operation{'s' * (len(checked) != 1)}"
-    return Ok(f"{n_operations} from {stable_time} on succeeded in time", facts)
+    return evidence.verdict(f"{n_operations} from {stable_time} on succeeded in time", facts)
 
 
 def _describe_failed_or_late_op(record: OperationRecord, bound_us: int) -> str:

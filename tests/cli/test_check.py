@@ -38,6 +38,7 @@ def test_a_linearizable_history_exits_with_0(splitbrain: Splitbrain, good: Path)
     assert done.stdout.splitlines() == [
         "OK: linearizable by model 'register'",
         "  2 operations, 2 returned, 1 object, 0 steps",
+        "  evaluated: successful operations: 2; results that test the state: 1",
     ]
 
 
@@ -141,7 +142,9 @@ def test_each_consistency_has_its_verdict(splitbrain: Splitbrain, folder: Path) 
 def test_an_inconclusive_model_is_ignored_if_a_stronger_one_holds(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
-    (folder / "short.jsonl").write_text(HEAD + STALE[0])  # too short to be eventually anything
+    (folder / "short.jsonl").write_text(
+        HEAD + WRITE + READ.replace("RESULT", "1")
+    )  # no final reads
     done = splitbrain("check", "short.jsonl", "--consistency", "all", "--json")
     found = json.loads(done.stdout)
     assert found["consistency"]["eventual"]["verdict"] == "unknown"
@@ -196,7 +199,8 @@ def test_an_ambiguous_initial_value_is_inconclusive_until_given(
     assert 'use --initial \'{"a" #{":x" 3} 1 2 nil 4}\' if so' in done.stdout
     assert "  ignored: nemesis events (1)" in done.stdout.splitlines()
     option = shlex.split(done.stdout.split("; use ")[1].split(" if so")[0])
-    assert splitbrain("check", "odd.edn", *option).exit_code == 0
+    settled = json.loads(splitbrain("check", "odd.edn", *option, "--json").stdout)
+    assert settled["failure"] is None
     assert splitbrain("check", "odd.edn", "--initial", "nil").exit_code == 1
     output = json.loads(splitbrain("check", "odd.edn", "--json").stdout)
     assert output["notes"] == ["ignored: nemesis events (1)"]

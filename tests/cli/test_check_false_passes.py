@@ -31,7 +31,10 @@ def converged(update: str, value: str) -> str:
 
 
 APPEND, WRITE, EMPTY = "txn|[[:append 1 2]]", "txn|[[:w 1 2]]", "txn|[[:r 1 []]]"
-LOG = "INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\n"
+LOG = "".join(
+    f"INFO  jepsen.util - 0\t{event}\n"
+    for event in (":invoke\t:write\t1", ":ok\t:write\t1", ":invoke\t:read\tnil", ":ok\t:read\t1")
+)
 CASES = {
     "initial list lost": (edn(APPEND, "txn|[[:r 1 [2]]]"), "--initial [9]", 1),
     "initial list lost, serializable": (edn(EMPTY), f"{SERIAL} --initial [9]", 1),
@@ -59,7 +62,7 @@ CASES = {
     "write of nil": (edn("write|nil", "read|nil|3"), "--initial 3", 1),
     "counter with metadata": (csv("op,result,node", "add,,n1", "read,1,n1"), "", 0),
     "nil with metadata": (csv("op,value,node", "write,1,n1", "read,,n1"), "--nil value", 1),
-    "table like EDN": ("# run 1\n" + csv("op,value", "write,{:type 1}"), "", 0),
+    "table like EDN": ("# run 1\n" + csv("op,value", "write,{:type 1}", "read,{:type 1}"), "", 0),
     "log like JSON": ('[main] {"type":"info"}\n' + LOG, "", 0),
 }
 

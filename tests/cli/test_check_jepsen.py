@@ -51,7 +51,12 @@ CASES = {
     "completions, sessions": (edn(("ok", READ), ("ok", WRITE)), SESSION, 1, "G1c-process"),
     "completions, real time": (edn(("ok", WRITE), ("ok", READ)), "", 4, "no invocations"),
     "some invocations": (calls(READ) + edn(("ok", READ)), SERIAL, 2, "never invoked"),
-    "bare JSON": ('[{"type": "ok", "value": [["w", 1, 2]]}]', SERIAL, 0, "no processes"),
+    "bare JSON": (
+        '[{"type": "ok", "value": [["w", 1, 2]]}, {"type": "ok", "value": [["r", 1, 2]]}]',
+        SERIAL,
+        0,
+        "no processes",
+    ),
     "default bound": (LAGGING, "--consistency eventual", 0, "1s"),
     "time bound": (LAGGING, "--consistency eventual --within 400ms", 1, "differ"),
     "event bound": (LAGGING, "--consistency eventual --within 2", 0, "2 events"),

@@ -6,6 +6,7 @@ A model's checker is skipped if its verdict follows from that of a stronger or w
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import cached_property
 from importlib import import_module
 
@@ -22,10 +23,19 @@ from splitbrain.sim.check.consistency.registers import (
     build_register_history,
     operations_by_client,
 )
+from splitbrain.sim.check.consistency.visibility import VISIBILITY_RULES
 from splitbrain.sim.check.consistency_models import MODELS, stronger_models, weaker_models
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget, Model
+from splitbrain.sim.check.linearizable.activity import (
+    OBSERVED,
+    copy_activity,
+    is_consistent,
+    measure_activity,
+)
 from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
+from splitbrain.sim.check.workloads.reporting import Finding
 from splitbrain.sim.history.operations import History
 
 WITHIN = {"us": 1_000_000, "event": 0}
@@ -81,10 +91,10 @@ class ConsistencyAnalysis:
         satisfies a stronger model also satisfies this one.
         """
         verdict = self.verdict(name)
-        if isinstance(verdict, Unknown) and not MODELS[name].shown:
+        if isinstance(verdict, Unknown) and not (verdict.vacuous or MODELS[name].shown):
             for one in reversed([*stronger_models(name)]):
                 self.verdict(one)
-                if (proof := self._ok_verdict_from_stronger_model(name)) is not None:
+                if (proof := self._verdict_from_stronger_model(name)) is not None:
                     return proof
         return verdict
 
@@ -95,25 +105,44 @@ class ConsistencyAnalysis:
         """
         if (
             not MODELS[name].shown
-            and (proof := self._ok_verdict_from_stronger_model(name)) is not None
+            and (proof := self._verdict_from_stronger_model(name)) is not None
         ):
             return proof
         for one in weaker_models(name):
             breach = self._verdicts.get(one)
             if isinstance(breach, Violated):
-                return Violated(f"not {MODELS[name].title}: {breach.why}", breach.counterexample)
+                title = f"not {MODELS[name].title}"
+                return Finding.of(breach).under(title, title).record(copy_activity(breach))
         return None
 
-    def _ok_verdict_from_stronger_model(self, name: str) -> Ok | None:
-        """Return Ok if a stronger consistency model is already known to hold, else None."""
+    def _verdict_from_stronger_model(self, name: str) -> Result | None:
+        """Return a model's verdict if the history is known to satisfy a stronger one, else None."""
         for one in stronger_models(name):
             verdict = self._verdicts.get(one)
-            if isinstance(verdict, Ok) and not (
+            if is_consistent(verdict) and not (
                 one == "linearizable" and self._has_back_to_back_operations
             ):
                 why = f"{MODELS[name].title}: the history is also {MODELS[one].title}"
-                return Ok(why, verdict.evidence)
+                facts = verdict.evidence if isinstance(verdict, Ok) else ()
+                return self.new_evidence(name).verdict(why, facts)
         return None
+
+    def new_evidence(self, name: str) -> Evidence:
+        """Start a model's evidence with the history's activity and, if it has any, its premises."""
+        known = next((one for one in self._verdicts.values() if OBSERVED.id in one.counts), None)
+        evidence = (
+            measure_activity(self.possibly_applied_operations, self.model, self.history)
+            if known is None
+            else copy_activity(known)
+        )
+        if (rule := VISIBILITY_RULES.get(name)) is not None:
+            with suppress(UncheckableHistory):
+                registers = self._history_as_registers
+                clients = operations_by_client(registers, lost=True).values()
+                if len(clients) * len(registers.tasks) <= self.budget.steps:  # the worst case
+                    reads = {required.read for own in clients for required in rule(registers, own)}
+                    evidence.count(MODELS[name].rule, len(reads))
+        return evidence
 
     def new_budget_meter(self) -> BudgetMeter:
         """Create a meter that tracks the steps and time spent checking one consistency model."""
@@ -125,28 +154,20 @@ class ConsistencyAnalysis:
         return operations_to_linearize(self.history.operations, self.model)
 
     @cached_property
-    def operations_in_program_order(self) -> Programs | Unknown:
-        """The operations in per-client program order, or Unknown if they cannot be checked."""
+    def operations_in_program_order(self) -> Programs:
+        """The operations in per-client program order; `UncheckableHistory` if there is none."""
         if "processes" in self.history.missing:
-            return Unknown(
+            raise UncheckableHistory(
                 "program order is unknown: the history names no processes, so it does not "
                 "show which client issued each operation"
             )
-        try:
-            programs = build_program_order(self.possibly_applied_operations, self.model)
-        except UncheckableHistory as why:
-            return Unknown(str(why))
-        if not programs.completed_count:
-            return Unknown("no operation completed successfully: there is nothing to check")
-        return programs
+        return build_program_order(self.possibly_applied_operations, self.model)
 
     @cached_property
-    def _history_as_registers(self) -> Registers | Unknown:
+    def _history_as_registers(self) -> Registers:
         programs = self.operations_in_program_order
-        if isinstance(programs, Unknown):
-            return programs
         if self.model.name == "txn":
-            return Unknown(
+            raise UncheckableHistory(
                 "this consistency model is defined for single operations; for "
                 "transactions, check strong-session-snapshot-isolation or "
                 "strong-session-serializable"
@@ -154,35 +175,34 @@ class ConsistencyAnalysis:
         try:
             return build_register_history(programs, self.model)
         except UncheckableHistory as why:
-            return Unknown(
+            raise UncheckableHistory(
                 "this consistency model can only be checked for reads and writes of unique "
                 f"values: {why}"
-            )
+            ) from None
 
     def check_register_history(
-        self, name: str, breach: Callable[[Registers, BudgetMeter], Violated | None]
+        self, name: str, breach: Callable[[Registers, BudgetMeter], Finding | None]
     ) -> Result:
         """Check a register history with the function ``breach``, which searches for a violation.
 
         The verdict is Unknown if a read cannot be matched to a unique write or the budget runs out.
         """
-        registers = self._history_as_registers
-        if isinstance(registers, Unknown):
-            return registers
-        meter = self.new_budget_meter()
+        evidence, meter = self.new_evidence(name), self.new_budget_meter()
         try:
+            if not self.operations_in_program_order.completed_count:
+                return evidence.verdict()
+            registers = self._history_as_registers
             found = breach(registers, meter)
-        except BudgetExhausted as spent:
-            return Unknown(str(spent))
+        except (UncheckableHistory, BudgetExhausted) as why:
+            return evidence.undecided(MODELS[name].rule, str(why))
         if found is not None:
-            return found
-        clients = len(operations_by_client(registers))
+            return found.record(evidence)
         facts = {
             "returned": registers.programs.completed_count,
-            "clients": clients,
+            "clients": len(operations_by_client(registers)),
             "steps": meter.steps,
         }
-        return Ok(f"{MODELS[name].title}: {MODELS[name].promise}", facts)
+        return evidence.verdict(f"{MODELS[name].title}: {MODELS[name].promise}", facts)
 
     @cached_property
     def _has_back_to_back_operations(self) -> bool:

@@ -21,9 +21,14 @@ from splitbrain.sim.check.consistency.registers import (
     operations_by_client,
 )
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
-from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.workloads.reporting import Finding
 
 _WHY = "not causal memory ({})"
+BAD_PATTERNS = {
+    name: Obligation(name, "violations")
+    for name in ("CyclicCO", "WriteCOInitRead", "WriteCORead", "WriteHBInitRead", "CyclicHB")
+}
 
 
 def check_causal(analysis: ConsistencyAnalysis) -> Result:
@@ -31,7 +36,7 @@ def check_causal(analysis: ConsistencyAnalysis) -> Result:
     return analysis.check_register_history("causal", _find_causal_memory_violation)
 
 
-def _find_causal_memory_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
+def _find_causal_memory_violation(registers: Registers, meter: BudgetMeter) -> Finding | None:
     breach = find_thin_air_read(registers, _WHY.format("ThinAirRead"))
     if breach is not None:
         return breach
@@ -40,22 +45,24 @@ def _find_causal_memory_violation(registers: Registers, meter: BudgetMeter) -> V
     return _find_client_view_violation(registers, order, meter) if breach is None else breach
 
 
-def _find_causal_order_violation(registers: Registers, order: Order) -> Violated | None:
+def _find_causal_order_violation(registers: Registers, order: Order) -> Finding | None:
     """Find a cycle in the causal order, or a read of a causally overwritten value."""
     if order.cycle:
-        return order.build_cycle_violation(_WHY.format("CyclicCO"))
+        return order.build_cycle_violation(BAD_PATTERNS["CyclicCO"], _WHY.format("CyclicCO"))
     for read in order.read_indexes():
         newer = order.find_newer_write(read)
         if newer is not None:
             initial = registers.tasks[registers.source[read] or 0] is None
             name = "WriteCOInitRead" if initial else "WriteCORead"
-            return order.build_stale_read_violation(_WHY.format(name), read, newer)
+            return order.build_stale_read_violation(
+                BAD_PATTERNS[name], _WHY.format(name), read, newer
+            )
     return None
 
 
 def _find_client_view_violation(
     registers: Registers, order: Order, meter: BudgetMeter
-) -> Violated | None:
+) -> Finding | None:
     """Find a client whose reads have no serialization that respects causal order."""
     clients = operations_by_client(registers)
     for number, own in enumerate(clients.values()):
@@ -65,7 +72,6 @@ def _find_client_view_violation(
             reads = [n for n in own if not registers.is_write(n)]
             seen.add_read_constraints(reads, total=False, progress=progress)
             initial = any(registers.tasks[n] is None for n in seen.cycle)
-            return seen.build_cycle_violation(
-                _WHY.format("WriteHBInitRead" if initial else "CyclicHB")
-            )
+            name = "WriteHBInitRead" if initial else "CyclicHB"
+            return seen.build_cycle_violation(BAD_PATTERNS[name], _WHY.format(name))
     return None

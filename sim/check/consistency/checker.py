@@ -12,9 +12,11 @@ from splitbrain.sim.check.consistency_models import (
     weaker_models,
 )
 from splitbrain.sim.check.linearizable import Budget, Model, select_model
+from splitbrain.sim.check.linearizable.activity import copy_activity, is_consistent
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.transactions import TXN
-from splitbrain.sim.check.result import Ok, Result, Violated
+from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.workloads.reporting import Finding
 from splitbrain.sim.history.operations import History, Operation
 
 CONSISTENCIES = tuple(MODELS)
@@ -96,7 +98,8 @@ def _infer_non_linearizability(verdicts: dict[str, Result]) -> dict[str, Result]
     """
     breaches = [verdicts[name] for name in weaker_models("linearizable") if name in verdicts]
     breach = next((one for one in breaches if isinstance(one, Violated)), None)
-    if breach is not None and isinstance(verdicts.get("linearizable"), Ok):
+    if breach is not None and is_consistent(verdicts.get("linearizable")):
         why = "not linearizable: each object is linearizable alone, but no single order covers all"
-        verdicts["linearizable"] = Violated(why, breach.counterexample)
+        found = Finding.of(breach)._replace(rule=MODELS["linearizable"].rule, detail=why)
+        verdicts["linearizable"] = found.record(copy_activity(breach))
     return verdicts

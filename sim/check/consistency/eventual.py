@@ -11,19 +11,23 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from typing import Any
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.final_values import find_wrong_final_value
+from splitbrain.sim.check.consistency.registers import THIN_AIR_READ
+from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.linearizable.activity import measure_activity
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
-from splitbrain.sim.check.workloads.reporting import end_time_or_start
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.workloads.reporting import Finding, end_time_or_start
 from splitbrain.sim.units import format_duration
 
 _MAX_LISTED = 3
+_RULE = MODELS["eventual"].rule
 
 
 def check_eventual(analysis: ConsistencyAnalysis) -> Result:
@@ -34,6 +38,7 @@ def check_eventual(analysis: ConsistencyAnalysis) -> Result:
         analysis.within,
         analysis.unit,
         analysis.event_times_ns,
+        analysis.new_evidence("eventual"),
     )
 
 
@@ -43,15 +48,17 @@ def check_reads_converge(
     within: int,
     unit: str = "us",
     event_times_ns: Sequence[float] = (),
+    evidence: Evidence | None = None,
 ) -> Result:
     """Check that each object's reads agree once updates have stopped.
 
     The result is Unknown for an object with fewer than two such reads.
     """
+    if evidence is None:
+        evidence = measure_activity(tasks, model, (task.operation for task in tasks))
     if not model.reads:
-        return Unknown(
-            f"model {model.name!r} has no read-only operation, so convergence cannot be checked"
-        )
+        why = f"model {model.name!r} has no read-only operation, so convergence cannot be checked"
+        return evidence.undecided(_RULE, why)
     objects: dict[Any, list[Task]] = {}
     for task in tasks:
         objects.setdefault(model.object_accessed_by(task.call), []).append(task)
@@ -63,19 +70,12 @@ def check_reads_converge(
             return last_update + within
         return bisect_right(event_times_ns, event_times_ns[last_update] + 1000 * within) - 1
 
-    results = [
-        _ObjectHistory(key, of, model, convergence_deadline, after).check_convergence()
-        for key, of in objects.items()
-    ]
-    if not results:
-        return Unknown("no operation completed successfully: there is nothing to check")
-    for verdict in ("violated", "unknown"):
-        bad = [result for result in results if result.verdict == verdict]
-        if bad:
-            return bad[0]
-    reads = sum(int(str(result.facts()["reads"])) for result in results if isinstance(result, Ok))
+    for key, own in objects.items():
+        one = _ObjectHistory(key, own, model, convergence_deadline, after)
+        if (found := one.check_convergence(evidence)) is not None:
+            return found.record(evidence)
     why = f"all reads that began {after} the last update agree"
-    return Ok(why, {"objects": len(results), "reads": reads})
+    return evidence.verdict(why, {"objects": len(objects), "reads": evidence[_RULE]})
 
 
 class _ObjectHistory:
@@ -102,8 +102,9 @@ class _ObjectHistory:
             and (self._last is None or task.start > deadline(self._last))
         ]
 
-    def check_convergence(self) -> Result:
+    def check_convergence(self, evidence: Evidence) -> Finding | None:
         """Check that all reads of this object after the convergence deadline agree."""
+        evidence.count(_RULE, len(self._reads))
         seen: dict[Any, Task] = {}
         is_set = builtin_model_name(self._model) == "set"
         for task in self._reads:
@@ -115,37 +116,31 @@ class _ObjectHistory:
         differ = len(seen) > len({call for call, _ in seen})
         wrong = find_wrong_final_value(self._model, self._updates, distinct)
         if wrong is not None:
-            problem = "differ" if differ else "are wrong"
-            return replace(wrong, why=f"the last reads{self._of_key} {problem}: {wrong.why}")
+            title = f"the last reads{self._of_key} {'differ' if differ else 'are wrong'}"
+            # A failure kind must not contain a key.
+            return wrong.under(title).under("") if self._of_key else wrong.under(title, title)
+        lost = next((task for task in self._updates if task.end is None), None)
         if len(self._reads) < 2:
             too_few_reads = "only one read" if self._reads else "no read"
-            return Unknown(
+            evidence.undecided(
+                _RULE,
                 f"cannot check convergence: {too_few_reads}{self._of_key} began "
-                f"{self._long_after} the last update"
+                f"{self._long_after} the last update",
             )
-        if differ:
-            return self._divergence_verdict(distinct)
-        strange = self._find_thin_air_read()
-        if strange is not None:
-            why = f"the last reads{self._of_key} agree on a value that was never written"
-            return Violated(why, _build_counterexample([strange]))
-        return Ok("the final reads agree", {"reads": len(self._reads)})
-
-    def _divergence_verdict(self, reads: list[Task]) -> Result:
-        """Return the verdict for an object whose final reads returned different values.
-
-        This is a violation, unless an update with an unknown outcome could have taken effect
-        between the reads. In that case the verdict is Unknown.
-        """
-        lost = [task for task in self._updates if task.end is None]
-        if lost:
-            return Unknown(
-                f"the last reads{self._of_key} differ, but {lost[0].operation} may have "
+        elif differ and lost is not None:
+            evidence.undecided(
+                _RULE,
+                f"the last reads{self._of_key} differ, but {lost.operation} may have "
                 "taken effect between them (its outcome is unknown), so convergence "
-                "cannot be decided"
+                "cannot be decided",
             )
-        why = f"the last reads{self._of_key} differ, {self._long_after} the last update"
-        return Violated(why, _build_counterexample(reads))
+        elif differ:
+            why = f"the last reads{self._of_key} differ, {self._long_after} the last update"
+            return _describe_reads(_RULE, why, distinct)
+        elif (strange := self._find_thin_air_read()) is not None:
+            why = f"the last reads{self._of_key} agree on a value that was never written"
+            return _describe_reads(THIN_AIR_READ, why, [strange])
+        return None
 
     def _find_thin_air_read(self) -> Task | None:
         """Find a read after the convergence deadline that returned a value nobody wrote.
@@ -172,8 +167,7 @@ class _ObjectHistory:
         return next(strange, None)
 
 
-def _build_counterexample(reads: Sequence[Task]) -> Counterexample:
-    clients = tuple(dict.fromkeys(task.operation.client for task in reads))
+def _describe_reads(rule: Obligation, why: str, reads: Sequence[Task]) -> Finding:
     named = "; ".join(str(task.operation) for task in reads[:_MAX_LISTED])
     operations = tuple(task.operation for task in reads)
-    return Counterexample(clients, max(task.end or 0 for task in reads), (), named, operations)
+    return Finding(rule, why, operations, named, max(task.end or 0 for task in reads))

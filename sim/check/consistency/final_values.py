@@ -8,14 +8,17 @@ from collections.abc import Sequence
 from splitbrain.sim.check.linearizable import Model
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.search_input import Task
-from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.check.workloads.counters_and_banks import check_counter
-from splitbrain.sim.check.workloads.reporting import build_violation, format_elements
+from splitbrain.sim.check.workloads.reporting import Finding, build_finding, format_elements
+from splitbrain.sim.check.workloads.sets_and_queues import LOST, UNEXPECTED
+
+LIST_RESULT = Obligation("list-result", "violations")
 
 
 def find_wrong_final_value(
     model: Model, updates: Sequence[Task], reads: Sequence[Task]
-) -> Violated | None:
+) -> Finding | None:
     """Return a violation if a final read misses an acknowledged update or contains unwritten data.
 
     ``reads`` are the read operations that started after all updates to the object.
@@ -24,7 +27,7 @@ def find_wrong_final_value(
     if name == "counter":
         operations = sorted((t.operation for t in (*updates, *reads)), key=lambda o: o.start)
         result = check_counter(operations, model.initial)
-        return result if isinstance(result, Violated) else None
+        return result if isinstance(result, Finding) else None
     return (
         _find_lost_or_extra_elements(model, updates, reads) if name in ("set", "append") else None
     )
@@ -32,7 +35,7 @@ def find_wrong_final_value(
 
 def _find_lost_or_extra_elements(
     model: Model, updates: Sequence[Task], reads: Sequence[Task]
-) -> Violated | None:
+) -> Finding | None:
     adds = [task for task in updates if task.call.op != "remove"]
     allowed = Counter([*model.initial, *(task.call.value for task in adds)])
     required = Counter([*model.initial, *(t.call.value for t in adds if t.end is not None)])
@@ -50,9 +53,9 @@ def _find_lost_or_extra_elements(
             present = Counter(read.result or ())
             lost = required - present
         else:
-            return build_violation("a read did not return a list", read.operation)
+            return build_finding(LIST_RESULT, "a read did not return a list", read.operation)
         if lost:
-            return build_violation(f"lost elements: {format_elements(lost)}", read.operation)
+            return build_finding(LOST, format_elements(lost), read.operation)
         if extra := [element for element, count in present.items() if count > allowed[element]]:
-            return build_violation(f"unexpected elements: {format_elements(extra)}", read.operation)
+            return build_finding(UNEXPECTED, format_elements(extra), read.operation)
     return None

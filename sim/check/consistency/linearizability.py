@@ -12,13 +12,19 @@ from dataclasses import replace
 from typing import Any
 
 from splitbrain.sim.check.linearizable import Analysis, Budget, Model, analyse_history
+from splitbrain.sim.check.linearizable.activity import (
+    copy_activity,
+    is_consistent,
+    measure_activity,
+)
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
+from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.transactions.checker import IsolationChecker
 from splitbrain.sim.check.workloads.checker import check_invariant_per_key
 from splitbrain.sim.check.workloads.grow_only_linearizability import check_without_search
+from splitbrain.sim.check.workloads.reporting import Finding
 from splitbrain.sim.history.operations import History
 
 _BRIEF_STEPS = 5_000
@@ -41,7 +47,10 @@ def analyse_linearizability(history: History, model: Model, budget: Budget) -> A
     if len(history) <= _BRIEF_STEPS:
         brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS))
         searched = analyse_history(replace(history, unclear=()), model, brief)
-        if searched.result.verdict == result.verdict:
+        if (searched.result.verdict, is_consistent(searched.result)) == (
+            result.verdict,
+            is_consistent(result),
+        ):
             analysis = searched
 
     def check_alternative_history(history: History, model: Model) -> Result:
@@ -67,31 +76,41 @@ def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> B
 
 def _decide_without_search(history: History, model: Model, budget: Budget) -> Result | None:
     name = builtin_model_name(model)
-    result: Result | None
+    title, facts = f"linearizable by model {name!r}", {"model": name, "operations": len(history)}
     if name == "txn":
         result = IsolationChecker(history, model, budget).decide_linearizability()
-    else:
-        result = _try_workload_checker(history, model) if name in _WORKLOADS else None
-    title = f"linearizable by model {name!r}"
-    if isinstance(result, Violated):
-        return replace(result, why=f"not {title}: {result.why.removeprefix(f'{name}: ')}")
-    if isinstance(result, Ok):
-        return Ok(title, {"model": name, "operations": len(history)})
-    return result if isinstance(result, Unknown) and "invocations" in history.missing else None
-
-
-def _try_workload_checker(history: History, model: Model) -> Result | None:
-    tasks = operations_to_linearize(sorted(history, key=lambda o: o.start), model)
-    if any(o.op in ("remove", "contains") for o in history) or all(t.end is None for t in tasks):
+        if isinstance(result, Violated):
+            return Finding.of(result).under(f"not {title}").record(copy_activity(result))
+        if result is not None and is_consistent(result):
+            return copy_activity(result).verdict(title, facts)
+        return result if "invocations" in history.missing else None
+    if name not in _WORKLOADS:
         return None
+    tasks = operations_to_linearize(sorted(history, key=lambda o: o.start), model)
+    found = _try_workload_checker(history, tasks, model)
+    if found is False:
+        return None
+    evidence = measure_activity(tasks, model, history)
+    if found is True:
+        return evidence.verdict(title, facts)
+    return found.under(f"not {title}").record(evidence)
+
+
+def _try_workload_checker(history: History, tasks: list[Task], model: Model) -> Finding | bool:
+    """Return a violation, or whether the history is known to be linearizable."""
+    if any(o.op in ("remove", "contains") for o in history) or all(t.end is None for t in tasks):
+        return False
     invariant = check_invariant_per_key(history, _WORKLOADS[model.name], model.initial)
     if isinstance(invariant, Violated):
-        return invariant
+        found = Finding.of(invariant)
+        # The message already names the model; only total-queue has a name of its own.
+        return (
+            found if model.name == "queue" else found._replace(rule=found.rule._replace(title=""))
+        )
     if model.name == "queue":
-        return None
+        return False
     objects: dict[Any, list[Task]] = {}
     for task in tasks:
         objects.setdefault(task.call.key, []).append(task)
     results = [check_without_search(own, model) for own in objects.values()]
-    violations = (result for result in results if isinstance(result, Violated))
-    return next(violations, None if None in results else results[0])
+    return next((found for found in results if isinstance(found, Finding)), all(results))

@@ -20,7 +20,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from splitbrain.sim.check.consistency.budget import BudgetMeter
 from splitbrain.sim.check.consistency.registers import Registers
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
-from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.result import Obligation
+from splitbrain.sim.check.workloads.reporting import Finding
 
 _MAX_LISTED = 6  # operations listed when a cycle is reported
 _OPERATIONS_PER_STEP = 16  # vector clocks computed per budget step
@@ -148,7 +149,9 @@ class Order:
                 return write
         return None
 
-    def build_stale_read_violation(self, why: str, read: int, newer: int) -> Violated:
+    def build_stale_read_violation(
+        self, rule: Obligation, why: str, read: int, newer: int
+    ) -> Finding:
         """Build the violation for a stale read that missed the ``newer`` write."""
         registers, source = self.registers, self.registers.source[read]
         assert source is not None
@@ -158,15 +161,15 @@ class Order:
         )
         if registers.tasks[source] is not None:
             text += f", which came after {registers.describe_operation(source)}"
-        return Violated(why, registers.build_counterexample([source, newer, read], text))
+        return registers.build_finding(rule, why, [source, newer, read], text)
 
-    def build_cycle_violation(self, why: str) -> Violated:
+    def build_cycle_violation(self, rule: Obligation, why: str) -> Finding:
         """Build a violation that describes the ordering cycle, abbreviating a long cycle."""
         steps = [self._describe_cycle_step(at) for at in range(len(self.cycle))]
         if len(steps) > _MAX_LISTED:
             steps[_MAX_LISTED - 1 : -1] = [f"{len(steps) - _MAX_LISTED:,} more"]
         text = f"ordering cycle (each operation must precede the next): {'; '.join(steps)}"
-        return Violated(why, self.registers.build_counterexample(self.cycle, text))
+        return self.registers.build_finding(rule, why, self.cycle, text)
 
     def _describe_cycle_step(self, at: int) -> str:
         """Describe one operation in a cycle of ordering constraints.

@@ -18,9 +18,11 @@ from splitbrain.sim.check.consistency.registers import (
     operations_by_client,
 )
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
-from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.workloads.reporting import Finding
 
-_WHY = "not PRAM"
+_RULE, _WHY = MODELS["pram"].rule, "not PRAM"
 
 
 def check_pram(analysis: ConsistencyAnalysis) -> Result:
@@ -28,7 +30,7 @@ def check_pram(analysis: ConsistencyAnalysis) -> Result:
     return analysis.check_register_history("pram", _find_violation)
 
 
-def _find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
+def _find_violation(registers: Registers, meter: BudgetMeter) -> Finding | None:
     strange = find_thin_air_read(registers, _WHY)
     if strange is not None:
         return strange
@@ -44,7 +46,7 @@ def _find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None
     return None
 
 
-def _explain_violation(seen: Order, reads: list[int]) -> Violated:
+def _explain_violation(seen: Order, reads: list[int]) -> Finding:
     """Explain why a client's reads violate PRAM consistency.
 
     The explanation names a stale read if there is one, and otherwise a cycle of ordering
@@ -53,6 +55,6 @@ def _explain_violation(seen: Order, reads: list[int]) -> Violated:
     for read in reads if not seen.cycle else ():
         newer = seen.find_newer_write(read)
         if newer is not None:
-            return seen.build_stale_read_violation(_WHY, read, newer)
+            return seen.build_stale_read_violation(_RULE, _WHY, read, newer)
     seen.add_read_constraints(reads, total=False, progress="no counterexample found yet")
-    return seen.build_cycle_violation(_WHY)
+    return seen.build_cycle_violation(_RULE, _WHY)

@@ -17,7 +17,10 @@ from splitbrain.sim.check.consistency.program_order import (
 )
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
-from splitbrain.sim.check.result import Counterexample, Violated
+from splitbrain.sim.check.result import Obligation
+from splitbrain.sim.check.workloads.reporting import Finding
+
+THIN_AIR_READ = Obligation("thin-air-read", "violations")
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +45,11 @@ class Registers:
         """Return whether the operation is a write; initial values count as writes."""
         return self.source[number] == number
 
+    def is_completed(self, number: int) -> bool:
+        """Return whether the operation completed successfully; initial values did not."""
+        task = self.tasks[number]
+        return task is not None and task.end is not None
+
     def describe_operation(self, number: int) -> str:
         """Format an operation or initial value for a message."""
         task = self.tasks[number]
@@ -50,13 +58,11 @@ class Registers:
         key = self.programs.keys[number]
         return f"{'the register' if key is None else repr(key)} initially holding {self.initial!r}"
 
-    def build_counterexample(self, shown: Sequence[int], text: str) -> Counterexample:
-        """Build a counterexample from the given operations and explanation."""
+    def build_finding(self, rule: Obligation, why: str, shown: Sequence[int], text: str) -> Finding:
+        """Describe a violation with the given witness operations and explanation."""
         tasks = [task for n in shown if (task := self.tasks[n]) is not None]
-        clients = dict.fromkeys(task.operation.client for task in tasks)
         time = max(task.start if task.end is None else task.end for task in tasks)
-        operations = tuple(task.operation for task in tasks)
-        return Counterexample(tuple(clients), time, (), text, operations)
+        return Finding(rule, why, tuple(task.operation for task in tasks), text, time)
 
 
 def build_register_history(programs: Programs, model: Model) -> Registers:
@@ -113,12 +119,12 @@ def operations_by_client(registers: Registers, *, lost: bool = False) -> dict[st
     return clients
 
 
-def find_thin_air_read(registers: Registers, why: str) -> Violated | None:
+def find_thin_air_read(registers: Registers, why: str) -> Finding | None:
     """Return a violation if a read returned a value that was never written."""
     for number, source in enumerate(registers.source):
         if source is None:
             text = f"{registers.describe_operation(number)}, a value that was never written"
-            return Violated(why, registers.build_counterexample([number], text))
+            return registers.build_finding(THIN_AIR_READ, why, [number], text)
     return None
 
 

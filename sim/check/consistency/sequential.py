@@ -23,42 +23,65 @@ from splitbrain.sim.check.consistency.registers import (
     build_register_history,
     find_thin_air_read,
 )
-from splitbrain.sim.check.consistency.search import Hints, Search, pruning_hints
+from splitbrain.sim.check.consistency.search import Search, pruning_hints
 from splitbrain.sim.check.consistency.vector_clocks import Clocks
+from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.linearizable.activity import measure_activity
 from splitbrain.sim.check.linearizable.model import Model
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.workloads.reporting import Finding
 
 _STEPS_PER_TIME_CHECK = 1 << 11  # search steps between deadline checks
 _STEPS_PER_OBJECT = 10_000  # budget for checking one object in isolation
 _MAX_LISTED = 4
-_WHY = "not sequentially consistent"
+_RULE, _WHY = MODELS["sequential"].rule, "not sequentially consistent"
 
 
 def check_sequential(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history is sequentially consistent."""
-    programs = analysis.operations_in_program_order
-    if isinstance(programs, Unknown):
-        return programs
-    return search_for_sequential_order(programs, analysis.model, analysis.new_budget_meter())
+    evidence, meter = analysis.new_evidence("sequential"), analysis.new_budget_meter()
+    try:
+        programs = analysis.operations_in_program_order
+    except UncheckableHistory as why:
+        return evidence.undecided(_RULE, str(why))
+    return search_for_sequential_order(programs, analysis.model, meter, evidence)
 
 
-def search_for_sequential_order(programs: Programs, model: Model, meter: BudgetMeter) -> Result:
+def search_for_sequential_order(
+    programs: Programs, model: Model, meter: BudgetMeter, evidence: Evidence | None = None
+) -> Result:
     """Search for a legal total order of all operations; Unknown if the budget runs out."""
+    if evidence is None:
+        evidence = measure_activity(programs.tasks, model, (t.operation for t in programs.tasks))
+    try:
+        found = _find_violation(programs, model, meter) if programs.completed_count else None
+    except BudgetExhausted as why:
+        return evidence.undecided(_RULE, str(why))
+    if found is not None:
+        return found.record(evidence)
+    facts = {"model": model.name, "returned": programs.completed_count, "steps": meter.steps}
+    return evidence.verdict(f"sequentially consistent by model {model.name!r}", facts)
+
+
+def _find_violation(programs: Programs, model: Model, meter: BudgetMeter) -> Finding | None:
     hints = None
     try:
         order = _infer_order_constraints(build_register_history(programs, model), meter)
-        if isinstance(order, Violated):
+        if isinstance(order, Finding):
             return order
         hints = pruning_hints(order)
-    except UncheckableHistory:
-        pass  # not a register with unique values: search without hints
-    except BudgetExhausted as why:
-        return Unknown(str(why))
-    breach = _find_single_object_violation(programs, model, meter) if hints is None else None
-    return _search_order_across_objects(programs, model, hints, meter) if breach is None else breach
+    except UncheckableHistory:  # not a register with unique values: search without hints
+        if (found := _find_single_object_violation(programs, model, meter)) is not None:
+            return found
+    search = Search(programs, model, hints)
+    _run_search_within_budget(search, meter, meter.steps_left)
+    if search.found is None:
+        raise BudgetExhausted(f"{meter}: {_format_progress(search, programs)} were ordered")
+    return None if search.found else _describe_dead_end(search, programs)
 
 
-def _infer_order_constraints(registers: Registers, meter: BudgetMeter) -> Order | Violated:
+def _infer_order_constraints(registers: Registers, meter: BudgetMeter) -> Order | Finding:
     """Infer ordering constraints from read results; return a violation if they conflict."""
     breach = find_thin_air_read(registers, _WHY)
     if breach is not None:
@@ -67,12 +90,12 @@ def _infer_order_constraints(registers: Registers, meter: BudgetMeter) -> Order 
     order.add_read_constraints(
         order.read_indexes(), total=True, progress="ordering constraints are incomplete"
     )
-    return order.build_cycle_violation(_WHY) if order.cycle else order
+    return order.build_cycle_violation(_RULE, _WHY) if order.cycle else order
 
 
 def _find_single_object_violation(
     programs: Programs, model: Model, meter: BudgetMeter
-) -> Violated | None:
+) -> Finding | None:
     """Search briefly for an object that violates sequential consistency on its own."""
     objects = range(len(programs.keys))
     share = min(_STEPS_PER_OBJECT, meter.steps_left // (2 * len(objects)))
@@ -82,21 +105,8 @@ def _find_single_object_violation(
         search = Search(own, model)
         _run_search_within_budget(search, meter, share)
         if search.found is False:
-            return _build_violation(search, own, f" of {programs.keys[which]!r}")
+            return _describe_dead_end(search, own, f" of {programs.keys[which]!r}")
     return None
-
-
-def _search_order_across_objects(
-    programs: Programs, model: Model, hints: Hints | None, meter: BudgetMeter
-) -> Result:
-    search = Search(programs, model, hints)
-    _run_search_within_budget(search, meter, meter.steps_left)
-    if search.found is None:
-        return Unknown(f"{meter}: {_format_progress(search, programs)} were ordered")
-    if not search.found:
-        return _build_violation(search, programs)
-    facts = {"model": model.name, "returned": programs.completed_count, "steps": meter.steps}
-    return Ok(f"sequentially consistent by model {model.name!r}", facts)
 
 
 def _run_search_within_budget(search: Search, meter: BudgetMeter, steps: int) -> None:
@@ -111,19 +121,11 @@ def _format_progress(search: Search, programs: Programs, of: str = "") -> str:
     return f"{search.best[0]:,} of the {programs.completed_count:,} completed operations{of}"
 
 
-def _build_violation(search: Search, programs: Programs, of: str = "") -> Violated:
+def _describe_dead_end(search: Search, programs: Programs, of: str = "") -> Finding:
     placed = _format_progress(search, programs, of)
-    text = f"at most {placed} can be ordered; none of these can come next: "
-    return Violated(_WHY, _build_counterexample(programs, search.best[1], text))
-
-
-def _build_counterexample(
-    programs: Programs, numbers: tuple[int, ...], text: str
-) -> Counterexample:
-    tasks = [programs.tasks[number] for number in numbers]
+    tasks = [programs.tasks[number] for number in search.best[1]]
     named = [format_operation_briefly(task) for task in tasks[:_MAX_LISTED]]
     named += [f"{len(tasks) - _MAX_LISTED} more"] if len(tasks) > _MAX_LISTED else []
-    clients = tuple(dict.fromkeys(task.operation.client for task in tasks))
-    time = min(task.end or 0 for task in tasks)
+    text = f"at most {placed} can be ordered; none of these can come next: {'; '.join(named)}"
     operations = tuple(task.operation for task in tasks)
-    return Counterexample(clients, time, (), text + "; ".join(named), operations)
+    return Finding(_RULE, _WHY, operations, text, min(task.end or 0 for task in tasks))

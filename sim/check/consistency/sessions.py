@@ -19,11 +19,9 @@ single order for everything.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
-from functools import partial
+from collections.abc import Iterable, Iterator
 from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
-from typing import NamedTuple, TypeAlias
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.budget import BudgetMeter
@@ -32,46 +30,29 @@ from splitbrain.sim.check.consistency.registers import (
     find_thin_air_read,
     operations_by_client,
 )
+from splitbrain.sim.check.consistency.visibility import VISIBILITY_RULES, RequiredWrite
 from splitbrain.sim.check.consistency_models import MODELS
-from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.workloads.reporting import Finding
 
 _OPERATIONS_PER_STEP = 16  # operations processed per budget step
-
-
-class RequiredWrite(NamedTuple):
-    """A session guarantee's requirement that ``write`` be visible to ``read``.
-
-    ``by`` is the earlier operation that gives rise to the requirement.
-    """
-
-    read: int
-    write: int
-    by: int
-
-
-VisibilityRule: TypeAlias = Callable[[Registers, list[int]], Iterable[RequiredWrite]]
-"""Yields the writes that must be visible to each read of a client; each writer's last suffices."""
 
 
 def read_your_writes(analysis: ConsistencyAnalysis) -> Result:
     """Check that every read reflects its client's earlier writes."""
     text = "{read}, though its client had done {write} before"
-    return _check_guarantee(analysis, "read-your-writes", _required_own_writes, text)
+    return _check_guarantee(analysis, "read-your-writes", text)
 
 
 def monotonic_reads(analysis: ConsistencyAnalysis) -> Result:
     """Check that no client reads an older value than it has read before."""
-    return _check_guarantee(
-        analysis, "monotonic-reads", _previously_read_writes, "{read}, after {by}"
-    )
+    return _check_guarantee(analysis, "monotonic-reads", "{read}, after {by}")
 
 
 def monotonic_writes(analysis: ConsistencyAnalysis) -> Result:
     """Check that a client that sees a write also sees its writer's earlier writes."""
     text = "{read}, though its client had seen {by}, whose client had done {write} before"
-    return _check_guarantee(
-        analysis, "monotonic-writes", partial(_dependencies_of_observed_writes, reads=False), text
-    )
+    return _check_guarantee(analysis, "monotonic-writes", text)
 
 
 def writes_follow_reads(analysis: ConsistencyAnalysis) -> Result:
@@ -80,18 +61,11 @@ def writes_follow_reads(analysis: ConsistencyAnalysis) -> Result:
     A client that sees a write W must also see every write that W's author had read before W.
     """
     text = "{read}, though its client had seen {by}, whose client had seen {write} before"
-    return _check_guarantee(
-        analysis,
-        "writes-follow-reads",
-        partial(_dependencies_of_observed_writes, reads=True),
-        text,
-    )
+    return _check_guarantee(analysis, "writes-follow-reads", text)
 
 
-def _check_guarantee(
-    analysis: ConsistencyAnalysis, name: str, knowledge: VisibilityRule, text: str
-) -> Result:
-    def find_violation(registers: Registers, meter: BudgetMeter) -> Violated | None:
+def _check_guarantee(analysis: ConsistencyAnalysis, name: str, text: str) -> Result:
+    def find_violation(registers: Registers, meter: BudgetMeter) -> Finding | None:
         why, clients = f"not {MODELS[name].title}", operations_by_client(registers, lost=True)
         if (strange := find_thin_air_read(registers, why)) is not None:
             return strange
@@ -99,74 +73,28 @@ def _check_guarantee(
             meter.spend(
                 1 + len(own) // _OPERATIONS_PER_STEP, f"{number} of {len(clients)} clients checked"
             )
-            bad = _find_unsatisfiable_reads(registers, own, knowledge(registers, own))
+            bad = _find_unsatisfiable_reads(registers, own, VISIBILITY_RULES[name](registers, own))
             if bad is not None:
                 reasons = [text.format(**_describe_operations(registers, known)) for known in bad]
                 reasons = reasons or ["a client read a value before writing it"]
                 shown = [known.read for known in bad] or own
-                return Violated(why, registers.build_counterexample(shown, "; ".join(reasons)))
+                found = registers.build_finding(MODELS[name].rule, why, shown, "; ".join(reasons))
+                return _with_premises(found, registers, bad)
         return None
 
     return analysis.check_register_history(name, find_violation)
 
 
+def _with_premises(found: Finding, registers: Registers, bad: list[RequiredWrite]) -> Finding:
+    """Put the writes that the reads missed, and what required them, before the reads."""
+    tasks = (registers.tasks[n] for known in bad for n in (known.write, known.by))
+    premises = {task.operation: None for task in tasks if task is not None}
+    earlier = (operation for operation in premises if operation not in found.operations)
+    return found._replace(operations=(*earlier, *found.operations))
+
+
 def _describe_operations(registers: Registers, known: RequiredWrite) -> dict[str, str]:
     return {name: registers.describe_operation(number) for name, number in known._asdict().items()}
-
-
-# -- writes that must be visible ----------------------------------------------------------------
-
-
-def _required_own_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
-    last: dict[int, int] = {}
-    for number in own:
-        which = registers.objects[number]
-        if registers.is_write(number):
-            if _is_completed(registers, number):
-                last[which] = number
-        elif which in last:
-            yield RequiredWrite(number, last[which], last[which])
-
-
-def _previously_read_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
-    last: dict[int, int] = {}
-    for number in own:
-        which, source = registers.objects[number], registers.source[number]
-        if source is not None and source != number:
-            if which in last:
-                before = registers.source[last[which]]
-                assert before is not None
-                yield RequiredWrite(number, before, last[which])
-            last[which] = number
-
-
-def _dependencies_of_observed_writes(
-    registers: Registers, own: list[int], *, reads: bool
-) -> Iterator[RequiredWrite]:
-    """Yield the writes that a client must see because it has read a write that depends on them.
-
-    If ``reads`` is true, a write depends on the writes that its author had read. Otherwise it
-    depends on its author's earlier writes.
-    """
-    passed = bytearray(len(registers.tasks))
-    known: dict[int, dict[str, RequiredWrite]] = {}
-    for number in own:
-        seen = registers.source[number]
-        if seen is None or seen == number:
-            continue
-        earlier = registers.previous[seen]
-        while earlier >= 0 and not passed[earlier]:
-            passed[earlier] = True
-            write = registers.source[earlier]
-            task = None if write is None else registers.tasks[write]
-            if write is not None and task is not None and (write != earlier) is reads:
-                last = known.setdefault(registers.objects[write], {})
-                client = task.operation.client
-                if client not in last or last[client].write < write:
-                    last[client] = RequiredWrite(number, write, seen)
-            earlier = registers.previous[earlier]
-        for one in known.get(registers.objects[number], {}).values():
-            yield one._replace(read=number)
 
 
 # -- existence of a version order ---------------------------------------------------------------
@@ -209,15 +137,10 @@ def _overwrite_edges(registers: Registers, own: list[int]) -> Iterator[tuple[int
         which, source = registers.objects[number], registers.source[number]
         if source == number:
             yield from ((earlier, number) for earlier in read.get(which, ()))
-            if _is_completed(registers, number):
+            if registers.is_completed(number):
                 read[which] = []
         elif source is not None:
             read.setdefault(which, []).append(source)
-
-
-def _is_completed(registers: Registers, number: int) -> bool:
-    task = registers.tasks[number]
-    return task is not None and task.end is not None
 
 
 def _program_order_write_edges(

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from time import monotonic
 from typing import Any, Literal
 
+from splitbrain.sim.check.linearizable.activity import COMPLETED, measure_activity
 from splitbrain.sim.check.linearizable.explain import Failure, explain_violation
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.model import Model
@@ -20,7 +21,7 @@ from splitbrain.sim.check.linearizable.search_input import (
 )
 from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value
 from splitbrain.sim.check.linearizable.unique_write_registers import Zones, can_use_zone_check
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.operations import History, Operation
 
 _FIRST_TURN = 256  # steps of the first turn of each object; every later turn is twice as long
@@ -28,7 +29,9 @@ _LONGEST_TURN = 1 << 14
 _TIMED_TURN = 1 << 11  # the longest turn when there is a time limit
 _EXPLAIN_AT_LEAST = 20_000
 
-NO_INVOCATIONS = Unknown(
+LINEARIZABLE = Obligation("linearizable", "violations")
+REAL_TIME = Obligation("real-time-order", "violations")
+NO_INVOCATIONS = (
     "the history has no invocations, so real-time order cannot be checked; "
     "use --consistency serializable or another level below strict"
 )
@@ -117,7 +120,8 @@ def check(
         history: The operations to check.
         model: A :class:`Model` or the name of a built-in one. Defaults to the model that the
             history names, or else the only one that fits its operations.
-        budget: Search limits. The result is ``Unknown`` if they are exhausted.
+        budget: Search limits. The result is ``Unknown`` if they are exhausted, or if no result
+            tests the state, as in a history without reads.
 
     Raises:
         ModelError: If the history does not fit the model.
@@ -223,9 +227,8 @@ class _Checker:
         self._history, self._model, self._budget = history, model, budget
         self._orders = orders
         operations = sorted(history.operations, key=lambda o: o.start)
-        self._objects = _partition_by_object(
-            operations_to_linearize(operations, model), model, orders
-        )
+        self._tasks = operations_to_linearize(operations, model)
+        self._objects = _partition_by_object(self._tasks, model, orders)
         self._left = budget.steps
         self._until = None if budget.seconds is None else monotonic() + budget.seconds
 
@@ -276,29 +279,33 @@ class _Checker:
         return explain_violation(bad.key, bad.tasks, self._model, bad.ordered, steps)
 
     def _build_result(self, failure: Failure | None, parts: tuple[Part, ...]) -> Result:
-        returned = sum(part.returned for part in parts)
+        evidence = measure_activity(self._tasks, self._model, self._history)
         if failure is not None:
             last = failure.operation
             of = "" if failure.key is None else f" of {failure.key!r}"
             why = f"not linearizable by model {self._model.name!r}: the operations{of}"
-            sentence = failure.summary_sentence()
-            shown = Counterexample((last.client,), last.end or 0, (), sentence, (last,))
-            return Violated(f"{why} have no order that explains their results", shown)
-        if not returned:
-            return Unknown("no operation completed successfully: there is nothing to check")
-        undecided = [part for part in parts if part.verdict == "unknown"]
-        if undecided:
-            return Unknown(self._describe_exhausted_budget(undecided, len(parts)))
-        if "invocations" in self._history.missing:
-            return NO_INVOCATIONS
+            # The latest update explains the state that the result contradicts.
+            updates = [o for o in failure.prefix or () if o.op not in self._model.reads]
+            return evidence.violate(
+                LINEARIZABLE,
+                f"{why} have no order that explains their results",
+                (last.client,),
+                last.end or 0,
+                operations=(*updates[-1:], last),
+                explanation=failure.summary_sentence(),
+            )
+        if undecided := [part for part in parts if part.verdict == "unknown"]:
+            evidence.undecided(LINEARIZABLE, self._describe_exhausted_budget(undecided, len(parts)))
+        if parts and "invocations" in self._history.missing:
+            evidence.undecided(REAL_TIME, NO_INVOCATIONS)
         facts = {
             "model": self._model.name,
             "operations": len(self._history),
-            "returned": returned,
+            "returned": evidence[COMPLETED],
             "objects": len(parts),
             "steps": sum(part.steps for part in parts),
         }
-        return Ok(f"linearizable by model {self._model.name!r}", facts)
+        return evidence.verdict(f"linearizable by model {self._model.name!r}", facts)
 
     def _describe_exhausted_budget(self, undecided: list[Part], objects: int) -> str:
         worst = min(undecided, key=lambda part: part.ordered / max(1, part.returned))

@@ -12,12 +12,13 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, NamedTuple, TypeAlias
 
+from splitbrain.sim.check.linearizable.activity import copy_activity, is_consistent
 from splitbrain.sim.check.linearizable.builtin_models import with_initial_value
 from splitbrain.sim.check.linearizable.collection_models import COUNTER, QUEUE
 from splitbrain.sim.check.linearizable.model import Model, ModelError
 from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value, to_strict_booleans
 from splitbrain.sim.check.linearizable.transactions import TXN, values_read_but_never_written
-from splitbrain.sim.check.result import Result, Unknown, Violated
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.history.alternative_parses import (
     is_nil_read,
     mark_nil_reads_indeterminate,
@@ -32,6 +33,7 @@ _MAX_INITIAL_VALUES = 3
 """Maximum number of candidate initial values to try."""
 _OTHER = object()
 """Placeholder for an initial value that differs from every value in the history."""
+_UNAMBIGUOUS = Obligation("unambiguous-history", "violations")
 HistoryChecker: TypeAlias = Callable[[History, Model], Result]
 
 
@@ -62,10 +64,11 @@ def downgrade_if_ambiguous(
             meaning = " and ".join(doubt.meaning for doubt in doubts)
             confirming_options = " ".join(doubt.option for doubt in doubts)
             rejecting_options = " ".join(doubt.denial for doubt in doubts)
-            return Unknown(
+            return copy_activity(result).undecided(
+                _UNAMBIGUOUS,
                 f"ambiguous history: the check fails as parsed, but passes if {meaning}; "
                 f"use {confirming_options} if so, {rejecting_options} if not, to state "
-                "how the file should be read"
+                "how the file should be read",
             )
     return result
 
@@ -85,7 +88,7 @@ def find_observed_failed_write(history: History, read: Operation) -> Operation |
 
 def _passes_check(history: History, model: Model, checker: HistoryChecker) -> bool:
     try:
-        return checker(replace(history, unclear=()), model).verdict == "ok"
+        return is_consistent(checker(replace(history, unclear=()), model))
     except ModelError:  # this interpretation does not fit the model
         return False
 

@@ -53,6 +53,8 @@ _RULED_OUT: Mapping[str, Mapping[str, str]] = {
 }
 """Anomaly names and descriptions, grouped by the weakest isolation level that prohibits them."""
 RULED_OUT_BY = {name: isolation for isolation, names in _RULED_OUT.items() for name in names}
+CYCLES = ("G0", "G1c", "G-single", "G-nonadjacent", "G2-item")
+"""The anomalies that have a variant with session order, such as ``G1c-process``."""
 ANOMALY_DESCRIPTIONS = {
     name: about for names in _RULED_OUT.values() for name, about in names.items()
 }

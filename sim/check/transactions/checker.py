@@ -10,15 +10,24 @@ from typing import Protocol
 from weakref import WeakKeyDictionary
 
 from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget, Model, ModelError, check
-from splitbrain.sim.check.linearizable.checker import NO_INVOCATIONS
-from splitbrain.sim.check.linearizable.search_input import operations_to_linearize
+from splitbrain.sim.check.linearizable.activity import (
+    OBSERVED,
+    copy_activity,
+    is_consistent,
+    measure_activity,
+)
+from splitbrain.sim.check.linearizable.checker import LINEARIZABLE, NO_INVOCATIONS, REAL_TIME
+from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.linearizable.transactions import TXN
-from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.result import Obligation, Ok, Result, Violated
 from splitbrain.sim.check.transactions.anomalies import (
     COMMITTED,
+    CYCLES,
     ISOLATIONS,
     REPEATABLE,
+    RULED_OUT_BY,
     SERIALIZABLE,
     SESSION_LEVELS,
     SNAPSHOT,
@@ -43,12 +52,34 @@ from splitbrain.sim.check.transactions.version_chains import (
 )
 from splitbrain.sim.check.transactions.version_order_search import VersionOrderSearch
 from splitbrain.sim.check.transactions.versions import Versions
-from splitbrain.sim.check.workloads.reporting import build_violation
+from splitbrain.sim.check.workloads.reporting import Finding, build_finding
 from splitbrain.sim.history.operations import History, Operation
 
-_NO_SESSIONS = Unknown(
+_COMMITS = Obligation(
+    "committed-transactions",
+    "committed transactions",
+    if_none="no transaction committed: there is nothing to check",
+)
+_DEPENDENCIES = Obligation("known-dependencies", "violations")
+_SESSIONS = Obligation("session-order", "violations")
+_NO_SESSIONS = (
     "session order is unknown: the history names no processes, or a client's transactions overlap"
 )
+
+
+def isolation_obligations(isolation: str) -> tuple[Obligation, ...]:
+    """Return what the check of a run against an isolation level can report."""
+    base = SERIALIZABLE if isolation == REPEATABLE else SESSION_LEVELS.get(isolation, isolation)
+    names = [name for name, level in RULED_OUT_BY.items() if level not in _stronger_levels(base)]
+    if isolation in SESSION_LEVELS:
+        names += [f"{name}-process" for name in CYCLES if name in names]
+    rules = [_anomaly_rule(isolation, name) for name in (*names, LINEARIZABLE.id)]
+    return (_COMMITS, OBSERVED, _DEPENDENCIES, _SESSIONS, MODELS[isolation].rule, *rules)
+
+
+def _anomaly_rule(isolation: str, anomaly: str) -> Obligation:
+    title = f"not {MODELS[isolation].title}"
+    return Obligation(anomaly, "violations", title=title, kind=title)
 
 
 class HistoryUnderCheck(Protocol):
@@ -141,59 +172,69 @@ class IsolationChecker:
     def verdict(self, isolation: str) -> Result:
         """Check an isolation level; if dependencies are ambiguous, search for a serial order."""
         result = self.check_dependencies(isolation)
-        if not isinstance(result, Unknown) or result in (NO_INVOCATIONS, _NO_SESSIONS):
+        if result.obligation != _DEPENDENCIES:
             return result
         title, serial = MODELS[isolation].title, self._linearizability_search_result
-        if isinstance(serial, Ok):
-            proof = Ok(f"{title}: a serial order explains every read", serial.evidence)
-            return self._downgrade_if_incomplete(isolation, proof)
+        if is_consistent(serial):
+            facts = serial.evidence if isinstance(serial, Ok) else ()
+            evidence = self._evidence_without_anomalies(isolation)
+            return evidence.verdict(f"{title}: a serial order explains every read", facts)
         if isinstance(serial, Violated) and isolation == STRICT:
-            return replace(serial, why=f"not {title}: {serial.why}")
+            found = Finding.of(serial)._replace(rule=_anomaly_rule(STRICT, LINEARIZABLE.id))
+            return found.record(copy_activity(result))
         return result
 
     @cached_property
     def _linearizability_search_result(self) -> Result:
         return check(replace(self._history, unclear=(), missing=()), self._model, self._budget)
 
-    def _downgrade_if_incomplete(self, isolation: str, result: Ok) -> Result:
-        """Return ``result``, or Unknown if the history lacks data that the isolation level needs.
+    @cached_property
+    def _tasks(self) -> list[Task]:
+        return operations_to_linearize(self._history.operations, self._model)
+
+    @cached_property
+    def _activity(self) -> Result:
+        return measure_activity(self._tasks, self._model, self._history, _COMMITS).verdict()
+
+    def _evidence_without_anomalies(self, isolation: str) -> Evidence:
+        """Return the evidence for a level, which is undecided if the history lacks data for it.
 
         Some levels need the real-time order of transactions, or their order within each client.
         """
-        if isolation == STRICT and "invocations" in self._history.missing:
-            return NO_INVOCATIONS
-        return _NO_SESSIONS if isolation in SESSION_LEVELS and not self._has_sessions else result
-
-    @cached_property
-    def _has_sessions(self) -> bool:
-        tasks = operations_to_linearize(self._history.operations, self._model)
-        return "processes" not in self._history.missing and all(t.client is not None for t in tasks)
+        evidence, missing = copy_activity(self._activity), self._history.missing
+        if isolation == STRICT and "invocations" in missing:
+            evidence.undecided(REAL_TIME, NO_INVOCATIONS)
+        if isolation in SESSION_LEVELS and (
+            "processes" in missing or any(task.client is None for task in self._tasks)
+        ):
+            evidence.undecided(_SESSIONS, _NO_SESSIONS)
+        return evidence
 
     def check_dependencies(self, isolation: str) -> Result:
         """Check for anomalies that the isolation level prohibits."""
         if not any(operation.kind == "ok" for operation in self._history):
-            return Unknown("no transaction committed: there is nothing to check")
-        title = MODELS[isolation].title
+            return Evidence(_COMMITS).verdict()
+        evidence = copy_activity(self._activity)
         try:
             anomaly = self._find_anomaly(isolation)
         except UncheckableHistory as why:
-            if (reader := self._find_bogus_empty_list_read()) is not None:
-                return build_violation(
-                    f"not {title}: a register read [], which was never written", reader
-                )
-            return Unknown(str(why))
+            if (reader := self._find_bogus_empty_list_read()) is None:
+                return evidence.undecided(_DEPENDENCIES, str(why))
+            rule = _anomaly_rule(isolation, "unwritten-read")
+            found = build_finding(rule, "a register read [], which was never written", reader)
+            return found.record(evidence)
         if anomaly is None:
             facts = {"transactions": len(self._history), "keys": len(self._version_index.keys)}
-            result = Ok(f"{title}: found no anomaly that this level prohibits", facts)
-            return self._downgrade_if_incomplete(isolation, result)
-        operations = [self._history.operations[number] for number in anomaly.transactions]
-        clients = tuple(dict.fromkeys(operation.client for operation in operations))
-        ended = max(operation.end or operation.start for operation in operations)
-        explanation = format_anomaly(anomaly, self._version_index, self._history.unit)
-        sentence = f"not {title}: {anomaly.name}, {describe_anomaly(anomaly.name)}"
-        return Violated(
-            sentence, Counterexample(clients, ended, (), explanation, tuple(operations))
-        )
+            summary = f"{MODELS[isolation].title}: found no anomaly that this level prohibits"
+            return self._evidence_without_anomalies(isolation).verdict(summary, facts)
+        operations = tuple(self._history.operations[number] for number in anomaly.transactions)
+        return Finding(
+            _anomaly_rule(isolation, anomaly.name),
+            f"{anomaly.name}, {describe_anomaly(anomaly.name)}",
+            operations,
+            format_anomaly(anomaly, self._version_index, self._history.unit),
+            max(operation.end or operation.start for operation in operations),
+        ).record(evidence)
 
     def decide_linearizability(self) -> Result | None:
         """Decide from the transaction dependency graph whether the history is linearizable.
@@ -202,7 +243,7 @@ class IsolationChecker:
         """
         result = self.check_dependencies(STRICT)
         if (
-            isinstance(result, Ok)
+            is_consistent(result)
             and self._rw_sets.lists
             and self._rw_sets.nothing.value is not None
         ):

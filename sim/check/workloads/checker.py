@@ -5,19 +5,26 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from math import inf
 from typing import Any
 
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import MODELS, Model, select_model
+from splitbrain.sim.check.linearizable.activity import COMPLETED, OBSERVED
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.workloads.counters_and_banks import check_bank, check_counter
 from splitbrain.sim.check.workloads.registry import WORKLOADS
-from splitbrain.sim.check.workloads.reporting import invalid_operation_error
+from splitbrain.sim.check.workloads.reporting import (
+    Finding,
+    end_time_or_start,
+    invalid_operation_error,
+)
 from splitbrain.sim.check.workloads.sets_and_queues import check_queue, check_set, check_unique_ids
 from splitbrain.sim.history.operations import History, Operation, stable_repr
 
-_CHECKERS: Mapping[str, Callable[[Sequence[Operation], Any], Violated | Unknown | None]] = {
+_CHECKERS: Mapping[str, Callable[[Sequence[Operation], Any], Finding | str | None]] = {
     "set": check_set,
     "counter": check_counter,
     "bank": check_bank,
@@ -25,7 +32,10 @@ _CHECKERS: Mapping[str, Callable[[Sequence[Operation], Any], Violated | Unknown 
     "total-queue": check_queue,
     "unique-ids": check_unique_ids,
 }
-"""Each takes one key's non-failed operations, by start, and its initial value. None is a pass."""
+"""Each takes one key's non-failed operations, by start, and its initial value.
+
+It returns a violation, or why it cannot decide, or None if the invariant holds.
+"""
 
 
 def detect_model_free_workload(history: History, model: Model | str | None) -> str | None:
@@ -75,19 +85,34 @@ def check_invariant_per_key(history: History, name: str, initial: Any) -> Result
     Unlike `check_workload`, this does not try other interpretations of an ambiguous history file.
     """
     objects = _operations_by_key(history, name)
-    unknown = None
+    evidence, invariant = Evidence(COMPLETED, OBSERVED), Obligation(name, "violations")
     for key, operations in objects.items():
-        result = _CHECKERS[name](operations, initial)
-        if result is not None:
-            subject = name if key is None else f"{name} {stable_repr(key)}"
-            if isinstance(result, Violated):
-                return replace(result, why=f"{subject}: {result.why}")
-            if unknown is None:
-                unknown = Unknown(f"{subject}: {result.why}")
-    if not objects:
-        return Unknown("no operation completed successfully: there is nothing to check")
+        found = _CHECKERS[name](operations, initial)
+        evidence.count(COMPLETED, sum(o.kind == "ok" for o in operations))
+        evidence.count(OBSERVED, _count_observations(operations, name, history))
+        subject = name if key is None else f"{name} {stable_repr(key)}"
+        if isinstance(found, Finding):  # a key is part of what happened, not of the title
+            found = found.under(name) if key is None else found.under(subject).under("")
+            return found.record(evidence)
+        if found is not None:
+            evidence.undecided(invariant, f"{subject}: {found}")
     facts = {"operations": len(history), "objects": len(objects)}
-    return Ok(f"{name}: {WORKLOADS[name].invariant}", facts) if unknown is None else unknown
+    return evidence.verdict(f"{name}: {WORKLOADS[name].invariant}", facts)
+
+
+def _count_observations(operations: Sequence[Operation], name: str, history: History) -> int:
+    """Count the reads of one key that follow a successful update or show an update's effect."""
+    update, *others = WORKLOADS[name].ops
+    done = [o for o in operations if o.kind == "ok"]
+    reads = [o for o in done if o.op in others] if others else done
+    since = min((end_time_or_start(o) for o in done if o.op == update), default=inf)
+    # A bank starts with money, so a balance shows a transfer only if it has changed.
+    has_opening = WORKLOADS[name].model == "bank" and any(o.op == update for o in history)
+    return sum(
+        end_time_or_start(o) >= since
+        or (o.result != reads[0].result if has_opening else bool(o.result))
+        for o in reads
+    )
 
 
 def _operations_by_key(history: History, name: str) -> dict[Any, list[Operation]]:

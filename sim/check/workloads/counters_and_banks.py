@@ -11,14 +11,22 @@ from typing import Any
 
 from splitbrain.protocols.values import Map
 from splitbrain.sim.check.linearizable import ModelError
-from splitbrain.sim.check.result import Unknown, Violated
+from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.check.workloads.reporting import (
-    build_violation,
+    Finding,
+    build_finding,
+    define_anomaly,
     end_time_or_start,
     format_elements,
     invalid_operation_error,
 )
 from splitbrain.sim.history.operations import Operation
+
+COUNTER_BOUNDS = Obligation("counter-bounds", "violations")
+_TOTAL = Obligation("constant-total", "violations")
+_UNEXPECTED = define_anomaly("unexpected accounts")
+_NO_BALANCE = define_anomaly("accounts without a balance")
+_NEGATIVE = define_anomaly("accounts with a negative balance")
 
 
 def amount_added(add: Operation) -> int:
@@ -30,7 +38,7 @@ def amount_added(add: Operation) -> int:
     return int(add.value)
 
 
-def check_counter(operations: Sequence[Operation], initial: int) -> Violated | Unknown | None:
+def check_counter(operations: Sequence[Operation], initial: int) -> Finding | str | None:
     """Find a counter read whose value is too low or too high to be explained by the adds.
 
     A read must reflect every add acknowledged before the read began, and may reflect any other add
@@ -49,17 +57,11 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Violated | U
         low, high = initial + rose[done] + may_fall[begun], initial + fell[done] + may_rise[begun]
         if not (_is_number(read.result) and low <= read.result <= high):
             expected = low if low == high else f"{low} to {high}"
-            return build_violation(
-                f"a read returned {read.result!r}; the adds total {expected}", read
-            )
-    return (
-        None
-        if reads
-        else Unknown(
-            "the counter was never read, so its value cannot be checked; end the history with a "
-            "read"
-        )
-    )
+            why = f"a read returned {read.result!r}; the adds total {expected}"
+            return build_finding(COUNTER_BOUNDS, why, read)
+    if reads:
+        return None
+    return "the counter was never read, so its value cannot be checked; end the history with a read"
 
 
 def _prefix_sums_by_sign(adds: Sequence[Operation]) -> tuple[list[int], list[int]]:
@@ -73,7 +75,7 @@ def _prefix_sums_by_sign(adds: Sequence[Operation]) -> tuple[list[int], list[int
 
 def check_bank(
     operations: Sequence[Operation], initial: Any, overdrafts: bool = False
-) -> Violated | Unknown | None:
+) -> Finding | str | None:
     """Find a read with a wrong total, an unknown account, or a nil or negative balance.
 
     ``initial`` is the total or the opening balances. If it is None, the first read sets the total.
@@ -93,23 +95,23 @@ def check_bank(
         if balances is None:
             raise invalid_operation_error(read, "read to return a map or list of balances")
         if known is not None and (bad := [a for a in balances if str(a) not in known]):
-            return build_violation(f"unexpected accounts: {format_elements(bad)}", read)
+            return build_finding(_UNEXPECTED, format_elements(bad), read)
         if bad := [a for a, balance in balances.items() if balance is None]:
-            return build_violation(f"accounts without a balance: {format_elements(bad)}", read)
+            return build_finding(_NO_BALANCE, format_elements(bad), read)
         if not all(map(_is_number, balances.values())):
             raise invalid_operation_error(read, "numeric balances (--untyped converts strings)")
         total = _sum_balances(list(balances.values()))
         expected = total if expected is None else expected
         if total != expected:
             why = f"the total {'fell' if total < expected else 'rose'} from {expected} to {total}"
-            return build_violation(why, *(reads[:1] if initial is None else ()), read)
+            return build_finding(_TOTAL, why, *(reads[:1] if initial is None else ()), read)
         if not overdrafts and (bad := [a for a, balance in balances.items() if balance < 0]):
-            why = f"accounts with a negative balance: {format_elements(bad)}"
-            return build_violation(f"{why} (--consistency bank-total allows that)", read)
+            why = f"{format_elements(bad)} (--consistency bank-total allows that)"
+            return build_finding(_NEGATIVE, why, read)
     if not any(read.result for read in reads):
-        return Unknown("no balance was read, so the total of the accounts cannot be checked")
+        return "no balance was read, so the total of the accounts cannot be checked"
     if initial is None and len(reads) == 1:
-        return Unknown(
+        return (
             "the accounts were read only once; give the expected total with --initial, so "
             "that there is a total to compare that read with"
         )

@@ -8,17 +8,32 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
-from splitbrain.sim.check.result import Ok, Result, Unknown
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.workloads.reporting import (
-    build_violation,
+    build_finding,
+    define_anomaly,
     end_time_or_start,
     format_elements,
 )
-from splitbrain.sim.check.workloads.sets_and_queues import check_no_unexpected_elements
+from splitbrain.sim.check.workloads.sets_and_queues import (
+    LOST,
+    UNEXPECTED,
+    check_no_unexpected_elements,
+)
 from splitbrain.sim.history.operations import Operation
 
 _MAX_UNCERTAINTY = 10_000_000
+_FINAL_READS = Obligation(
+    "final-reads",
+    "final reads",
+    if_none="no read began long enough after the last update and fault",
+)
+_ELEMENTS = Obligation("added-elements", "elements", if_none="no element was added")
+_ADDS = Obligation("acknowledged-adds", "adds", if_none="no add succeeded")
+_WRONG_TOTAL = define_anomaly("wrong total", liveness=True)
+OBLIGATIONS = (_FINAL_READS, _ELEMENTS, _ADDS, LOST, UNEXPECTED, _WRONG_TOTAL)
 
 
 def _successful_reads(operations: Sequence[Operation], start: int = 0) -> list[Operation]:
@@ -29,12 +44,17 @@ def _elements_of_read(read: Operation) -> tuple[Any, ...]:
     return tuple(map(to_strict_booleans, read.result or ()))
 
 
-def _unknown_if_no_final_read(operations: Sequence[Operation], final_from: int) -> Unknown | None:
-    answered = frozenset(o.client for o in _successful_reads(operations, final_from))
+def _count_final_reads(
+    operations: Sequence[Operation], final_from: int, evidence: Evidence
+) -> list[Operation]:
+    """Return the successful final reads. A client without one leaves the check undecided."""
+    final = _successful_reads(operations, final_from)
+    evidence.count(_FINAL_READS, len(final))
+    answered = frozenset(o.client for o in final)
     asked = dict.fromkeys(o.client for o in operations if o.op == "read" and o.start >= final_from)
     if missing := [client for client in asked if client not in answered]:
-        return Unknown(f"the final read of {', '.join(missing)} did not succeed")
-    return None if asked else Unknown("no read began long enough after the last update and fault")
+        evidence.undecided(_FINAL_READS, f"the final read of {', '.join(missing)} did not succeed")
+    return final
 
 
 def _first_witness_op_by_element(operations: Sequence[Operation]) -> dict[Any, Operation]:
@@ -53,25 +73,19 @@ def check_final_set(operations: Sequence[Operation], final_from: int) -> Result:
     attempts = {
         o.value: o.start for o in reversed(operations) if o.op != "read" and o.kind != "fail"
     }
+    evidence, known = Evidence(), _first_witness_op_by_element(operations)
+    final = _count_final_reads(operations, final_from, evidence)
+    evidence.count(_ELEMENTS, len(known))
     for read in _successful_reads(operations):
-        if (
-            found := check_no_unexpected_elements(read, _elements_of_read(read), attempts)
-        ) is not None:
-            return found
-    known, final = (
-        _first_witness_op_by_element(operations),
-        _successful_reads(operations, final_from),
-    )
+        if found := check_no_unexpected_elements(read, _elements_of_read(read), attempts):
+            return found.record(evidence)
     for read in final:
         present = frozenset(_elements_of_read(read))
         if lost := sorted(element for element in known if element not in present):
-            why = f"lost elements: the final read of {read.client} lacks {format_elements(lost)}"
-            return build_violation(why, known[lost[0]], read)
-    if (unknown := _unknown_if_no_final_read(operations, final_from)) is not None:
-        return unknown
-    if not known:
-        return Unknown("no element was added")
-    return Ok(f"every final read has all {len(known):,} elements", {"final_reads": len(final)})
+            why = f"the final read of {read.client} lacks {format_elements(lost)}"
+            return build_finding(LOST, why, known[lost[0]], read).record(evidence)
+    summary = f"every final read has all {len(known):,} elements"
+    return evidence.verdict(summary, {"final_reads": len(final)})
 
 
 def stable_latencies_and_lost(operations: Sequence[Operation]) -> tuple[list[int], list[Any]]:
@@ -106,18 +120,17 @@ def check_final_counter(operations: Sequence[Operation], final_from: int) -> Res
     low = sum(acknowledged) + sum(amount for amount in uncertain if amount < 0)
     high = low + sum(map(abs, uncertain))
     if high - low > _MAX_UNCERTAINTY:
-        return Unknown(f"the indeterminate adds total more than {_MAX_UNCERTAINTY:,}")
+        why = f"the indeterminate adds total more than {_MAX_UNCERTAINTY:,}"
+        return Evidence().undecided(_WRONG_TOTAL, why)
     sums = 1  # bit i is set if low + i is possible
     for amount in uncertain:
         sums |= sums << abs(amount)
     expected = str(low) if low == high else f"a sum of adds between {low} and {high}"
-    final = _successful_reads(operations, final_from)
+    evidence = Evidence()
+    final = _count_final_reads(operations, final_from, evidence)
+    evidence.count(_ADDS, len(acknowledged))
     for read in final:
         if not (low <= read.result <= high and sums >> (read.result - low) & 1):
             why = f"the final read of {read.client} returned {read.result}; expected {expected}"
-            return build_violation(f"wrong total: {why}", read)
-    if (unknown := _unknown_if_no_final_read(operations, final_from)) is not None:
-        return unknown
-    if not acknowledged:
-        return Unknown("no add succeeded")
-    return Ok(f"every final read returned {expected}", {"final_reads": len(final)})
+            return build_finding(_WRONG_TOTAL, why, read).record(evidence)
+    return evidence.verdict(f"every final read returned {expected}", {"final_reads": len(final)})

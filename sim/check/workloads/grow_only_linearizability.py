@@ -14,40 +14,41 @@ from math import inf
 from typing import Any
 
 from splitbrain.sim.check.linearizable import Model
+from splitbrain.sim.check.linearizable.checker import LINEARIZABLE
 from splitbrain.sim.check.linearizable.search_input import Task
-from splitbrain.sim.check.result import Ok, Violated
 from splitbrain.sim.check.workloads.counters_and_banks import amount_added
-from splitbrain.sim.check.workloads.reporting import build_violation
+from splitbrain.sim.check.workloads.reporting import Finding, build_finding
 
 
-def check_without_search(tasks: Sequence[Task], model: Model) -> Ok | Violated | None:
+def check_without_search(tasks: Sequence[Task], model: Model) -> Finding | bool:
     """Decide without a search whether the history of one set or counter is linearizable.
 
-    The history must already have passed its workload checker. Return None if this shortcut does not
-    apply, because the add operations return results, repeat an element or differ in amount.
+    The history must already have passed its workload checker. Return True if it is linearizable,
+    and False if this shortcut does not apply, because the add operations return results, repeat an
+    element or differ in amount.
     """
     adds = [task for task in tasks if task.call.op == "add"]
     reads = [task for task in tasks if task.call.op == "read"]
     if any(add.operation.result is not None for add in adds):
-        return None
+        return False
     order = (_build_set_linearization if model.name == "set" else _build_counter_linearization)(
         adds, reads, model.initial
     )
     if not isinstance(order, list):
-        return order
+        return order or False
     latest = None
     for task in order:
         if latest is None or task.start > latest.start:
             latest = task
         elif _end_or_infinity(task) < latest.start:
             why = "the reads order an operation after one that began only when it had ended"
-            return build_violation(why, task.operation, latest.operation)
-    return Ok("linearizable") if _keeps_program_order(tasks, order) else None
+            return build_finding(LINEARIZABLE, why, task.operation, latest.operation)
+    return _keeps_program_order(tasks, order)
 
 
 def _build_set_linearization(
     adds: list[Task], reads: list[Task], initial: Iterable[Any]
-) -> list[Task] | Violated | None:
+) -> list[Task] | Finding | None:
     """Build a candidate linearization of the operations on a grow-only set.
 
     Reads are sorted by the number of elements they returned. Each add goes just before the first
@@ -62,9 +63,11 @@ def _build_set_linearization(
         elements = frozenset(read.result or ())
         if not state <= elements:
             if not order:
-                return build_violation("a read lacks an initial element", read.operation)
+                return build_finding(
+                    LINEARIZABLE, "a read lacks an initial element", read.operation
+                )
             why = "each of two reads has an element that the other lacks"
-            return build_violation(why, order[-1].operation, read.operation)
+            return build_finding(LINEARIZABLE, why, order[-1].operation, read.operation)
         order += [adds[number] for number in sorted(waiting.pop(e) for e in elements - state)]
         order.append(read)
         state = elements
@@ -73,7 +76,7 @@ def _build_set_linearization(
 
 def _build_counter_linearization(
     adds: list[Task], reads: list[Task], state: int
-) -> list[Task] | Violated | None:
+) -> list[Task] | Finding | None:
     """Build a candidate linearization of the operations on a counter.
 
     Reads are sorted by the value they returned. Before each read go as many adds as its value
@@ -97,7 +100,9 @@ def _build_counter_linearization(
             order.append(adds[heappop(ready)[1]])
             state += amount
         if state != read.result:
-            return build_violation(f"no choice of adds totals {read.result}", read.operation)
+            return build_finding(
+                LINEARIZABLE, f"no choice of adds totals {read.result}", read.operation
+            )
         order.append(read)
     rest = [adds[number] for _, number in sorted(ready)] + adds[invoked:]
     return order + [add for add in rest if add.end is not None]

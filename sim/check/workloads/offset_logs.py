@@ -11,20 +11,41 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any
 
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
-from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
-from splitbrain.sim.check.workloads.reporting import build_violation, end_time_or_start
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.workloads.reporting import (
+    Finding,
+    build_finding,
+    define_anomaly,
+    end_time_or_start,
+)
 from splitbrain.sim.history.operations import Operation
 
+_SENDS = Obligation("acknowledged-sends", "sends", if_none="no send succeeded")
+UNEXPECTED_MESSAGE = define_anomaly("unexpected message")
+_ABORTED_READ = define_anomaly("aborted read")
+_INCONSISTENT = define_anomaly("inconsistent offsets")
+_DUPLICATE = define_anomaly("duplicate")
+_SEND_ORDER = define_anomaly("nonmonotonic send")
+POLL_ORDER = define_anomaly("nonmonotonic poll")
+POLL_SKIP = define_anomaly("poll skip")
+_UNSEEN = define_anomaly("unseen", liveness=True)
+OBLIGATIONS = (
+    *(_SENDS, UNEXPECTED_MESSAGE, _ABORTED_READ, _INCONSISTENT, _DUPLICATE),
+    *(_SEND_ORDER, POLL_ORDER, POLL_SKIP, _UNSEEN),
+)
 _Logs = dict[str, dict[int, tuple[Any, Operation]]]
 """The message at each offset of each key, and the first operation that showed it there."""
 
 
 def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Result:
     """Check sends and polls. Polls that begin at or after ``final_from`` must not be stale."""
+    evidence = Evidence(_SENDS)
     attempts = {(o.key, o.value): o for o in operations if o.op == "send"}
     if len(attempts) < sum(o.op == "send" for o in operations):
-        return Unknown("a message was sent to the same key twice; messages must be unique")
+        why = "a message was sent to the same key twice; messages must be unique"
+        return evidence.undecided(_DUPLICATE, why)
     done = sorted((o for o in operations if o.kind == "ok"), key=end_time_or_start)
     sends, polls = ([o for o in done if o.op == name] for name in ("send", "poll"))
     polled = frozenset(
@@ -32,18 +53,19 @@ def check_offset_logs(operations: Sequence[Operation], final_from: int) -> Resul
     )
     unseen = [send for send in sends if (send.key, send.result) not in polled]
     logs: _Logs = {}
-    for violation in chain(
+    evidence.count(_SENDS, len(sends))
+    for found in chain(
         _record_and_yield_conflicts(logs, done, attempts),
         _check_send_order(sends),
         _check_poll_order(polls, logs),
         _find_lost_sends(unseen, [poll for poll in polls if poll.start >= final_from]),
     ):
-        return violation
+        return found.record(evidence)
     if unseen:
-        return Unknown(f"{len(unseen):,} acknowledged messages were not polled before the end")
-    if not sends:
-        return Unknown("no send succeeded")
-    return Ok(f"all {len(sends):,} messages were polled in order", {"polls": len(polls)})
+        why = f"{len(unseen):,} acknowledged messages were not polled before the end"
+        evidence.undecided(_UNSEEN, why)
+    summary = f"all {len(sends):,} messages were polled in order"
+    return evidence.verdict(summary, {"polls": len(polls)})
 
 
 def _sent_or_polled_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
@@ -58,41 +80,39 @@ def _sent_or_polled_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
 
 def _record_and_yield_conflicts(
     logs: _Logs, done: Sequence[Operation], attempts: dict[tuple[str, Any], Operation]
-) -> Iterator[Violated]:
+) -> Iterator[Finding]:
     """Record every entry in ``logs``, and yield the entries that contradict earlier ones."""
     offsets: dict[tuple[str, Any], tuple[int, Operation]] = {}
     for o in done:
         for key, offset, message in _sent_or_polled_entries(o):
             send = attempts.get((key, message))
             if send is None or send.start > end_time_or_start(o):
-                yield build_violation(
-                    f"unexpected message: {message!r} was not sent to key {key}", o
-                )
+                yield build_finding(UNEXPECTED_MESSAGE, f"{message!r} was not sent to key {key}", o)
             elif send.kind == "fail":
-                yield build_violation(
-                    f"aborted read: the send of {message} to key {key} failed", send, o
+                yield build_finding(
+                    _ABORTED_READ, f"the send of {message} to key {key} failed", send, o
                 )
             other, first = logs.setdefault(key, {}).setdefault(offset, (message, o))
             if other != message:
                 why = f"offset {offset} of key {key} holds both {other} and {message}"
-                yield build_violation(f"inconsistent offsets: {why}", first, o)
+                yield build_finding(_INCONSISTENT, why, first, o)
             other, first = offsets.setdefault((key, message), (offset, o))
             if other != offset:
                 why = f"message {message} of key {key} has the offsets {other} and {offset}"
-                yield build_violation(f"duplicate: {why}", first, o)
+                yield build_finding(_DUPLICATE, why, first, o)
 
 
-def _check_send_order(sends: Sequence[Operation]) -> Iterator[Violated]:
+def _check_send_order(sends: Sequence[Operation]) -> Iterator[Finding]:
     latest: dict[tuple[str, str], Operation] = {}
     for send in sends:
         before = latest.get((send.client, send.key))
         if before and end_time_or_start(before) <= send.start and send.result < before.result:
             why = f"{send.client} got offset {send.result} of key {send.key} after {before.result}"
-            yield build_violation(f"nonmonotonic send: {why}", before, send)
+            yield build_finding(_SEND_ORDER, why, before, send)
         latest[send.client, send.key] = send
 
 
-def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Violated]:
+def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Finding]:
     ordered = {key: sorted(log) for key, log in logs.items()}
     for poll in polls:
         positions = dict(poll.value)
@@ -100,17 +120,17 @@ def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Viola
             position = positions.get(key, offset)
             if offset < position:
                 why = f"a poll of key {key} returned offset {offset}; expected at least {position}"
-                yield build_violation(f"nonmonotonic poll: {why}", poll)
+                yield build_finding(POLL_ORDER, why, poll)
             elif (skipped := ordered[key][bisect_left(ordered[key], position)]) < offset:
                 why = f"a poll of key {key} returned offset {offset} but not {skipped}"
-                yield build_violation(f"poll skip: {why}", logs[key][skipped][1], poll)
+                yield build_finding(POLL_SKIP, why, logs[key][skipped][1], poll)
             positions[key] = offset + 1
 
 
-def _find_lost_sends(unseen: Sequence[Operation], final: Sequence[Operation]) -> Iterator[Violated]:
+def _find_lost_sends(unseen: Sequence[Operation], final: Sequence[Operation]) -> Iterator[Finding]:
     # A server may limit the size of a reply, so only an empty one shows that it has nothing more.
     empty = {key: poll for poll in final if not any(poll.result.values()) for key in poll.value}
     for send in unseen:
         if (poll := empty.get(send.key)) and poll.value[send.key] <= send.result:
             why = f"no poll returned offset {send.result} of key {send.key}, not even a final one"
-            yield build_violation(f"unseen: {why}", send, poll)
+            yield build_finding(_UNSEEN, why, send, poll)

@@ -1,25 +1,68 @@
-"""Builds the violations and errors of the workload checkers."""
+"""Describes the violations and errors that the checkers of histories find."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import ModelError
-from splitbrain.sim.check.result import Counterexample, Violated
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.history.operations import Operation, stable_repr
 
 _MAX_LISTED = 8
 _MAX_WIDTH = 160
 
 
-def build_violation(why: str, *operations: Operation) -> Violated:
-    """Build a violation whose counterexample lists ``operations``."""
-    clients = tuple(dict.fromkeys(o.client for o in operations))
-    text = "\n  ".join([why, *map(_describe_operation, operations)])
-    return Violated(
-        why, Counterexample(clients, max(map(end_time_or_start, operations)), (), text, operations)
-    )
+class Finding(NamedTuple):
+    """A violation of ``rule`` that ``operations`` witness, before a check records it."""
+
+    rule: Obligation
+    detail: str
+    operations: tuple[Operation, ...]
+    explanation: str
+    time_us: int
+
+    @classmethod
+    def of(cls, found: Violated) -> Finding:
+        """Return the violation that another check of the history recorded."""
+        assert found.obligation is not None
+        shown = found.counterexample
+        return cls(
+            found.obligation, found.happened, shown.operations, shown.explanation, shown.time_us
+        )
+
+    @property
+    def message(self) -> str:
+        """The rule's title and the detail."""
+        return self.rule.render(self.detail)
+
+    def under(self, title: str, kind: str = "") -> Finding:
+        """Present this violation as the reason for a broader one, which has the given title."""
+        return self._replace(rule=self.rule._replace(title=title, kind=kind), detail=self.message)
+
+    def record(self, evidence: Evidence) -> Result:
+        """Add the violation to ``evidence``, and return the verdict."""
+        return evidence.violate(
+            self.rule,
+            self.detail,
+            dict.fromkeys(o.client for o in self.operations),
+            self.time_us,
+            operations=self.operations,
+            explanation=self.explanation,
+        )
+
+
+def define_anomaly(title: str, *, liveness: bool = False) -> Obligation:
+    """Define a rule whose violations have ``title`` as their prefix and their failure kind."""
+    name = title.replace(" ", "-")
+    return Obligation(name, "violations", title=title, kind=title, liveness=liveness)
+
+
+def build_finding(rule: Obligation, detail: str, *operations: Operation) -> Finding:
+    """Describe a violation with an explanation that lists ``operations``."""
+    text = "\n  ".join([rule.render(detail), *map(_describe_operation, operations)])
+    return Finding(rule, detail, operations, text, max(map(end_time_or_start, operations)))
 
 
 def invalid_operation_error(operation: Operation, expected: str) -> ModelError:

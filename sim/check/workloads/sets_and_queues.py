@@ -8,17 +8,23 @@ from math import inf
 from typing import Any
 
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
-from splitbrain.sim.check.result import Unknown, Violated
 from splitbrain.sim.check.workloads.reporting import (
-    build_violation,
+    Finding,
+    build_finding,
+    define_anomaly,
     end_time_or_start,
     format_elements,
     invalid_operation_error,
 )
 from splitbrain.sim.history.operations import Operation
 
+LOST = define_anomaly("lost elements", liveness=True)
+UNEXPECTED = define_anomaly("unexpected elements")
+DUPLICATE_ID = define_anomaly("duplicate id")
+_DUPLICATES = define_anomaly("duplicate elements")
 
-def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violated | Unknown | None:
+
+def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Finding | str | None:
     """Check a grow-only set's history for elements that were lost, duplicated or never added.
 
     Only the final read must contain every acknowledged element; earlier reads may be stale. As in
@@ -27,7 +33,7 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violat
     adds = [o for o in operations if o.op == "add"]
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     if not reads:
-        return Unknown(
+        return (
             "the set was never read, so lost elements cannot be detected; end the history "
             "with a read"
         )
@@ -38,7 +44,7 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violat
         if (found := check_no_unexpected_elements(read, elements, attempted)) is not None:
             return found
         if twice := [element for element, count in Counter(elements).items() if count > 1]:
-            return build_violation(f"duplicate elements: {format_elements(twice)}", read)
+            return build_finding(_DUPLICATES, format_elements(twice), read)
         if end_time_or_start(read) < final.start:
             required.update(dict.fromkeys(elements, read))
     acknowledged = [o for o in adds if o.kind == "ok"]
@@ -48,18 +54,16 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Violat
     present = frozenset(_returned_elements(final))
     if lost := [e for e in dict.fromkeys([*required, *initial]) if e not in present]:
         evidence = sorted((required[e] for e in lost if e in required), key=lambda o: o.start)
-        return build_violation(f"lost elements: {format_elements(lost)}", *evidence[:1], final)
+        return build_finding(LOST, format_elements(lost), *evidence[:1], final)
     if unread := [o.value for o in acknowledged if to_strict_booleans(o.value) not in present]:
-        return Unknown(
+        return (
             f"no read began after the add of {format_elements(unread)}; end with a read of "
             "the set, so that lost elements can be detected"
         )
     return None
 
 
-def check_queue(
-    operations: Sequence[Operation], initial: Iterable[Any]
-) -> Violated | Unknown | None:
+def check_queue(operations: Sequence[Operation], initial: Iterable[Any]) -> Finding | str | None:
     """Check a queue's history for elements that were lost, or dequeued but never enqueued.
 
     As in Jepsen, elements may be dequeued out of order or more than once.
@@ -81,22 +85,22 @@ def check_queue(
     due = [o for o in acknowledged if drains and _ends_before_start_of(o, drains[-1])]
     lost = Counter([*initial, *(to_strict_booleans(o.value) for o in due)]) - delivered
     if not drains or not lost:
-        return Unknown(
+        return (
             f"{format_elements(missing)} may still be in the queue; end with a drain "
             "operation, which empties the queue and shows whether any element was lost"
         )
     timeouts = Counter(o.op for o in operations if o.kind == "info")
     if timeouts["drain"] or timeouts["dequeue"] >= lost.total():
-        return Unknown(
+        return (
             f"{format_elements(lost)} never came out of the queue, but may have been "
             "removed by an indeterminate dequeue or drain (one whose outcome is "
             "unknown), so a loss cannot be proved"
         )
     evidence = [o for o in due if to_strict_booleans(o.value) in lost]
-    return build_violation(f"lost elements: {format_elements(lost)}", *evidence[:1], drains[-1])
+    return build_finding(LOST, format_elements(lost), *evidence[:1], drains[-1])
 
 
-def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated | Unknown | None:
+def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Finding | str | None:
     """Find an id that was returned twice."""
     seen: dict[Any, Operation] = {}
     for operation in operations:
@@ -106,13 +110,10 @@ def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Violated 
             if (
                 first := seen.setdefault(to_strict_booleans(operation.result), operation)
             ) is not operation:
-                why = f"duplicate id: {format_elements([operation.result])}"
-                return build_violation(why, first, operation)
-    return (
-        None
-        if len(seen) > 1
-        else Unknown("only one id was returned, but checking uniqueness needs at least two")
-    )
+                twice = format_elements([operation.result])
+                return build_finding(DUPLICATE_ID, twice, first, operation)
+    too_few = "only one id was returned, but checking uniqueness needs at least two"
+    return None if len(seen) > 1 else too_few
 
 
 def _ends_before_start_of(first: Operation, second: Operation) -> bool:
@@ -138,9 +139,9 @@ def _earliest_add_times(updates: Sequence[Operation], initial: Iterable[Any]) ->
 
 def check_no_unexpected_elements(
     read: Operation, elements: Sequence[Any], attempted: Mapping[Any, float]
-) -> Violated | None:
+) -> Finding | None:
     """Find elements that a read returned before anybody attempted to add them."""
     end = end_time_or_start(read)
     if found := [element for element in elements if attempted.get(element, inf) > end]:
-        return build_violation(f"unexpected elements: {format_elements(found)}", read)
+        return build_finding(UNEXPECTED, format_elements(found), read)
     return None

@@ -109,7 +109,8 @@ def check_history(
         untyped: Whether to read a string such as ``"3"`` in the file as a number.
 
     Returns:
-        The verdicts. One is `Unknown` if the budget ran out or the history is ambiguous.
+        The verdicts. One is `Unknown` if the budget ran out, the history is ambiguous, or no
+        result tests the state, as in a history without reads.
 
     Raises:
         HistoryError: If the file cannot be read or parsed.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -115,7 +115,7 @@ def command(
     log. It may be gzipped.
 
     Exits with 0 if the history is consistent, 1 if it is not, 4 if the result is inconclusive
-    because the budget ran out or the history is ambiguous.
+    because the budget ran out, the history is ambiguous, or no read followed a write.
     """
     from splitbrain._api.histories import check_history
     from splitbrain.sim.check.linearizable import ModelError
@@ -183,6 +183,7 @@ def _lines(history: History, analysis: Analysis) -> Iterator[str]:
     yield f"{coloured(result.verdict, result.verdict.upper())}: {result.why}"
     if not analysis.parts:
         yield f"  {len(history):,} operations"
+        yield from _counts([result])
         yield from _notes(history)
         if isinstance(result, Violated):
             yield f"\n{result.counterexample.explanation}"
@@ -193,6 +194,7 @@ def _lines(history: History, analysis: Analysis) -> Iterator[str]:
         f"  {len(history):,} operations, {returned:,} returned, {objects:,} "
         f"object{'' if objects == 1 else 's'}, {analysis.search_step_count:,} steps"
     )
+    yield from _counts([result])
     yield from _notes(history)
     if analysis.failure is not None:
         yield "" if result.verdict == "violated" else "\nunder the default reading of the file:"
@@ -206,18 +208,33 @@ def _notes(history: History) -> Iterator[str]:
     yield from (f"  {note}" for note in history.notes)
 
 
+def _counts(results: Iterable[Result]) -> Iterator[str]:
+    """Yield a line with what was evaluated. Models that share a count show it once."""
+    counts = (
+        str(one)
+        for result in results
+        for one in result.evaluated
+        if one.obligation.required or one.obligation != result.obligation
+    )
+    if shown := dict.fromkeys(counts):
+        yield f"  evaluated: {'; '.join(shown)}"
+
+
+def _why(name: str, result: Result) -> str:
+    """Return a result's message. A workload's name is left out where the row already has it."""
+    from splitbrain.sim.check.result import Violated
+
+    if name in WORKLOADS and isinstance(result, Violated):
+        return result.happened
+    return WORKLOADS[name].invariant if name in WORKLOADS and result.verdict == "ok" else result.why
+
+
 def _verdicts(found: Mapping[str, Result], best: list[str] | None) -> Iterator[str]:
     from splitbrain.sim.check.result import Violated
 
-    rows = [
-        (
-            name,
-            coloured(one.verdict),
-            one.why.removeprefix(f"{name}: " if name in WORKLOADS else ""),
-        )
-        for name, one in found.items()
-    ]
+    rows = [(name, coloured(one.verdict), _why(name, one)) for name, one in found.items()]
     yield from table(("consistency", "verdict", "why"), rows)
+    yield from _counts(found.values())
     if best is not None:
         yield f"\nstrongest that holds: {', '.join(best) or 'none'}"
     explained: dict[str, list[str]] = {}

@@ -20,11 +20,14 @@ from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.result import Unknown
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
 from splitbrain.sim.programs.output import Output
+
+_BUDGET = Obligation("message-budget", "violations")
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +70,7 @@ def _run(scenario: Scenario, seed: int, reporting: Reporting) -> RunResult:
     with progress(f"{scenario.name} seed {seed}", quiet=quiet) as advance:
         run = run_scenario(scenario, seed, progress=advance, prepare=prepare, raises=False)
     if getattr(run.error, "kind", "") == "budget":  # the program may be merely inefficient
-        run.checks = [("budget", Unknown(str(run.error)))]
+        run.checks = [("budget", Evidence().undecided(_BUDGET, str(run.error)))]
     return run
 
 

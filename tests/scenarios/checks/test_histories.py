@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.protocols.client import ok
-from splitbrain.protocols.machines.kv import Get
+from splitbrain.protocols.machines.kv import Get, Put
 from splitbrain.scenarios.checks.histories import PARAMETERS, check_linearizability
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
@@ -81,3 +82,39 @@ def test_a_total_that_changes_is_found() -> None:
     possible, after = model.step(model.initial, Call("transfer", None, ("a", "b", 4)), True)
     assert possible and model.step(after, Call("balance", "a", None), 6)[0]
     assert not model.step(after, Call("total", None, None), 16)[0]
+
+
+@sb.process
+class Forgetful:
+    """Stores nothing. It answers writes with ``writes``, and reads only if ``answers`` is set."""
+
+    writes: str = "ok"
+    answers: bool = False
+
+    @sb.on_operation(Put)
+    def put(self, ctx, id, op):
+        ctx.reply(id, ok() if self.writes == "ok" else getattr(sb, self.writes)("busy"))
+
+    @sb.on_operation(Get)
+    def get(self, ctx, id, op):
+        if self.answers:
+            ctx.reply(id, ok(None))
+
+
+@pytest.mark.parametrize(("writes", "answers"), [("ok", False), ("fail", True), ("info", True)])
+def test_a_store_that_shows_no_write_is_unknown(writes, answers):
+    scenario = {
+        "name": "forgetful",
+        "title": "Forgetful",
+        "protocol": f"{__name__}:Forgetful",
+        "parameters": {"writes": writes, "answers": answers},
+        "nodes": 1,
+        "workload": [
+            {"at": "10ms", "node": "n1", "invoke": "Put", "with": {"key": "k", "value": 1}},
+            {"at": "20ms", "node": "n1", "invoke": "Get", "with": {"key": "k"}},
+        ],
+        "checks": ["linearizable", "sequential", "read-your-writes"],
+        "duration": "1s",
+    }
+    run = run_scenario(from_value(scenario), 1, trace=False)
+    assert [(one.verdict, one.rule) for _, one in run.checks] == [("unknown", "observed-state")] * 3

@@ -41,7 +41,8 @@ def test_locking_bugs_violate_the_expected_isolation_levels(
 @pytest.mark.parametrize(
     ("transact", "verdict", "why"),
     [
-        ({"read": ["n1/x"], "write": {"n2/y": "{i}"}}, "ok", "no anomaly"),
+        ({"read": ["n2/y"], "write": {"n2/y": "{i}"}}, "ok", "no anomaly"),
+        ({"read": ["n1/x"], "write": {"n2/y": "{i}"}}, "unknown", "lost write would go unnoticed"),
         ({"add": {"n2/y": 1}}, "unknown", "`add`, which does not return the value that it writes"),
         (None, "unknown", "no transaction committed"),
     ],

@@ -65,7 +65,10 @@ def test_atomic_commit_is_model_checked() -> None:
     assert any("the time bound of the check atomic-commit" in text for text in left_out)
     for reduction in (False, True):
         found = verdicts(COMMIT, reduction=reduction)
-        assert found == {"AC1 to AC4": "ok", "atomic-transactions": "ok"}
+        assert found == {"AC1 to AC4": "ok", "atomic-transactions": "unknown"}  # nothing is read
+    read = {"at": "1ms", "node": "n1", "invoke": "Transact", "with": {"read": ["n2/x"]}}
+    found = verdicts({**COMMIT, "workload": [*COMMIT["workload"], read]})
+    assert found["atomic-transactions"] == "ok"
     wrong = {**COMMIT, "mistake": "decision-not-forced"}
     assert verdicts(wrong, timeouts=1, crashes=1, crashable=("n1",))["AC1 to AC3"] == "violated"
 

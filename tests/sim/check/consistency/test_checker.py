@@ -32,7 +32,7 @@ from tests.sim.check.consistency.histories import (
     programs,
     small,
 )
-from tests.sim.check.linearizable.histories import asked
+from tests.sim.check.linearizable.histories import asked, consistency_of
 
 KV = MODELS["kv"]
 WORDS = {True: "ok", False: "violated"}
@@ -52,12 +52,12 @@ def test_register_verdicts_match_brute_force(operations: list[Operation]) -> Non
         return
     found = check_consistency(operations, "kv", ["sequential", "causal"])
     whole = is_sequential(operations, as_single_object_model(KV))
-    assert found["sequential"].verdict == WORDS[whole]
+    assert consistency_of(found["sequential"]) == WORDS[whole]
     assert (
         Search(build_program_order(operations_to_linearize(operations, KV), KV), KV).run(10**6)
         is whole
     )
-    assert found["causal"].verdict == WORDS[is_causal(operations)]
+    assert consistency_of(found["causal"]) == WORDS[is_causal(operations)]
 
 
 @given(st.sampled_from(list(MODELS)), st.data())
@@ -66,7 +66,8 @@ def test_other_data_types_match_brute_force(name: str, data: st.DataObject) -> N
     if returned(operations):
         found = check_consistency(operations, name, ["sequential"])["sequential"]
         assert (
-            found.verdict == WORDS[is_sequential(operations, as_single_object_model(MODELS[name]))]
+            consistency_of(found)
+            == WORDS[is_sequential(operations, as_single_object_model(MODELS[name]))]
         )
 
 
@@ -100,11 +101,11 @@ def test_every_model_matches_its_definition(seed: int, histories: int) -> None:
         expected = {name: WORDS[holds(operations)] for name, holds in DEFINITIONS.items()}
         alone = ConsistencyAnalysis(History.of(operations), KV, Budget())
         assert {
-            name: import_consistency_checker(name)(alone).verdict for name in DEFINITIONS
+            name: consistency_of(import_consistency_checker(name)(alone)) for name in DEFINITIONS
         } == expected
         if not number % 10:
             found = check_consistency(operations, "kv", [*DEFINITIONS])
-            assert {name: result.verdict for name, result in found.items()} == expected
+            assert {name: consistency_of(one) for name, one in found.items()} == expected
         reported.add(tuple(expected.values()))
     assert len(reported) > 5  # they differ
 
@@ -250,7 +251,8 @@ def test_search_reports_progress_when_values_are_not_unique() -> None:
 
 def test_sequential_implies_causal_for_any_data_type() -> None:
     twice = [Operation(n, "ab"[n], n, n, "ok", "put", "x", 1) for n in range(2)]
-    found = check_consistency(twice, "kv", ["causal"])["causal"]
+    fresh = Operation(2, "c", 9, 9, "ok", "get", "x", None, 1)
+    found = check_consistency([*twice, fresh], "kv", ["causal"])["causal"]
     assert isinstance(found, Ok) and "also linearizable" in found.why
     late = Operation(2, "c", 9, 9, "ok", "get", "x")
     found = check_consistency([*twice, late], "kv", ["causal"])["causal"]

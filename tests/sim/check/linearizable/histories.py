@@ -9,6 +9,7 @@ from typing import Any
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.linearizable import PENDING, Call, Model
+from splitbrain.sim.check.linearizable.activity import is_consistent
 from splitbrain.sim.history import Operation
 from splitbrain.sim.history.operations import Kind
 
@@ -193,3 +194,8 @@ def recorded(
             client = f"{client}-{number}"
         done.append(Operation(number, client, start, until, kind, op, None, value, answer))
     return sorted(done, key=lambda o: o.start)
+
+
+def consistency_of(result):
+    """Return the verdict that an oracle gives, for which a history needs no reads to pass."""
+    return "ok" if is_consistent(result) else result.verdict

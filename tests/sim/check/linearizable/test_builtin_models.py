@@ -46,7 +46,7 @@ def run(model: str, *steps: tuple[str, Any, Any], client: str = "c", key: Any = 
         ("kv", [("cas", (None, "x"), True), ("cas", (None, "y"), False), ("get", None, "x")]),
         ("append", [("append", 1, None), ("append", 2, None), ("read", None, (1, 2))]),
         ("queue", [("enqueue", 1, None), ("enqueue", 2, None), ("dequeue", None, 1)]),
-        ("queue", [("dequeue", None, None)]),
+        ("queue", [("dequeue", None, None), ("enqueue", 1, None), ("dequeue", None, 1)]),
         ("set", [("add", 1, True), ("add", 1, False), ("add", 2, None), ("read", None, (2, 1))]),
         ("set", [("contains", 1, False), ("add", 1, None), ("remove", 1, True)]),
         ("lock", [("acquire", None, True), ("release", None, True), ("acquire", None, True)]),
@@ -125,7 +125,8 @@ def test_true_is_not_the_token_1() -> None:
 def test_keys_are_independent() -> None:
     put = Operation(0, "a", 0, 5, "ok", "put", "x", 1)
     get = Operation(1, "a", 10, 15, "ok", "get", "y", None, None)
-    assert check([put, get], "kv").verdict == "ok"
+    again = Operation(2, "a", 20, 25, "ok", "get", "x", None, 1)
+    assert check([put, get, again], "kv").verdict == "ok"
 
 
 def test_every_model_has_operations_and_a_description() -> None:

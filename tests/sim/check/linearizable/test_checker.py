@@ -10,7 +10,7 @@ import pytest
 from splitbrain.sim.check.linearizable import MODELS, Analysis, Budget, analyse_history, check
 from splitbrain.sim.check.result import Ok, Unknown, Violated
 from splitbrain.sim.history import History, Operation
-from tests.sim.check.linearizable.histories import explains, recorded
+from tests.sim.check.linearizable.histories import consistency_of, explains, recorded
 
 
 def op(
@@ -37,7 +37,7 @@ def hard(count: int, key: str, wrong: bool) -> list[Operation]:
 
 
 def test_ok_includes_evidence() -> None:
-    result = check(STALE[:2], "kv")
+    result = check([STALE[0], STALE[2]], "kv")
     assert isinstance(result, Ok)
     assert result.facts() == {
         "model": "kv",
@@ -148,7 +148,7 @@ def test_indeterminate_operations_may_take_effect_late_or_never() -> None:
     lost = Operation(0, "a", 0, 10, "info", "put", "x", 1)
     reads = [op(1, "b", 20, 30, "get", None, None), op(2, "b", 40, 50, "get", None, 1)]
     assert check([lost, *reads], "kv").verdict == "ok"
-    assert check([lost, reads[0]], "kv").verdict == "ok"
+    assert consistency_of(check([lost, reads[0]], "kv")) == "ok"
     again = op(3, "b", 60, 70, "get", None, None)
     assert check([lost, *reads, again], "kv").verdict == "violated"
 

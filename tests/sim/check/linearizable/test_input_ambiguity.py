@@ -16,7 +16,7 @@ from splitbrain.sim.check.linearizable import MODELS, analyse_history, check
 from splitbrain.sim.check.linearizable.builtin_models import with_initial_value
 from splitbrain.sim.history import History, Operation, parse_history
 from splitbrain.sim.history.event_pairing import AMBIGUITIES
-from tests.sim.check.linearizable.histories import recorded
+from tests.sim.check.linearizable.histories import consistency_of, recorded
 
 
 def edn(*operations: str) -> bytes:
@@ -54,7 +54,7 @@ def test_verdict_names_the_option_that_resolves_the_ambiguity(
     assert found.result.verdict == "unknown" and asks in found.result.why
     assert found.failure is not None  # what could not be placed as it was read
     ((name, (meant, denied)),) = settled.items()
-    assert check(parse_history(data, **{name: meant})).verdict == "ok"
+    assert consistency_of(check(parse_history(data, **{name: meant}))) == "ok"
     assert check(parse_history(data, **{name: denied})).verdict == "violated"
 
 
@@ -62,7 +62,7 @@ def test_two_ambiguities_are_reported_together() -> None:
     data = edn("0 read nil 0", "0 write 5 5", "0 read nil nil")
     result = check(parse_history(data))
     assert result.verdict == "unknown" and "--nil unread --initial 0 if" in result.why
-    assert check(parse_history(data, nil="unread", initial=0)).verdict == "ok"
+    assert consistency_of(check(parse_history(data, nil="unread", initial=0))) == "ok"
 
 
 @pytest.mark.parametrize(

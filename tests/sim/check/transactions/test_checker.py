@@ -12,6 +12,7 @@ from splitbrain.sim.check.linearizable import Budget, ModelError
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.check.transactions.anomalies import ANOMALY_DESCRIPTIONS, ISOLATIONS
 from splitbrain.sim.history import History, Operation, parse_history
+from tests.sim.check.linearizable.histories import consistency_of
 from tests.sim.check.transactions.histories import ORACLES, drawn, txns
 
 WEAKEST = {name: place for place, name in enumerate(ISOLATIONS)}
@@ -21,7 +22,7 @@ def broken(history: History, name: str | None, isolation: str | None) -> Violate
     """Assert that anomaly ``name`` violates exactly ``isolation`` and the stronger levels."""
     first = len(ISOLATIONS) if isolation is None else WEAKEST[isolation]
     for place, (each, result) in enumerate(check_consistency(history, "txn", ISOLATIONS).items()):
-        assert result.verdict == ("violated" if place >= first else "ok"), (each, result)
+        assert consistency_of(result) == ("violated" if place >= first else "ok"), (each, result)
         assert check_consistency(history, "txn", [each])[each].verdict == result.verdict, (
             f"{each} alone"
         )
@@ -164,7 +165,7 @@ def test_verdicts_match_brute_force_on_small_histories(seeds: range) -> None:
         if any(operation.kind == "ok" for operation in history):
             for name, result in check_consistency(history, "txn", [*ORACLES]).items():
                 possible = ORACLES[name](history.operations)
-                assert (result.verdict == "ok") == possible, (seed, name, result)
+                assert (consistency_of(result) == "ok") == possible, (seed, name, result)
                 seen[name, possible] = seen.get((name, possible), 0) + 1
     assert all(seen[name, possible] > 5 for name in ORACLES for possible in (True, False))
 

@@ -13,6 +13,7 @@ import splitbrain as sb
 from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.history import History, Operation
+from tests.sim.check.linearizable.histories import consistency_of
 from tests.sim.check.transactions.histories import ORACLES, drawn, txns
 
 SEEDS = 200
@@ -45,11 +46,12 @@ def test_session_levels_agree_with_brute_force(level: str, lists: bool) -> None:
         if all(o.kind != "ok" for o in operations):
             continue
         holds, base = ORACLES[level](with_session_tokens(operations)), ORACLES[level](operations)
-        assert check_consistency(operations, "txn", [name])[name].verdict == (
+        assert consistency_of(check_consistency(operations, "txn", [name])[name]) == (
             "ok" if holds else "violated"
         ), seed
         if level == "serializable":
-            assert sb.check_history(operations, consistency="repeatable-read").passed == base, seed
+            found = sb.check_history(operations, consistency="repeatable-read").verdict
+            assert (consistency_of(found) == "ok") == base, seed
         only_sessions += base and not holds
     assert only_sessions
 

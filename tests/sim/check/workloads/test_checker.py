@@ -14,6 +14,7 @@ import splitbrain as sb
 from splitbrain.sim.check.linearizable import MODELS, ModelError, check
 from splitbrain.sim.check.workloads.checker import check_workload
 from splitbrain.sim.history import History, Operation, parse_literal
+from tests.sim.check.linearizable.histories import consistency_of
 
 UPDATES = ("add", "remove", "append", "enqueue", "transfer", "write", "cas")
 SEEDS = 400
@@ -170,7 +171,7 @@ def test_counter_bounds_agree_with_every_subset_of_adds() -> None:
             ]
             legal.append(min(totals) <= read.result <= max(totals))
         expected = "unknown" if not legal else "ok" if all(legal) else "violated"
-        assert check_workload(history, "counter").verdict == expected, seed
+        assert consistency_of(check_workload(history, "counter")) == expected, seed
 
 
 @pytest.mark.parametrize(("name", "op"), [("set", "read"), ("total-queue", "drain")])
@@ -187,4 +188,6 @@ def test_final_contents_agree_with_every_outcome_of_the_timeouts(name: str, op: 
             for chosen in combinations(timeouts, size)
         )
         history = History.of([*adds, Operation(9, "last", 90, 91, "ok", op, result=final)])
-        assert check_workload(history, name).verdict == ("ok" if legal else "violated"), seed
+        assert consistency_of(check_workload(history, name)) == ("ok" if legal else "violated"), (
+            seed
+        )

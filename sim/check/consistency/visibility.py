@@ -1,0 +1,84 @@
+"""The writes that each session guarantee requires a client's reads to see; see `sessions`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.sim.check.consistency.registers import Registers
+
+
+class RequiredWrite(NamedTuple):
+    """A session guarantee's requirement that ``write`` be visible to ``read``.
+
+    ``by`` is the earlier operation that gives rise to the requirement.
+    """
+
+    read: int
+    write: int
+    by: int
+
+
+VisibilityRule: TypeAlias = Callable[[Registers, list[int]], Iterable[RequiredWrite]]
+"""Yields the writes that must be visible to each read of a client; each writer's last suffices."""
+
+
+def _required_own_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
+    last: dict[int, int] = {}
+    for number in own:
+        which = registers.objects[number]
+        if registers.is_write(number):
+            if registers.is_completed(number):
+                last[which] = number
+        elif which in last:
+            yield RequiredWrite(number, last[which], last[which])
+
+
+def _previously_read_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
+    last: dict[int, int] = {}
+    for number in own:
+        which, source = registers.objects[number], registers.source[number]
+        if source is not None and source != number:
+            if which in last:
+                before = registers.source[last[which]]
+                assert before is not None
+                yield RequiredWrite(number, before, last[which])
+            last[which] = number
+
+
+def _dependencies_of_observed_writes(
+    registers: Registers, own: list[int], *, reads: bool
+) -> Iterator[RequiredWrite]:
+    """Yield the writes that a client must see because it has read a write that depends on them.
+
+    If ``reads`` is true, a write depends on the writes that its author had read. Otherwise it
+    depends on its author's earlier writes.
+    """
+    passed = bytearray(len(registers.tasks))
+    known: dict[int, dict[str, RequiredWrite]] = {}
+    for number in own:
+        seen = registers.source[number]
+        if seen is None or seen == number:
+            continue
+        earlier = registers.previous[seen]
+        while earlier >= 0 and not passed[earlier]:
+            passed[earlier] = True
+            write = registers.source[earlier]
+            task = None if write is None else registers.tasks[write]
+            if write is not None and task is not None and (write != earlier) is reads:
+                last = known.setdefault(registers.objects[write], {})
+                client = task.operation.client
+                if client not in last or last[client].write < write:
+                    last[client] = RequiredWrite(number, write, seen)
+            earlier = registers.previous[earlier]
+        for one in known.get(registers.objects[number], {}).values():
+            yield one._replace(read=number)
+
+
+VISIBILITY_RULES: Mapping[str, VisibilityRule] = {
+    "read-your-writes": _required_own_writes,
+    "monotonic-reads": _previously_read_writes,
+    "monotonic-writes": partial(_dependencies_of_observed_writes, reads=False),
+    "writes-follow-reads": partial(_dependencies_of_observed_writes, reads=True),
+}
