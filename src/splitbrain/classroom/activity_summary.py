@@ -9,13 +9,9 @@ from splitbrain.sim.check.result import Evaluated, Obligation, Result
 
 
 def format_activity(checks: Iterable[tuple[str, Result]]) -> list[str]:
-    """List the counts that each check requires for a pass, summed over the results given."""
-    totals: dict[str, Counter[Obligation]] = {}
+    """List the first count that each check requires for a pass, summed over the results given."""
+    totals = Counter[tuple[str, Obligation]]()
     for check, result in checks:
-        for rule, count in result.evaluated:
-            if rule.required:
-                totals.setdefault(check, Counter())[rule] += count
-    return [
-        f"{check} ({', '.join(str(Evaluated(*pair)) for pair in counts.items())})"
-        for check, counts in totals.items()
-    ]
+        for rule, count in [one for one in result.evaluated if one.obligation.required][:1]:
+            totals[check, rule] += count
+    return [f"{check} ({Evaluated(rule, count)})" for (check, rule), count in totals.items()]
