@@ -8,7 +8,7 @@ run apply only to histories in which every operation has completed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -20,6 +20,7 @@ from splitbrain.sim.check.commit import (
     parse_vote_or_decision,
 )
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, find_inconclusive_reasons
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import check_snapshot_totals
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
@@ -120,12 +121,15 @@ def _any_succeeded(entries: Entries) -> bool:
 # -- nodes ----------------------------------------------------------------------------------------
 
 
-def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False) -> Property:
+def atomic_commit_property(
+    *, failure_free: bool = False, bundled: bool = False, emits: Container[str] = ("Voted",)
+) -> Property:
     """Return a model-checking property for the safety of atomic commitment.
 
     All nodes must reach the same irrevocable decision, and may commit only if all voted yes (AC1 to
     AC3). If ``failure_free`` is true, unanimous yes votes must also lead to commit (AC4). The
     observations of a ``bundled`` protocol are known to be complete, so any decision is evidence.
+    Unless the protocol ``emits`` Voted, a commit without any vote is inconclusive.
     """
     kinds = ("Began", "Voted", "InDoubt", "Decided", *("Counted",) * failure_free)
 
@@ -136,7 +140,8 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
 
     def check_commit_history(entries: Entries) -> Result:
         found = collect_transactions(_observation_records(entries))
-        return check_commit_properties(found, end_us=len(entries), failure_free=failure_free)
+        result = check_commit_properties(found, end_us=len(entries), failure_free=failure_free)
+        return result if bundled else _unless_uninstrumented(result, "AC3", "Voted", entries, emits)
 
     def read_observations(step: Step) -> Iterator[Entry]:
         # A step's observations are simultaneous, so its votes count towards its decisions.
@@ -151,7 +156,10 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
             return True
         records = _observation_records(entries)
         lacking = find_inconclusive_reasons(records, collect_transactions(records), failure_free)
-        return not any(lacking) or isinstance(check_commit_history(entries), Violated)
+        if not any(lacking):
+            return True
+        result = check_commit_history(entries)
+        return isinstance(result, Violated) or (isinstance(result, Unknown) and not result.vacuous)
 
     missing = "no transaction was decided with the observations that docs/contracts.md requires"
     gaps = None if bundled else partial(_required_observation_statuses, failure_free=failure_free)
@@ -159,6 +167,18 @@ def atomic_commit_property(*, failure_free: bool = False, bundled: bool = False)
     return _history_property(
         "AC1 to AC4" if failure_free else "AC1 to AC3", memory, check_commit_history
     )
+
+
+def _unless_uninstrumented(
+    result: Result, rule: str, kind: str, entries: Entries, emits: Container[str]
+) -> Result:
+    """Withdraw a violation of ``rule`` if the protocol may simply never emit ``kind``."""
+    if not isinstance(result, Violated) or result.obligation is None or result.rule != rule:
+        return result
+    if kind in emits or _any_observed_predicate(kind)(entries):
+        return result
+    fix = f"emit it, or declare @sb.contract(emits={kind!r}) on a process that does"
+    return Evidence().undecided(result.obligation, f"{rule} needs {kind}, but none was seen; {fix}")
 
 
 def _is_decision(entry: Entry) -> bool:
@@ -198,8 +218,15 @@ def _validate_vote_or_decision(observation: object) -> None:
         raise FieldError(repr(observation), allowed, path=("protocol",))
 
 
-def agreement_property() -> Property:
-    """Return the consensus property: only one value is chosen, and it was proposed."""
+def agreement_property(*, emits: Container[str] = ("Proposed",)) -> Property:
+    """Return the consensus property: only one value is chosen, and it was proposed.
+
+    Unless the protocol ``emits`` Proposed, a choice without any proposal is inconclusive.
+    """
+
+    def check_agreement_history(entries: Entries) -> Result:
+        result = check_agreement_and_validity(_observation_records(entries))
+        return _unless_uninstrumented(result, "validity", "Proposed", entries, emits)
 
     def order_matters(a: Entry, b: Entry) -> bool:
         return type(a.what) is not type(b.what) and bool(a.what.value == b.what.value)
@@ -212,11 +239,7 @@ def agreement_property() -> Property:
     memory = HistoryVariable(
         read_observations, order_matters, _any_observed_predicate("Chosen", "Decided"), missing
     )
-    return _history_property(
-        "agreement",
-        memory,
-        lambda entries: check_agreement_and_validity(_observation_records(entries)),
-    )
+    return _history_property("agreement", memory, check_agreement_history)
 
 
 def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:

@@ -41,12 +41,14 @@ class Gap(NamedTuple):
     """Evidence, described by ``why``, that is needed to check the property ``name``.
 
     ``refuted`` is false if a history lacks the evidence, and true if a history supplies it. The
-    property is unknown if some history lacks evidence that no history supplies.
+    property is unknown if some history lacks evidence that no history supplies. A ``vacuous``
+    gap is a lack of activity, which any evaluated history makes up for.
     """
 
     name: str
     why: str
     refuted: bool
+    vacuous: bool = False
 
 
 class PropertyChecker:
@@ -164,8 +166,7 @@ class PropertyChecker:
         except AssertionError as error:
             answer = describe_failed_assertion(error)
         if isinstance(answer, Unknown):
-            if not answer.vacuous:  # otherwise a longer history may have enough to check
-                self.gaps.add(Gap(one.name, answer.why, refuted=False))
+            self.gaps.add(Gap(one.name, answer.why, refuted=False, vacuous=answer.vacuous))
             return
         self.counts[one.name] += 1
         self.evaluated_histories.append((one.name, table.hashes[history]))

@@ -94,9 +94,12 @@ def verdict_when_nothing_found(
         why = f"true in none of the {search.unique} states; the bounds are too tight"
         more = f" ({search.refused} steps exceeded the bound on messages)" if search.refused else ""
         return evidence.undecided(rule, rule.render(why + more))
-    for gap in sorted(gaps):
-        if gap.name == one.name and gap._replace(refuted=True) not in gaps:
+    own = sorted(g for g in gaps if g.name == one.name and g._replace(refuted=True) not in gaps)
+    for gap in own:
+        if not gap.vacuous:
             evidence.undecided(rule, f"some executions cannot be checked: {gap.why}")
+    if own and not asked:
+        return evidence.lacks(rule, f"no history within these bounds can be checked: {own[0].why}")
     facts: dict[str, object] = {"ends" if one.at_end else rule.unit: asked}
     if one.memory is not None:
         facts["states"] = search.unique

@@ -86,6 +86,61 @@ def test_a_history_without_enough_activity_is_not_counted(needed, verdict):
     memory = HistoryVariable(step_entries, lambda a, b: False, bool, "nothing happened")
     result = checked(sb.always("p", check, memory=memory)).verdict
     assert (result.verdict, result.counts["history-invariant"]) == (verdict, int(needed == 4))
+    assert ("too short" in result.why) == (verdict == "unknown")
+
+
+@sb.observation
+class Began:
+    tx: int
+    participants: tuple[str, ...]
+
+
+@sb.observation
+class Decided:
+    tx: int
+    commit: bool
+
+
+@sb.observation
+class Chosen:
+    value: int
+
+
+class Commits(Flag):
+    def raise_flag(self, ctx, id, op):
+        ctx.observe(Began(1, ("n2",)))
+        ctx.observe(Decided(1, True))
+        super().raise_flag(ctx, id, op)
+
+
+class Chooses(Flag):
+    def raise_flag(self, ctx, id, op):
+        ctx.observe(Chosen(1))
+        super().raise_flag(ctx, id, op)
+
+
+@sb.contract(emits="Voted")
+class CommitsUnasked(Commits):
+    pass
+
+
+@sb.contract(emits="Proposed")
+class ChoosesUnasked(Chooses):
+    pass
+
+
+@pytest.mark.parametrize(
+    ("protocol", "check", "expected"),
+    [
+        (Commits, "atomic-commit", "unknown"),
+        (CommitsUnasked, "atomic-commit", "violated"),
+        (Chooses, "agreement", "unknown"),
+        (ChoosesUnasked, "agreement", "violated"),
+    ],
+)
+def test_an_absent_observation_is_a_violation_only_if_declared(protocol, check, expected):
+    given = scenario(check) | {"protocol": protocol}
+    assert [one.verdict.verdict for one in (sb.explore(given), sb.run(given))] == [expected] * 2
 
 
 def at_most_two(state):

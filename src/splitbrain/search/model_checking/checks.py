@@ -7,6 +7,7 @@ from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
+from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import TRANSACTIONS
@@ -87,6 +88,7 @@ def _translate(
 
 
 def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[Property]:
+    emits = {kind for cls in scenario.kinds.classes for kind in declaration_of(cls).emits}
     if spec.id == "always" and not spec.parameters.get("from_us"):
         yield invariant(spec.parameters["that"])
     elif spec.id == "finally":
@@ -94,7 +96,7 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "converged":
         yield from _convergence(model, scenario, spec.parameters.get("field", "data"))
     elif spec.id == "agreement":
-        yield agreement_property()
+        yield agreement_property(emits=("Proposed",) if is_bundled(scenario) else emits)
     elif spec.id == "mutual-exclusion":
         yield always(spec.id, at_most_one_in_critical_section)
         yield witness("somebody is inside", any_in_critical_section)
@@ -105,7 +107,9 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
         yield snapshot_property(scenario.nodes, total_balance(processes))
     elif spec.id == "atomic-commit":
         failure_free = not (model.crashes or model.drops or model.partitions)
-        yield atomic_commit_property(failure_free=failure_free, bundled=is_bundled(scenario))
+        yield atomic_commit_property(
+            failure_free=failure_free, bundled=is_bundled(scenario), emits=emits
+        )
     elif spec.id == "atomic-transactions":
         yield linearizable(TRANSACTIONS, name=spec.id, read=_calls_of(Transact))
     elif spec.id in ("linearizable", "sequential", "causal"):
