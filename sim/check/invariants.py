@@ -36,6 +36,7 @@ if TYPE_CHECKING:
 INVARIANT = Obligation(
     "invariant", "states", if_none="the predicate never saw a live node: nothing was checked"
 )
+_EVENTUAL_INVARIANT = INVARIANT._replace(liveness=True)
 ACTIVITY = Obligation(
     "activity",
     "steps after boot",
@@ -248,7 +249,7 @@ class EventuallyAlways(_PredicateCheck):
         elif why is not None:
             self.breaches.append(_ViolationPeriod(why, nodes, now, events))
 
-    def result(self, due_us: int, rule: Obligation = INVARIANT) -> Result:
+    def result(self, due_us: int, rule: Obligation = _EVENTUAL_INVARIANT) -> Result:
         """Check that the predicate held from ``due_us`` until now, the end of the run."""
         if self.cluster.now < due_us:
             return Evidence().undecided(

@@ -1,5 +1,7 @@
 """A shrunk liveness failure must still be one that a correct protocol passes."""
 
+import pytest
+
 import splitbrain as sb
 
 
@@ -46,7 +48,14 @@ def all_informed(state):
     return all(process.informed for process in state.processes)
 
 
-def test_shrinking_keeps_the_input_that_a_correct_protocol_needs():
+@pytest.mark.parametrize(
+    "check",
+    [
+        {"finally": {"that": all_informed}},
+        {"eventually-always": {"that": all_informed, "bound": "2s"}},
+    ],
+)
+def test_shrinking_keeps_the_input_that_a_correct_protocol_needs(check):
     scenario = {
         "name": "notice",
         "title": "A notice is lost",
@@ -55,7 +64,7 @@ def test_shrinking_keeps_the_input_that_a_correct_protocol_needs():
         "duration": "4s",
         "workload": [{"at": "1s", "node": "n1", "invoke": "Announce"}],
         "faults": [{"at": "900ms", "for": "200ms", "partition": {"isolate": "n2"}}],
-        "checks": [{"finally": {"that": all_informed}}],
+        "checks": [check],
     }
     minimal = sb.shrink(sb.run(scenario))
     assert minimal.run().verdict.verdict == "violated"
