@@ -47,7 +47,7 @@ _ECHOES = Obligation("echoes", "echoes", if_none="the run ended before an echo w
 _NO_ECHO = define_anomaly("no echo", liveness=True)
 _WRONG_ECHO = define_anomaly("wrong echo")
 _IDS = Obligation("returned-ids", "ids", if_none="no id was returned")
-_REPLIES = Obligation("replies", "successful replies")
+_REPLIES = Obligation("replies", "successful replies", if_none="no request succeeded")
 NO_VALID_REPLY = define_anomaly("no valid reply")
 MALFORMED_REPLY = define_anomaly(MALFORMED)
 _AVAILABILITY = Obligation("availability", "operations")
@@ -195,7 +195,7 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
     if not history:
         nodes = (run.cluster.nodes[name].process for name in run.scenario.kinds.servers)
         late = [f"; {n.me} did not finish {n.phase}" for n in nodes if n.phase != "ready"]
-        evidence.undecided(_REPLIES, f"no operation was invoked{''.join(late[:3])}")
+        return evidence.lacks(_REPLIES, f"no operation was invoked{''.join(late[:3])}")
     names = sorted({o.op for o in answered})
     return evidence.verdict(f"each request type succeeded at least once: {', '.join(names)}")
 

@@ -20,8 +20,7 @@ if TYPE_CHECKING:
 PROGRESS = Obligation(
     "progress",
     "operations",
-    if_none="cannot check progress: no operation invoked after the last fault (or the given time) "
-    "completed or reached its deadline; run the workload for longer after that time",
+    if_none="no operation completed or reached its deadline",
     liveness=True,
 )
 
@@ -47,7 +46,13 @@ def check_bounded_progress(
             at_us = min(record.invoked_us + bound_us, end_us)
             return evidence.violate(PROGRESS, text, (record.node,), at_us)
     stable_time = format_duration(stable_us)
-    took = max(((r.completed_us or 0) - r.invoked_us for r in checked), default=0)
+    if not checked:
+        return evidence.lacks(
+            PROGRESS,
+            f"cannot check progress: no operation invoked at or after {stable_time} completed or "
+            "reached its deadline; run the workload for longer after that time",
+        )
+    took = max((r.completed_us or 0) - r.invoked_us for r in checked)
     facts = {"operations": len(checked), "slowest_us": took}
     n_operations = f"{len(checked)} operation{'s' * (len(checked) != 1)}"
     return evidence.verdict(f"{n_operations} from {stable_time} on succeeded in time", facts)

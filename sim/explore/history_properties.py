@@ -54,7 +54,7 @@ def linearizable(
         _without_observations(read),
         _swap_affects_concurrency,
         _any_succeeded,
-        "no client operation completed successfully",
+        "no client operation completed successfully with a result that tests the state",
     )
     return _history_property(
         name, memory, lambda entries: analyse_history(build_client_history(entries), model).result
@@ -74,7 +74,7 @@ def consistent(
     def all_replied_and_any_ok(entries: Entries) -> bool:
         return sum(entry.kind == "reply" for entry in entries) == calls and _any_succeeded(entries)
 
-    missing = f"no execution completed all {calls} operations, at least one successfully,"
+    missing = f"no execution completed all {calls} operations, with a result that tests the state,"
     memory = HistoryVariable(
         _without_observations(read), _is_same_node, all_replied_and_any_ok, missing
     )

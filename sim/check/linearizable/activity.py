@@ -75,12 +75,12 @@ def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, b
         if not legal:
             observed += 1
             continue
-        # A later update may have restored the result. That is worth a search until one counts.
-        others = [] if observed else states[:-1]
         if after != initial and after not in states[-1:]:
             states[:] = [*states[-_EARLIER_STATES:], after]
-            if result is not None:  # would it differ the second time, as an increment's does?
-                others.append(after)
+            # Would the result differ the second time, as an increment's does?
+            others = [] if result is None else [after]
+        else:  # an update may have restored this result, which is worth a search until one counts
+            others = [] if observed else states[:-1]
         observed += any(not _step(model, state, call, result)[0] for state in others)
     return observed, any(reached.values())
 
