@@ -105,6 +105,7 @@ stages:
             - {at: 1010ms, client: c3, put: [k1, c]}
             - {at: 2s, client: c4, put: [k2, d]}
             - {at: 5s, client: c4, put: [k1, e]}
+            - {at: 6s, client: c4, get: k2}
   - name: reordering
     title: Tolerate late and duplicated messages
     points: 15
