@@ -15,16 +15,9 @@ from collections.abc import Container, Iterable, Mapping
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import has_role, kind_of
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import (
-    Obligation,
-    Ok,
-    Result,
-    Skipped,
-    Unknown,
-    Violated,
-    build_violation,
-)
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
@@ -36,11 +29,41 @@ ObservationRecord = tuple[int, str, object, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 
 LEARNED = ("Chosen", "Decided")
-"""Class names of the observations that a server emits on learning the chosen value."""
+"""The kinds of observation that a server emits on learning the chosen value."""
 
-_MAJORITY = Skipped(
+_LEARNING = Obligation(
+    "learning",
+    "learners",
+    if_none="no server ever learned a chosen value, so agreement cannot be checked",
+)
+_VALIDITY = Obligation(
+    "validity",
+    "learned values",
+    title="validity",
+    kind="validity",
+    text="only a proposed value is chosen",
+)
+_AGREEMENT = Obligation(
+    "agreement", "values compared", title="agreement", text="all servers decide the same value"
+)
+_MAJORITY = Obligation(
     "a majority accepted the chosen value",
-    "non-Byzantine acceptors with the fields `promised` and `accepted` (None or (ballot, value))",
+    "chosen values",
+    text="a value is learned only after a majority of the acceptors accepted it in one ballot",
+)
+_PROMISES = Obligation(
+    "promises-are-monotone", "promise changes", text="an acceptor never goes back on a promise"
+)
+_ONE_VALUE = Obligation(
+    "one-value-accepted",
+    "acceptances compared",
+    text="a ballot has one value, and all majorities accept the same value",
+)
+OBLIGATIONS = (_LEARNING, _VALIDITY, _AGREEMENT, _MAJORITY, _PROMISES, _ONE_VALUE)
+"""Everything that the check can report."""
+
+_ACCEPTORS = (
+    "non-Byzantine acceptors with the fields `promised` and `accepted` (None or (ballot, value))"
 )
 
 
@@ -55,7 +78,11 @@ class AcceptorMonitor:
         self.votes: dict[Any, dict[str, Any]] = {}  # ballot → server → value
         self.chosen: dict[Any, Any] = {}  # value → the first ballot in which a majority accepted it
         self.broken: Violated | None = None
-        self.cleared: dict[str, Violated] = {}  # server → its first reset of a promise to None
+        self.evidence = Evidence()
+        self.needs = _ACCEPTORS  # what the rules lack, while `servers` is 0
+        self.chosen_when_learned: frozenset[Any] | None = None  # as of the first learner's step
+        self._learners: set[str] = set()
+        self._acceptors: set[str] = set()
         self.servers = 0
         self._collects: dict[type, bool] = {}  # class → whether `promised` is not a ballot
         # (server, field) → (ballot, accepted); ballots read from different fields do not compare
@@ -64,17 +91,33 @@ class AcceptorMonitor:
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.byzantine else cluster.nodes.values():
             process = node.process  # multi-slot acceptors start with a non-None `accepted`
-            promises = hasattr(process, "promised") or hasattr(process, "ballot")
-            if promises and getattr(process, "accepted", process) is None:
+            promises = has_role(process, "promised") or has_role(process, "ballot")
+            if promises and has_role(process, "accepted") and process.accepted is None:
                 self.servers += 1
+                self._acceptors.add(node.id)
                 add_after_step_callback(node, self.after_step)
+        if self.servers:
+            cluster.observers.append(self._observe)
+
+    def _observe(self, now: int, node: str, observation: object) -> None:
+        if kind_of(observation) in LEARNED and node not in self._learners:
+            self.cluster.nodes[node].when_durable(lambda: self._record_learner(node))
+
+    def _record_learner(self, node: str) -> None:
+        self._learners.add(node)
+        if node not in self._acceptors:  # an acceptor may complete the majority in the same step
+            self._record_first_learning()
+
+    def _record_first_learning(self) -> None:
+        if self._learners and self.chosen_when_learned is None:
+            self.chosen_when_learned = frozenset(self.chosen)
 
     def after_step(self, node: Node) -> None:
         """Check a Paxos acceptor's promised ballot and accepted value once they are on disk."""
         process, event = node.process, node.step_cause
         field = self._promised_ballot_field_name(process)
         ballot, accepted = getattr(process, field, None), process.accepted
-        decided = getattr(process, "is_decided", False)
+        decided = getattr(process, "is_decided", False) and has_role(process, "is_decided")
         if ballot is not None:
             self._promisers[node.id] = process
         elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
@@ -94,11 +137,11 @@ class AcceptorMonitor:
             setattr(recovered, name, node.spec.defaults[name])
         lost = self._last.get((node.id, field), (None,))[0]
         if self.servers and getattr(recovered, field, None) is None and lost not in (None, ()):
-            self._record_violation(node, event, f"went back from ballot {lost} to None")
+            self._violate(_PROMISES, node, event, f"went back from ballot {lost} to None")
 
     def _promised_ballot_field_name(self, process: Any) -> str:
         """Name the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
-        promised: Any = getattr(process, "promised", frozenset())
+        promised: Any = process.promised if has_role(process, "promised") else frozenset()
         cls, accepted = type(process), process.accepted
         # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
         if promised and isinstance(accepted, tuple) and accepted[:1] == (promised,):
@@ -114,39 +157,44 @@ class AcceptorMonitor:
         before = self._last.get((node.id, field))
         if ballot is None and before is not None and before[0] not in (None, ()):
             ballot = before[0]  # the promise still binds the node
-            if self.servers and not decided and node.id not in self.cleared:
-                why = f"{node.id} went back from ballot {ballot} to None"
-                self.cleared[node.id] = build_violation(why, (node.id,), self.cluster.now, (event,))
-        if not _is_acceptor_state(ballot, accepted):
+            # An acceptor that knows the result may retire.
+            if self.servers and not decided and node.id not in self._learners:
+                self._violate(_PROMISES, node, event, f"went back from ballot {ballot} to None")
+        if self.servers and not _is_acceptor_state(ballot, accepted):
             self.servers = 0  # majorities cannot be counted without this acceptor
+            self.needs += f"; {node.id} had {field}={ballot!r} and accepted={accepted!r}"
         if not self.servers:
             return
         self._last[node.id, field] = (ballot, accepted)
-        if before is not None and _has_ballot_decreased(before[0], ballot) and not decided:
-            self._record_violation(node, event, f"went back from ballot {before[0]} to {ballot}")
+        if before is not None and before[0] is not None and before[0] != ballot and not decided:
+            self.evidence.count(_PROMISES)
+            if _has_ballot_decreased(before[0], ballot):
+                what = f"went back from ballot {before[0]} to {ballot}"
+                self._violate(_PROMISES, node, event, what)
         if accepted is not None and (before is None or accepted is not before[1]):
             self._record_acceptance(node, event, *accepted)
+        self._record_first_learning()
 
     def _record_acceptance(self, node: Node, event: int, ballot: Any, proposal: Any) -> None:
         votes = self.votes.setdefault(ballot, {})
         votes[node.id] = accepted = _proposed_value(proposal)
+        self.evidence.count(_ONE_VALUE, int(len(votes) > 1))
         other = next((name for name, value in votes.items() if value != accepted), None)
         if other is not None:
-            self._record_violation(
-                node, event, f"and {other} accepted different values in ballot {ballot}"
-            )
+            what = f"and {other} accepted different values in ballot {ballot}"
+            self._violate(_ONE_VALUE, node, event, what, other)
         elif len(votes) > self.servers // 2:
             self.chosen.setdefault(accepted, ballot)
             if len(self.chosen) > 1:
                 both = " and ".join(f"{value!r} in {b}" for value, b in self.chosen.items())
-                self._record_violation(
-                    node, event, f"completes a second majority: the chosen values are {both}"
-                )
+                what = f"completes a second majority: the chosen values are {both}"
+                self._violate(_ONE_VALUE, node, event, what)
 
-    def _record_violation(self, node: Node, event: int, what: str) -> None:
+    def _violate(self, rule: Obligation, node: Node, event: int, what: str, *others: str) -> None:
         if self.broken is None:
-            at = self.cluster.engine.now
-            self.broken = build_violation(f"{node.id} {what}", (node.id,), at, (event,))
+            nodes, now = (*others, node.id), self.cluster.now
+            found = self.evidence.violate(rule, f"{node.id} {what}", nodes, now, (event,))
+            self.broken = found if isinstance(found, Violated) else None
 
 
 def _holds_received_promises(promised: Any) -> bool:
@@ -182,41 +230,67 @@ def check_agreement_and_validity(
     """Check agreement and validity of the learned values; Unknown if none was learned.
 
     Args:
-        observations: The run's observations, in time order.
+        observations: The run's observations, in the order of execution.
         acceptors: If given, also check that a majority accepted the learned value.
         byzantine: Byzantine nodes. Their proposals count; the values they learn are ignored.
     """
+    records = [(kind_of(record[2]), *record) for record in observations]
+    evidence = Evidence(_LEARNING, _VALIDITY, _AGREEMENT)
+    if acceptors is not None:
+        for rule in (_PROMISES, _ONE_VALUE):
+            evidence.count(rule, acceptors.evidence[rule])
+    reports_proposals = any(record[0] == "Proposed" for record in records)
     proposed: dict[Any, None] = {}
     first: tuple[int, str, Any, int] | None = None
-    learned: dict[str, int] = {}  # node → when it first learned a value
-    for at, node, observation, event in observations:
-        kind, value = type(observation).__name__, getattr(observation, "value", None)
+    learners: set[str] = set()
+    for kind, at, node, observation, event in records:
+        value = getattr(observation, "value", None)
         if kind == "Proposed":
             proposed[value] = None
         if kind not in LEARNED or node in byzantine:
             continue
-        learned.setdefault(node, at)
-        if value not in proposed:
-            why = f"{node} chose {value!r}, which nobody proposed"
-            rule = Obligation("validity", "learned values", title="validity", kind="validity")
-            return Evidence().violate(rule, why, (node,), at, (event,))
+        evidence.count(_LEARNING, int(node not in learners))
+        learners.add(node)
+        if reports_proposals:
+            evidence.count(_VALIDITY)
+            if value not in proposed:
+                why = f"{node} chose {value!r}, which nobody proposed"
+                return evidence.violate(_VALIDITY, why, (node,), at, (event,))
         if first is None:
             first = (at, node, value, event)
-        elif first[2] != value:
-            why = f"agreement: {first[1]} chose {first[2]!r}, {node} chose {value!r}"
-            return build_violation(why, (first[1], node), at, (first[3], event))
-    for node, cleared in acceptors.cleared.items() if acceptors is not None else ():
-        # An acceptor that knows the result may retire.
-        if node not in learned or learned[node] > cleared.counterexample.time_us:
-            return cleared
+            continue
+        evidence.count(_AGREEMENT)
+        if first[2] != value:
+            why = f"{first[1]} chose {first[2]!r}, {node} chose {value!r}"
+            return evidence.violate(_AGREEMENT, why, (first[1], node), at, (first[3], event))
     if acceptors is not None and acceptors.broken is not None:
-        return acceptors.broken
+        evidence.include(acceptors.broken, acceptors.broken.obligation or _PROMISES)
+        return evidence.verdict()
     if first is None:
-        return Unknown("no server ever learned a chosen value, so agreement cannot be checked")
-    chosen = acceptors.chosen if acceptors is not None and acceptors.servers else None
-    if chosen is not None and first[2] not in chosen and _proposed_value(first[2]) not in chosen:
-        why = f"{first[1]} learned {first[2]!r}, but no majority accepted it in one ballot"
-        return build_violation(why, (first[1],), first[0], (first[3],))
-    facts = {"learned_by": len(learned), "proposed": len(proposed), "first_us": first[0]}
-    skipped = (_MAJORITY,) if chosen is None else ()
-    return Ok("one proposed value was chosen, and no other was learned", facts, skipped=skipped)
+        return evidence.verdict()
+    if not reports_proposals:
+        needs = "ctx.observe(Proposed(value))"
+        evidence.undecided(_VALIDITY, f"validity cannot be checked: expected {needs}", needs)
+    _check_majority(evidence, acceptors, *first)
+    facts = {"learned_by": len(learners), "proposed": len(proposed), "first_us": first[0]}
+    return evidence.verdict("one proposed value was chosen, and no other was learned", facts)
+
+
+def _check_majority(
+    evidence: Evidence,
+    acceptors: AcceptorMonitor | None,
+    at: int,
+    node: str,
+    value: Any,
+    event: int,
+) -> None:
+    """Check that a majority had accepted ``value`` when ``node`` became the first to learn it."""
+    if acceptors is None or not acceptors.servers:
+        evidence.skip(_MAJORITY, _ACCEPTORS if acceptors is None else acceptors.needs)
+        return
+    evidence.count(_MAJORITY)
+    then = acceptors.chosen_when_learned
+    chosen = acceptors.chosen if then is None else then
+    if value not in chosen and _proposed_value(value) not in chosen:
+        why = f"{node} learned {value!r}, but no majority had accepted it in one ballot"
+        evidence.violate(_MAJORITY, why, (node,), at, (event,))

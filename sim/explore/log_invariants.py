@@ -12,20 +12,23 @@ records each term's leader and each committed entry.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache
 from itertools import combinations
 from types import SimpleNamespace
 from typing import Any
 
+from splitbrain.protocols.contract import has_role
 from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.check.replicated_log import FIELDS
 from splitbrain.sim.check.replicated_log.adapter import (
     RaftAdapter,
     UnreadableStateError,
+    describe_sliced_log,
     needs_adapter,
 )
+from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, is_comparable, may_write
 from splitbrain.sim.check.replicated_log.slot_rules import has_chosen_log
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable
 from splitbrain.sim.explore.model import Model
@@ -58,7 +61,7 @@ class Chosen:
 
 def has_replicated_log(process: Any) -> bool:
     """Return whether a process has the fields of a Raft-style replicated log."""
-    return all(hasattr(process, name) for name in FIELDS)
+    return all(has_role(process, name) for name in FIELDS)
 
 
 _needs_adapter = cache(needs_adapter)
@@ -76,8 +79,21 @@ def _raft_state(process: Any) -> Any:
         state = adapter.read_state(process)
     except UnreadableStateError as error:
         raise _unreadable_state_error(process, str(error)) from error
-    applied = 0 if "applied ≤ committed" in adapter.skipped else state.applied
+    if adapter.offset_field is not None:  # the log ends before the commit index
+        raise _unreadable_state_error(process, describe_sliced_log(adapter.offset_field))
+    applied = 0 if "durability" in adapter.unmet else state.applied
     return SimpleNamespace(**state._asdict(), current_term=state.term, last_applied=applied)
+
+
+def _reject_sliced_log(step: Step) -> None:
+    """Raise if a step that seems to replace committed entries has compacted the log instead."""
+    cls: type = type(step.after)
+    if step.before is not None and _needs_adapter(cls):
+        adapter = RaftAdapter(step.after)
+        adapter.read_state(step.before)
+        adapter.read_state(step.after)
+        if adapter.offset_field is not None:
+            raise _unreadable_state_error(step.after, describe_sliced_log(adapter.offset_field))
 
 
 def _unreadable_state_error(process: Any, why: str) -> FieldError:
@@ -93,6 +109,7 @@ def with_log_invariants(model: Model) -> Model:
     """Return the model with the replicated-log invariants and their history variable added."""
     others = [p for p in model.nodes.values() if not has_replicated_log(p)]
     raft = len(others) < len(model.nodes)
+    model = model.but(properties=(*model.properties, *_machine_properties(model)))
     if any(has_chosen_log(process, beside_raft=raft) for process in others):
         chosen = (
             always("one value a place", _check_chosen_values_agree),
@@ -111,6 +128,8 @@ def with_log_invariants(model: Model) -> Model:
         each("bounds of the log", _check_index_bounds),
         witness("somebody leads", lambda state: bool(state.history.leaders)),
     )
+    if _has_writes(model):
+        properties += (witness("something is committed", lambda s: bool(s.history.committed)),)
     return model.but(
         history=LogHistory(),
         record=_update_log_history,
@@ -119,8 +138,41 @@ def with_log_invariants(model: Model) -> Model:
     )
 
 
+def _has_writes(model: Model) -> bool:
+    """Return whether a client may write. Otherwise the model is one of elections or reads."""
+    machines = [p.machine for p in model.nodes.values() if has_role(p, "machine")]
+    calls = (call for calls in model.operations.values() for call in calls)
+    return any(all(may_write(call, machine) for machine in machines) for call in calls)
+
+
+def _applied_states(processes: Iterable[Any]) -> list[tuple[int, Any]]:
+    """Return ``last_applied`` and ``machine`` of the servers that have them."""
+    return [
+        (p.last_applied, p.machine)
+        for p in processes
+        if has_role(p, "machine") and has_role(p, "last_applied")
+        if type(p.last_applied) is int and is_comparable(p.machine)
+    ]
+
+
+def _machine_properties(model: Model) -> tuple[Property, ...]:
+    def compare_machines(state: State) -> str | None:
+        for (index, one), (place, other) in combinations(_applied_states(state.processes), 2):
+            if index == place and one != other:
+                return f"two servers have different state machines at index {index}"
+        return None
+
+    def is_changed(state: State) -> bool:  # the first server to apply a write differs from the rest
+        pairs = combinations(_applied_states(state.processes), 2)
+        return any(one != other for (_, one), (_, other) in pairs)
+
+    if len(_applied_states(model.nodes.values())) < 2 or not _has_writes(model):
+        return ()
+    return always(EQUAL_STATES, compare_machines), witness("a state machine changes", is_changed)
+
+
 def _logs_of_chosen_values(state: State) -> list[Any]:
-    learners: list[Any] = [process for process in state.processes if hasattr(process, "chosen")]
+    learners: list[Any] = [p for p in state.processes if has_role(p, "chosen")]
     for process in learners:
         if not isinstance(process.chosen, Log):
             given = type(process.chosen).__name__
@@ -143,7 +195,7 @@ def _chosen_is_final_property() -> Property:
 
     def newly_chosen_entries(step: Step) -> Iterator[Entry]:
         old, new = (getattr(process, "chosen", None) for process in (step.before, step.after))
-        if isinstance(new, Log) and new is not old:
+        if isinstance(new, Log) and new is not old and has_role(step.after, "chosen"):
             kept = new.shared_prefix(old) if isinstance(old, Log) else 0
             for slot in range(max(kept + 1, new.first), new.last_index + 1):
                 yield Entry("observation", step.node, Chosen(slot, new[slot]))
@@ -169,6 +221,8 @@ def _update_log_history(history: LogHistory, step: Step) -> LogHistory:
     old, new = step.before, step.after
     if old is None or new.commit_index > old.commit_index or new.log is not old.log:
         history = _record_commits(history, after, step.node)
+        if history.problem:
+            _reject_sliced_log(step)
     return history
 
 

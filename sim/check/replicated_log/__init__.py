@@ -7,20 +7,38 @@ rules of figure 2. "diss." is Ongaro, "Consensus: Bridging Theory and Practice",
 leases, snapshots and membership. LogCabin asserts many of these at run time; here each is a `Rule`
 with a name and a section.
 
-Processes are recognized by field names, not by class. `FIELDS` are required. `adapter` reads
-users' implementations and reports the rules that cannot be evaluated on them. A rule runs only
-after a step that changed one of its fields.
+Processes are recognized by field names or declared roles, not by class. `FIELDS` are required.
+`adapter` reads users' implementations and reports the rules that cannot be evaluated on them. A
+rule runs only after a step that changed one of its fields.
 
 For protocols that decide each slot independently, such as Multi-Paxos, see
 :mod:`splitbrain.sim.check.replicated_log.slot_rules`.
 """
 
-from splitbrain.sim.check.replicated_log.slot_rules import ChosenLogInvariants, attach_log_checker
+from splitbrain.sim.check.replicated_log.slot_rules import (
+    SLOT_OBLIGATIONS,
+    ChosenLogInvariants,
+    attach_log_checker,
+)
 from splitbrain.sim.check.replicated_log.state import FIELDS, Rule, State
-from splitbrain.sim.check.replicated_log.watcher import RULES, ReplicatedLogInvariants
+from splitbrain.sim.check.replicated_log.watcher import (
+    COMMITTED,
+    READABLE,
+    RULES,
+    ReplicatedLogInvariants,
+)
+
+OBLIGATIONS = (
+    COMMITTED,
+    READABLE,
+    *(rule.obligation for rule in RULES if rule.source),
+    *SLOT_OBLIGATIONS,
+)
+"""Everything that the check can report, for Raft or for Multi-Paxos."""
 
 __all__ = [
     "FIELDS",
+    "OBLIGATIONS",
     "RULES",
     "ChosenLogInvariants",
     "ReplicatedLogInvariants",

@@ -8,17 +8,21 @@ docs/contracts.md lists the accepted representations.
 from __future__ import annotations
 
 import dataclasses
-import re
 from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
+from operator import attrgetter
+from types import SimpleNamespace
 from typing import Any, NamedTuple
 
+from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map
+from splitbrain.sim.check.replicated_log.inference import field_for_role, find_offset_field
+from splitbrain.sim.check.replicated_log.machines import is_comparable
 from splitbrain.sim.check.replicated_log.state import ATTRIBUTES, State
 from splitbrain.sim.cluster.roles import role_of
 
-_NEEDS = {
+NEEDS = {
     "current_term": "`current_term` as an integer",
     "commit_index": "`commit_index` as an integer that starts at 0 or -1",
     "voted_for": "`voted_for` as a node id or None",
@@ -35,43 +39,8 @@ _NEEDS = {
     "members": "a fixed membership in which every server votes",
     "bundled": "a subclass of the bundled RaftServer, whose internals they describe",
 }
-_DEPENDENT_RULES = {
-    "last_applied": (
-        "applied is monotone",
-        "applied ≤ committed",
-        "equal logs give equal states",
-    ),
-    "durability": ("applied ≤ committed",),
-    "match_index": ("match ≤ last index", "match is monotone"),
-    "machine": ("equal logs give equal states",),
-    "snapshot": (
-        "snapshots are monotone",
-        "a snapshot holds committed entries only",
-        "no gap between snapshot and log",
-    ),
-    "members": ("leaders are elected by majorities", "committed entries are on a majority"),
-    "bundled": (
-        "leader id matches role",
-        "followers follow the elected leader",
-        "timestamps in a log are monotone",
-        "match < next",
-        "own match = last index",
-        "acknowledged round ≤ current round",
-        "sessions are monotone",
-        "equal snapshots",
-        "servers use the latest configuration",
-        "one change at a time",
-        "only voters lead",
-        "leases need a clock drift bound",
-        "leases are exclusive",
-    ),
-}
-OPTIONAL_RULES = frozenset(rule for rules in _DEPENDENT_RULES.values() for rule in rules)
-"""The rules whose applicability an adapter decides."""
-
-# These patterns only ever withhold a verdict; they never cause a violation.
-_COMPACTION_FIELD = re.compile(r"snap|included|offset|compact|(^|_)(base|first|start)(_|$)")
-_MEMBERSHIP_FIELD = re.compile(r"member|config|learner|^(voters|peers|nodes|servers|cluster)$")
+"""What the invariants require of a user's Raft, by the names that `Rule.needs` uses."""
+_OPTIONAL_FIELDS = frozenset({"last_applied", "snapshot", "match_index", "machine"})
 
 
 class UnreadableStateError(ValueError):
@@ -79,10 +48,18 @@ class UnreadableStateError(ValueError):
 
     def __init__(self, field: str, value: object) -> None:
         super().__init__(field, type(value).__name__)
-        self.needs = _NEEDS[field]
+        self.needs = NEEDS[field]
 
     def __str__(self) -> str:
         return f"expected {self.needs}; got a value of type {self.args[1]}"
+
+
+def describe_sliced_log(field: str) -> str:
+    """Explain why a log cannot be read, given an adapter's ``offset_field``."""
+    return (
+        f"expected {NEEDS['compaction']}; `{field}` seems to count entries that were cut off. If "
+        "the log is never compacted, declare @sb.contract(snapshot=None)"
+    )
 
 
 class _Role(Enum):
@@ -122,9 +99,10 @@ def needs_adapter(cls: type) -> bool:
 class RaftAdapter:
     """Reads the successive states of one node of a cluster of ``servers``.
 
-    ``skipped`` maps each rule that cannot be evaluated to what it needs. It grows when an optional
-    field takes an unfamiliar value. The adapters of a cluster share ``entries``, the first entry
-    seen at each (index, term).
+    ``unmet`` holds the keys of `NEEDS` that the node does not meet. It grows when an optional field
+    takes an unfamiliar value. ``offset_field`` names the field, if any, which shows that the node
+    has compacted its log by slicing it. The adapters of a cluster share ``entries``, the first
+    entry seen at each (index, term).
     """
 
     def __init__(
@@ -134,20 +112,21 @@ class RaftAdapter:
         entries: dict[tuple[int, int], Any] | None = None,
     ) -> None:
         self._entries = entries
-        self.skipped: dict[str, str] = {}
         self._spec = spec = spec_of(type(process))
-        self._shift = int(spec.defaults.get("commit_index") == -1)  # indexes count from 0
-        self._compaction = [name for name in spec.fields if _COMPACTION_FIELD.search(name)]
+        self._shift = self._index_shift("commit_index")
+        self._applied_shift = self._index_shift("last_applied")
         self._source: Any = ()
         self._log: Log[_Entry] = Log()
+        self._commit = 0
         self._configuration = _FixedConfiguration(tuple(servers))
-        self._mark_dependent_rules_skipped("bundled")
-        if "last_applied" in spec.durable and "commit_index" not in spec.durable:
-            self._mark_dependent_rules_skipped("durability")
-        if any(map(_MEMBERSHIP_FIELD.search, spec.fields)) or any(
-            getattr(process, name, None) for name in ("voters", "learners")
-        ):
-            self._mark_dependent_rules_skipped("members")
+        self.offset_field: str | None = None
+        declared = declaration_of(spec.cls)
+        disowned = (role for role, field in declared.fields.items() if field is None)
+        self.unmet = {"bundled", *_OPTIONAL_FIELDS.intersection((*disowned, *spec.params))}
+        if self._is_durable("last_applied") and not self._is_durable("commit_index"):
+            self.unmet.add("durability")
+        if declared.membership == "changing":
+            self.unmet.add("members")
 
     def read_state(self, process: Any) -> State:
         """Return the process's state; raise UnreadableStateError for a bad required field."""
@@ -176,23 +155,27 @@ class RaftAdapter:
         )
         return State(**fields)
 
-    def _mark_dependent_rules_skipped(self, requirement: str) -> None:
-        for rule in _DEPENDENT_RULES[requirement]:
-            self.skipped.setdefault(rule, _NEEDS[requirement])
+    def _is_durable(self, role: str) -> bool:
+        return field_for_role(self._spec.cls, role).partition(".")[0] in self._spec.durable
+
+    def _index_shift(self, role: str) -> int:
+        """Return 1 if a field starts at -1, so that indexes count from 0."""
+        read = attrgetter(field_for_role(self._spec.cls, role))
+        try:
+            return int(read(SimpleNamespace(**self._spec.defaults)) == -1)
+        except AttributeError:  # a property has no default
+            return 0
 
     def _read_optional_field(self, process: Any, field: str, convert: Callable[[Any], Any]) -> Any:
-        if hasattr(process, field) and field not in self._spec.params:
+        if field not in self.unmet:
             try:
                 return convert(getattr(process, field))
-            except UnreadableStateError:
-                pass
-        self._mark_dependent_rules_skipped(field)
+            except (UnreadableStateError, AttributeError):
+                self.unmet.add(field)
         return None
 
     def _convert_last_applied(self, value: Any) -> int:
-        return _require_integer("last_applied", value) + int(
-            self._spec.defaults.get("last_applied") == -1
-        )
+        return _require_integer("last_applied", value) + self._applied_shift
 
     def _convert_snapshot(self, value: Any) -> _Snapshot | None:
         if value is None:
@@ -207,15 +190,15 @@ class RaftAdapter:
         old = log = self._log
         if process.log is not self._source:
             log = self._convert_log(process.log)
-        defaults = self._spec.defaults
         if (
-            log.first == 1
-            and any(getattr(process, name) != defaults[name] for name in self._compaction)
-            and (commit > log.last_index or log.added_since(old) is None)
+            (commit > log.last_index or (log is not old and log.added_since(old) is None))
+            and log.first == 1
+            and self.offset_field is None
+            and declaration_of(self._spec.cls).fields.get("snapshot", "") is not None
         ):
-            raise UnreadableStateError("compaction", process.log)
+            self.offset_field = find_offset_field(process, old, log, max(commit, self._commit))
         self._compare_extra_entry_fields(old, log)
-        self._source, self._log = process.log, log
+        self._source, self._log, self._commit = process.log, log, commit
         return log
 
     def _compare_extra_entry_fields(self, old: Log[_Entry], log: Log[_Entry]) -> None:
@@ -279,7 +262,6 @@ def _convert_match_indexes(value: Any) -> Any:
 
 
 def _require_comparable_machine(value: Any) -> Any:
-    equality: object = type(value).__eq__
-    if value is not None and equality is object.__eq__:
+    if not is_comparable(value):
         raise UnreadableStateError("machine", value)
     return value

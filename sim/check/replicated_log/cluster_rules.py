@@ -9,7 +9,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, Rule, Step
+from splitbrain.sim.check.replicated_log import premises as on
+from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied
+from splitbrain.sim.check.replicated_log.state import RuleTable, Step
+
+CLUSTER_RULES = RuleTable()
+"""The Raft invariants that relate the states of several servers."""
+_rule = CLUSTER_RULES.define
+_ROLE = ("current_term", "role")
 
 
 def is_quorum(configuration: Any, nodes: set[str]) -> bool:
@@ -22,6 +29,7 @@ def is_quorum(configuration: Any, nodes: set[str]) -> bool:
     return all(not half or 2 * sum(n in nodes for n in half) > len(half) for half in halves)
 
 
+@_rule("record votes", "", on.VOTES, "current_term", "voted_for")
 def _record_vote(s: Step) -> str | None:
     """Record the node's vote, for checking later that each leader won a majority.
 
@@ -32,13 +40,33 @@ def _record_vote(s: Step) -> str | None:
     return None
 
 
+@_rule("record lost entries", "", on.STEPS)
+def _record_log_loss_on_recovery(s: Step) -> str | None:
+    """Record that the node recovered from a crash with a shorter log.
+
+    This rule never reports a violation itself.
+    """
+    earlier = s.earlier if s.before is None else None
+    if earlier is not None and s.now.log.last_index < earlier.log.last_index:
+        s.known.lossy.add(s.node.id)
+    return None
+
+
+@_rule(
+    "election safety", "§5.2", on.ELECTIONS, *_ROLE, text="at most one leader is elected per term"
+)
 def _check_election_safety(s: Step) -> str | None:
     if not s.became_leader():
         return None
     other = s.known.leaders.setdefault(s.now.term, s.node.id)
-    return None if other == s.node.id else f"leads term {s.now.term}, as {other} did"
+    event = s.known.elected_in.setdefault(s.now.term, s.event)
+    if other == s.node.id:
+        return None
+    s.other = other, event
+    return f"leads term {s.now.term}, as {other} did"
 
 
+@_rule("leaders are elected by majorities", "§5.2", on.ELECTIONS, *_ROLE, needs="members")
 def _check_elected_by_majority(s: Step) -> str | None:
     if not s.became_leader():
         return None
@@ -51,6 +79,14 @@ def _check_elected_by_majority(s: Step) -> str | None:
     return f"leads term {term} with the votes of {', '.join(sorted(voters)) or 'nobody'}"
 
 
+@_rule(
+    "followers follow the elected leader",
+    "§5.2",
+    on.LEADERS_LEARNED,
+    *_ROLE,
+    "leader",
+    needs="bundled",
+)
 def _check_follows_elected_leader(s: Step) -> str | None:
     now, leaders = s.now, s.known.leaders
     if now.leader is None or now.is_leader or now.leader not in s.known.latest_states:
@@ -61,24 +97,13 @@ def _check_follows_elected_leader(s: Step) -> str | None:
     return None
 
 
-def _check_leader_completeness(s: Step) -> str | None:
-    known, log = s.known, s.now.log
-    if not s.became_leader():
-        return None
-    earlier = (last for term, last in known.committed_in.items() if term < s.now.term)
-    index = max(earlier, default=0)
-    if log.last_index < index:
-        s.index = index
-        return (
-            f"leads term {s.now.term} with a log up to {log.last_index}, but {index} is committed"
-        )
-    entry = known.committed.get(index)
-    if entry is not None and index >= log.first and log[index].term != entry.term:
-        s.index = index
-        return f"leads term {s.now.term} with a different entry at the committed index {index}"
-    return None
-
-
+@_rule(
+    "log matching",
+    "§5.3",
+    on.FOLLOWER_LOG_CHANGES,
+    "log",
+    text="two logs that have an entry with the same index and term are identical up to that entry",
+)
 def _check_log_matching(s: Step) -> str | None:
     log, places = s.now.log, s.known.places
     if log.first <= s.last_unchanged_index:
@@ -98,27 +123,59 @@ def _check_log_matching(s: Step) -> str | None:
             here[entry.term] = (entry, before)
         if known is not None:
             if known[0] is not entry and known[0] != entry:
-                s.index = index
+                s.cite_entry(index, known[0])
                 return (
                     f"has an entry of term {entry.term} at index {index} that differs "
                     "in another log"
                 )
             if before != known[1] and before >= 0 <= known[1]:
-                s.index = index
+                s.cite_entry(index, known[0])
                 return f"has term {before} before index {index}, where another log has {known[1]}"
         before = entry.term
     return None
 
 
+@_rule(
+    "leader completeness",
+    "§5.4",
+    on.ELECTIONS_AFTER_COMMIT,
+    *_ROLE,
+    text="a leader's log contains every entry committed in earlier terms",
+)
+def _check_leader_completeness(s: Step) -> str | None:
+    known, log = s.known, s.now.log
+    if not s.became_leader():
+        return None
+    earlier = (last for term, last in known.committed_in.items() if term < s.now.term)
+    index = max(earlier, default=0)
+    entry = known.committed.get(index)
+    if log.last_index < index:
+        s.cite_entry(index, entry)
+        return (
+            f"leads term {s.now.term} with a log up to {log.last_index}, but {index} is committed"
+        )
+    if entry is not None and index >= log.first and log[index].term != entry.term:
+        s.cite_entry(index, entry)
+        return f"leads term {s.now.term} with a different entry at the committed index {index}"
+    return None
+
+
+@_rule(
+    "state machine safety",
+    "§5.4.3",
+    on.COMMITS,
+    "commit_index",
+    "log",
+    text="no two servers apply different commands at the same log index",
+)
 def _check_state_machine_safety(s: Step) -> str | None:
     known, log, node = s.known, s.now.log, s.node.id
     commit = s.now.commit_index
     start = 1 if s.before is None else min(known.compared.get(node, 0), s.last_unchanged_index) + 1
     known.compared[node] = commit
-    s.index = index = known.record_committed(
-        log, max(start, log.first), min(commit, log.last_index)
-    )
+    index = known.record_committed(log, max(start, log.first), min(commit, log.last_index))
     if index is not None:
+        s.cite_entry(index, known.committed[index])
         return (
             f"committed an entry at index {index} (term {log[index].term}) that differs from the "
             f"one already committed (term {known.committed[index].term})"
@@ -129,6 +186,7 @@ def _check_state_machine_safety(s: Step) -> str | None:
     return None
 
 
+@_rule("only current-term entries commit directly", "§5.4.2", on.LEADER_COMMITS, "commit_index")
 def _check_commits_current_term(s: Step) -> str | None:
     before, now = s.before, s.now
     if before is None or not now.is_leader or now.commit_index <= before.commit_index:
@@ -143,6 +201,13 @@ def _check_commits_current_term(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "committed entries are on a majority",
+    "§5.3",
+    on.LEADER_COMMITS,
+    "commit_index",
+    needs="members",
+)
 def _check_committed_on_majority(s: Step) -> str | None:
     before, now, known = s.before, s.now, s.known
     if before is None or not now.is_leader or now.commit_index <= before.commit_index:
@@ -172,23 +237,14 @@ def _may_hold_entry(state: Any, index: int, entry: Any) -> bool:
     return index < log.first or (state.snapshot is not None and state.snapshot.last_index >= index)
 
 
-def _record_log_loss_on_recovery(s: Step) -> str | None:
-    """Record that the node recovered from a crash with a shorter log.
-
-    This rule never reports a violation itself.
-    """
-    earlier = s.earlier if s.before is None else None
-    if earlier is not None and s.now.log.last_index < earlier.log.last_index:
-        s.known.lossy.add(s.node.id)
-    return None
-
-
+@_rule(EQUAL_STATES, "§2", on.MACHINES, "last_applied", needs="last_applied machine")
 def _check_state_machines_agree(s: Step) -> str | None:
-    if s.now.applied % SAMPLE_INTERVAL:
+    if not s.known.machines.is_sampled(s.now.applied):
         return None
     return _compare_applied_state(s, s.now.applied, s.now.machine, s.now.sessions)
 
 
+@_rule("equal snapshots", "§7", on.SNAPSHOTS, "snapshot", needs="bundled")
 def _check_snapshots_agree(s: Step) -> str | None:
     snapshot = s.now.snapshot
     if snapshot is None:
@@ -201,60 +257,10 @@ def _check_snapshots_agree(s: Step) -> str | None:
 
 
 def _compare_applied_state(s: Step, index: int, machine: Any, sessions: Any) -> str | None:
-    first = s.known.machines.setdefault(index, (machine, sessions))
-    if first[0] is not machine and first[0] != machine:
-        s.index = index
+    first = s.known.machines.find_conflict(index, Applied(s.node.id, machine, sessions, s.event))
+    if first is None:
+        return None
+    s.index, s.other = index, (first.node, first.event)
+    if first.machine != machine:
         return f"has a state machine that differs from another server's at index {index}"
-    if first[1] is not sessions and first[1] != sessions:
-        s.index = index
-        return f"has client sessions that differ from another server's at index {index}"
-    return None
-
-
-_ROLE = ("current_term", "role")
-_MACHINE = ("machine", "sessions")
-
-CLUSTER_RULES = (
-    Rule("record votes", "", ("current_term", "voted_for"), _record_vote),
-    Rule("record lost entries", "", (), _record_log_loss_on_recovery),
-    Rule("election safety", "§5.2", _ROLE, _check_election_safety),
-    Rule(
-        "leaders are elected by majorities",
-        "§5.2",
-        _ROLE,
-        _check_elected_by_majority,
-        ("configuration",),
-    ),
-    Rule(
-        "followers follow the elected leader",
-        "§5.2",
-        (*_ROLE, "leader"),
-        _check_follows_elected_leader,
-        ("leader",),
-    ),
-    Rule("log matching", "§5.3", ("log",), _check_log_matching),
-    Rule("leader completeness", "§5.4", _ROLE, _check_leader_completeness),
-    Rule("state machine safety", "§5.4.3", ("commit_index", "log"), _check_state_machine_safety),
-    Rule(
-        "only current-term entries commit directly",
-        "§5.4.2",
-        ("commit_index",),
-        _check_commits_current_term,
-    ),
-    Rule(
-        "committed entries are on a majority",
-        "§5.3",
-        ("commit_index",),
-        _check_committed_on_majority,
-        ("configuration",),
-    ),
-    Rule(
-        "equal logs give equal states",
-        "§2",
-        ("last_applied",),
-        _check_state_machines_agree,
-        _MACHINE,
-    ),
-    Rule("equal snapshots", "§7", ("snapshot",), _check_snapshots_agree, ("snapshot", *_MACHINE)),
-)
-"""The Raft invariants that relate the states of several servers."""
+    return f"has client sessions that differ from another server's at index {index}"

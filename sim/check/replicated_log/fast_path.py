@@ -9,12 +9,25 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, ClusterRecord, State, Values
+from splitbrain.sim.check.replicated_log.machines import SAMPLE_INTERVAL, Applied
+from splitbrain.sim.check.replicated_log.premises import (
+    ACK,
+    APPLY,
+    COMMIT,
+    LEADER,
+    LEASE,
+    LOG,
+    NON_LEADER,
+    PROGRESS,
+)
+from splitbrain.sim.check.replicated_log.state import ClusterRecord, State, Values
 
 _LOG = State._fields.index("log")
 
 
-def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Values) -> bool:
+def passes_fast_path(
+    known: ClusterRecord, node: str, before: Values, now: Values, event: int = -1
+) -> bool:
     """Return True if a step certainly preserves all invariants, False if it needs the full check.
 
     ``before`` and ``now`` must belong to the same incarnation and have the same term, vote, role,
@@ -24,18 +37,29 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
     heard, since = before[13:15]
     _, commit, number, term, _, role, log, applied, _, _, match, following = now[:12]
     acked, lease, own = now[13:16]
-    if log is not old and not _is_valid_append(known, old, log, type(own), term):
-        return False
     leads = role._name_ == "LEADER"
+    kind = LEADER if leads else NON_LEADER
+    if log is not old:
+        kind |= LOG
+        if not _is_valid_append(known, old, log, type(own), term):
+            return False
     if not leads:
         if match is not old_match or following is not sent or lease is not since:
             return False
     else:
-        if number < old_number or (lease is not since and since is None):
+        if number < old_number:
             return False
-        if acked is not heard and not _are_valid_acks(heard, acked, number):
-            return False
-        if (match is not old_match or following is not sent or log is not old) and not (
+        if lease is not since:
+            kind |= LEASE
+            if since is None:
+                return False
+        if acked is not heard:
+            kind |= ACK
+            if not _are_valid_acks(heard, acked, number):
+                return False
+        if match is not old_match or following is not sent:
+            kind |= PROGRESS
+        if kind & (LOG | PROGRESS) and not (
             match.get(node) == log.last_index
             and _is_valid_match_index_change(old_match, match, sent, following, log.last_index)
         ):
@@ -44,15 +68,24 @@ def passes_fast_path(known: ClusterRecord, node: str, before: Values, now: Value
         if not was <= commit <= log.last_index or not old_applied <= applied <= commit:
             return False
         if applied % SAMPLE_INTERVAL == 0 or log.first > was + 1:
-            return False  # the full rules periodically compare state machines
+            return False  # the full rules periodically compare sessions
         if leads and not _is_own_term_entry_on_majority(known, node, own, log, commit, term):
             return False
         if known.record_committed(log, was + 1, commit) is not None:
             return False
+        if commit != was:
+            kind |= COMMIT
+        if applied != old_applied:
+            kind |= APPLY
+            machines = known.machines
+            if machines.is_sampled(applied) and machines.find_conflict(
+                applied, Applied(node, now[16], now[17], event)
+            ):
+                return False
         known.compared[node] = commit
         if commit > known.highest:
             known.highest = known.committed_in[term] = commit
-    known.count_step_and_prune()
+    known.count_step_and_prune(kind)
     return True
 
 

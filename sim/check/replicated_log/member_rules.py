@@ -4,9 +4,24 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.sim.check.replicated_log.state import Rule, State, Step
+from splitbrain.sim.check.replicated_log import premises as on
+from splitbrain.sim.check.replicated_log.state import RuleTable, State, Step
+
+MEMBER_RULES = RuleTable()
+"""The invariants of membership and leases."""
+_rule = MEMBER_RULES.define
+_ROLE = ("current_term", "role")
+_CONFIGURATIONS = ("configuration", "configurations")
 
 
+@_rule(
+    "servers use the latest configuration",
+    "diss. §4.1",
+    on.LOG_CHANGES,
+    *_CONFIGURATIONS,
+    "log",
+    needs="bundled",
+)
 def _check_latest_configuration(s: Step) -> str | None:
     now = s.now
     index, latest = now.configurations[-1]
@@ -27,6 +42,13 @@ def _check_latest_configuration(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "one change at a time",
+    "diss. §4.1",
+    on.CONFIGURATION_CHANGES,
+    *_CONFIGURATIONS,
+    needs="bundled",
+)
 def _check_one_pending_change(s: Step) -> str | None:
     now = s.now
     if not now.is_leader:
@@ -38,6 +60,7 @@ def _check_one_pending_change(s: Step) -> str | None:
     return None
 
 
+@_rule("only voters lead", "diss. §4.2.2", on.ELECTIONS, *_ROLE, needs="bundled")
 def _check_leader_is_voter(s: Step) -> str | None:
     """Check that a newly elected leader is a voting member of the cluster.
 
@@ -54,6 +77,9 @@ def _check_leader_is_voter(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "leases need a clock drift bound", "diss. §6.4.1", on.LEASES, "lease_from_us", needs="bundled"
+)
 def _check_drift_bound_declared(s: Step) -> str | None:
     options = s.now.process.options
     if s.now.lease_from_us is None:
@@ -63,11 +89,13 @@ def _check_drift_bound_declared(s: Step) -> str | None:
     return None
 
 
+@_rule("leases are exclusive", "diss. §6.4.1", on.ELECTIONS_AFTER_LEASE, *_ROLE, needs="bundled")
 def _check_leases_exclusive(s: Step) -> str | None:
     if not s.became_leader():
         return None
     for name, state in s.known.latest_states.items():
         if state.is_leader and state.term < s.now.term and _has_valid_lease(s, name, state):
+            s.other = name, s.known.elected_in.get(state.term, -1)
             return f"leads term {s.now.term} while the lease of {name} is valid (term {state.term})"
     return None
 
@@ -80,36 +108,3 @@ def _has_valid_lease(s: Step, name: str, state: State) -> bool:
     if process is not state.process or process.handed_over:
         return False
     return bool(0 <= node.local_time() - state.lease_from_us < process.options.lease_us)
-
-
-_CONFIGURATIONS = ("configuration", "configurations")
-_ROLE = ("current_term", "role")
-
-MEMBER_RULES = (
-    Rule(
-        "servers use the latest configuration",
-        "diss. §4.1",
-        (*_CONFIGURATIONS, "log"),
-        _check_latest_configuration,
-        _CONFIGURATIONS,
-    ),
-    Rule(
-        "one change at a time",
-        "diss. §4.1",
-        _CONFIGURATIONS,
-        _check_one_pending_change,
-        _CONFIGURATIONS,
-    ),
-    Rule("only voters lead", "diss. §4.2.2", _ROLE, _check_leader_is_voter, _CONFIGURATIONS),
-    Rule(
-        "leases need a clock drift bound",
-        "diss. §6.4.1",
-        ("lease_from_us",),
-        _check_drift_bound_declared,
-        ("lease_from_us",),
-    ),
-    Rule(
-        "leases are exclusive", "diss. §6.4.1", _ROLE, _check_leases_exclusive, ("lease_from_us",)
-    ),
-)
-"""The invariants of membership and leases."""

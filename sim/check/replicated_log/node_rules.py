@@ -5,9 +5,19 @@ Some of them compare the server's state before and after a step.
 
 from __future__ import annotations
 
-from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL, Rule, Step
+from splitbrain.sim.check.replicated_log import premises as on
+from splitbrain.sim.check.replicated_log.machines import SAMPLE_INTERVAL
+from splitbrain.sim.check.replicated_log.state import RuleTable, Step
+
+NODE_RULES = RuleTable()
+"""The Raft invariants that concern a single server."""
+_rule = NODE_RULES.define
+_ROLE = ("current_term", "role")
+_INDEXES = ("last_applied", "commit_index")
+_PROGRESS = ("match_index", "next_index")
 
 
+@_rule("terms are monotone", "figure 2", on.TERM_CHANGES, "current_term")
 def _check_term_monotone(s: Step) -> str | None:
     old = s.earlier
     if old is not None and s.now.term < old.term and s.is_disk_intact:
@@ -15,6 +25,7 @@ def _check_term_monotone(s: Step) -> str | None:
     return None
 
 
+@_rule("one vote per term", "§5.2", on.VOTES, "current_term", "voted_for")
 def _check_one_vote_per_term(s: Step) -> str | None:
     old, now = s.earlier, s.now
     if old is None or now.term != old.term or old.voted_for is None or not s.is_disk_intact:
@@ -24,6 +35,7 @@ def _check_one_vote_per_term(s: Step) -> str | None:
     return None
 
 
+@_rule("candidates vote for themselves", "§5.2", on.ELECTIONS, *_ROLE, "voted_for")
 def _check_voted_for_self(s: Step) -> str | None:
     now = s.now
     if now.role.name in ("CANDIDATE", "LEADER") and now.voted_for != s.node.id:
@@ -31,6 +43,7 @@ def _check_voted_for_self(s: Step) -> str | None:
     return None
 
 
+@_rule("leader id matches role", "§5.1", on.ELECTIONS, *_ROLE, "leader", needs="bundled")
 def _check_leader_id(s: Step) -> str | None:
     now = s.now
     if now.is_leader and now.leader != s.node.id:
@@ -40,30 +53,41 @@ def _check_leader_id(s: Step) -> str | None:
     return None
 
 
+@_rule("commit is monotone", "figure 2", on.COMMITS, "commit_index")
 def _check_commit_monotone(s: Step) -> str | None:
     if s.before is not None and s.now.commit_index < s.before.commit_index:
         return f"decreased its commit index, {s.before.commit_index} → {s.now.commit_index}"
     return None
 
 
+@_rule("applied is monotone", "figure 2", on.APPLIES, "last_applied", needs="last_applied")
 def _check_applied_monotone(s: Step) -> str | None:
     if s.before is not None and s.now.applied < s.before.applied:
         return f"decreased its last applied index, {s.before.applied} → {s.now.applied}"
     return None
 
 
+@_rule("applied ≤ committed", "§5.3", on.APPLIES, *_INDEXES, needs="durability last_applied")
 def _check_applied_within_commit(s: Step) -> str | None:
     if s.now.applied > s.now.commit_index:
         return f"applied index {s.now.applied}, but its commit index is {s.now.commit_index}"
     return None
 
 
+@_rule("commit ≤ last index", "§5.3", on.COMMITS, "commit_index", "log")
 def _check_commit_within_log(s: Step) -> str | None:
     if s.now.commit_index > s.now.log.last_index:
         return f"committed index {s.now.commit_index}, but its log ends at {s.now.log.last_index}"
     return None
 
 
+@_rule(
+    "leader append-only",
+    "§5.3",
+    on.LEADER_LOG_CHANGES,
+    "log",
+    text="a leader never overwrites or deletes entries in its log",
+)
 def _check_leader_append_only(s: Step) -> str | None:
     before, now = s.before, s.now
     if before is None or not (before.is_leader and now.is_leader and before.term == now.term):
@@ -73,6 +97,7 @@ def _check_leader_append_only(s: Step) -> str | None:
     return None
 
 
+@_rule("terms in a log are monotone", "§5.3", on.LOG_CHANGES, "log")
 def _check_log_terms_monotone(s: Step) -> str | None:
     log = s.now.log
     last = log[s.last_unchanged_index].term if log.first <= s.last_unchanged_index else 0
@@ -84,6 +109,7 @@ def _check_log_terms_monotone(s: Step) -> str | None:
     return None
 
 
+@_rule("entry terms ≤ current term", "§5.3", on.LOG_CHANGES, "log", "current_term")
 def _check_no_future_term(s: Step) -> str | None:
     log, term = s.now.log, s.now.term
     if len(log) and log[log.last_index].term > term:
@@ -91,6 +117,7 @@ def _check_no_future_term(s: Step) -> str | None:
     return None
 
 
+@_rule("timestamps in a log are monotone", "diss. §6.3", on.LOG_CHANGES, "log", needs="bundled")
 def _check_log_times_monotone(s: Step) -> str | None:
     log = s.now.log
     last = (
@@ -107,6 +134,7 @@ def _check_log_times_monotone(s: Step) -> str | None:
     return None
 
 
+@_rule("snapshots are monotone", "§7", on.SNAPSHOTS, "snapshot", needs="snapshot")
 def _check_snapshot_monotone(s: Step) -> str | None:
     old, now = s.earlier, s.now
     if old is None or old.snapshot is None or not s.is_disk_intact:
@@ -117,6 +145,14 @@ def _check_snapshot_monotone(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "a snapshot holds committed entries only",
+    "§7",
+    on.SNAPSHOTS,
+    "snapshot",
+    "commit_index",
+    needs="snapshot",
+)
 def _check_snapshot_committed(s: Step) -> str | None:
     snapshot = s.now.snapshot
     if snapshot is not None and snapshot.last_index > s.now.commit_index:
@@ -127,6 +163,7 @@ def _check_snapshot_committed(s: Step) -> str | None:
     return None
 
 
+@_rule("no gap between snapshot and log", "§7", on.SNAPSHOTS, "snapshot", "log", needs="snapshot")
 def _check_no_gap_after_snapshot(s: Step) -> str | None:
     snapshot, first = s.now.snapshot, s.now.log.first
     upto = 0 if snapshot is None else snapshot.last_index
@@ -135,6 +172,9 @@ def _check_no_gap_after_snapshot(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "match ≤ last index", "figure 2", on.PROGRESS_CHANGES, *_PROGRESS, "role", needs="match_index"
+)
 def _check_match_within_log(s: Step) -> str | None:
     if not s.now.is_leader:
         return None
@@ -145,6 +185,7 @@ def _check_match_within_log(s: Step) -> str | None:
     return None
 
 
+@_rule("match < next", "figure 2", on.PROGRESS_CHANGES, *_PROGRESS, needs="bundled")
 def _check_next_above_match(s: Step) -> str | None:
     match = s.now.match
     for peer, index in s.now.following.raw_items():
@@ -153,6 +194,9 @@ def _check_next_above_match(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "match is monotone", "figure 2", on.PROGRESS_CHANGES, *_PROGRESS, "role", needs="match_index"
+)
 def _check_match_monotone(s: Step) -> str | None:
     old, now = s.before, s.now
     if old is None or not (old.is_leader and now.is_leader) or old.term != now.term:
@@ -163,6 +207,15 @@ def _check_match_monotone(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "own match = last index",
+    "figure 2",
+    on.LEADER_LOG_CHANGES,
+    "log",
+    *_PROGRESS,
+    "role",
+    needs="bundled",
+)
 def _check_leader_own_match_index(s: Step) -> str | None:
     now, me = s.now, s.node.id
     if now.is_leader and now.match.get(me) != now.log.last_index:
@@ -173,6 +226,9 @@ def _check_leader_own_match_index(s: Step) -> str | None:
     return None
 
 
+@_rule(
+    "acknowledged round ≤ current round", "diss. §6.4", on.ACKS, "acked", "round", needs="bundled"
+)
 def _check_no_future_round_acked(s: Step) -> str | None:
     now = s.now
     if not now.is_leader:
@@ -183,6 +239,7 @@ def _check_no_future_round_acked(s: Step) -> str | None:
     return None
 
 
+@_rule("sessions are monotone", "diss. §6.3", on.SAMPLES, "last_applied", needs="bundled")
 def _check_sessions_monotone(s: Step) -> str | None:
     known, now = s.known, s.now
     if s.before is None:
@@ -204,61 +261,3 @@ def _check_sessions_monotone(s: Step) -> str | None:
                 f"{session.acked}"
             )
     return None
-
-
-_ROLE = ("current_term", "role")
-_COMMIT, _LOG, _SNAPSHOT = ("commit_index",), ("log",), ("snapshot",)
-_APPLIED, _PROGRESS = ("last_applied",), ("match_index", "next_index")
-
-NODE_RULES = (
-    Rule("terms are monotone", "figure 2", ("current_term",), _check_term_monotone),
-    Rule("one vote per term", "§5.2", ("current_term", "voted_for"), _check_one_vote_per_term),
-    Rule("candidates vote for themselves", "§5.2", (*_ROLE, "voted_for"), _check_voted_for_self),
-    Rule("leader id matches role", "§5.1", (*_ROLE, "leader"), _check_leader_id, ("leader",)),
-    Rule("commit is monotone", "figure 2", _COMMIT, _check_commit_monotone),
-    Rule("applied is monotone", "figure 2", _APPLIED, _check_applied_monotone, _APPLIED),
-    Rule(
-        "applied ≤ committed", "§5.3", (*_APPLIED, *_COMMIT), _check_applied_within_commit, _APPLIED
-    ),
-    Rule("commit ≤ last index", "§5.3", (*_COMMIT, *_LOG), _check_commit_within_log),
-    Rule("leader append-only", "§5.3", _LOG, _check_leader_append_only),
-    Rule("terms in a log are monotone", "§5.3", _LOG, _check_log_terms_monotone),
-    Rule("entry terms ≤ current term", "§5.3", (*_LOG, "current_term"), _check_no_future_term),
-    Rule("timestamps in a log are monotone", "diss. §6.3", _LOG, _check_log_times_monotone),
-    Rule("snapshots are monotone", "§7", _SNAPSHOT, _check_snapshot_monotone, _SNAPSHOT),
-    Rule(
-        "a snapshot holds committed entries only",
-        "§7",
-        (*_SNAPSHOT, *_COMMIT),
-        _check_snapshot_committed,
-        _SNAPSHOT,
-    ),
-    Rule(
-        "no gap between snapshot and log",
-        "§7",
-        (*_SNAPSHOT, *_LOG),
-        _check_no_gap_after_snapshot,
-        _SNAPSHOT,
-    ),
-    Rule(
-        "match ≤ last index", "figure 2", (*_PROGRESS, "role"), _check_match_within_log, _PROGRESS
-    ),
-    Rule("match < next", "figure 2", _PROGRESS, _check_next_above_match, _PROGRESS),
-    Rule("match is monotone", "figure 2", (*_PROGRESS, "role"), _check_match_monotone, _PROGRESS),
-    Rule(
-        "own match = last index",
-        "figure 2",
-        (*_LOG, *_PROGRESS, "role"),
-        _check_leader_own_match_index,
-        _PROGRESS,
-    ),
-    Rule(
-        "acknowledged round ≤ current round",
-        "diss. §6.4",
-        ("acked", "round"),
-        _check_no_future_round_acked,
-        ("acked",),
-    ),
-    Rule("sessions are monotone", "diss. §6.3", _APPLIED, _check_sessions_monotone, ("sessions",)),
-)
-"""The Raft invariants that concern a single server."""

@@ -14,10 +14,22 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import has_role
 from splitbrain.protocols.values import Log, Map
-from splitbrain.sim.check.replicated_log.state import SAMPLE_INTERVAL
-from splitbrain.sim.check.replicated_log.watcher import ReplicatedLogInvariants, missing_raft_fields
-from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, build_violation
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.replicated_log.machines import (
+    EQUAL_STATES,
+    SAMPLE_INTERVAL,
+    Applied,
+    MachineRecord,
+    is_comparable,
+)
+from splitbrain.sim.check.replicated_log.watcher import (
+    READABLE,
+    ReplicatedLogInvariants,
+    missing_raft_fields,
+)
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
@@ -25,8 +37,17 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 FIELDS = ("chosen", "last_applied", "machine", "sessions")
-_MACHINES = Skipped("equal logs give equal states", "the fields `last_applied` and `machine`")
-_SLOTS = Skipped("one value per slot", "`chosen` as a Log, a tuple or a Map by slot")
+_LOG_TYPES = (Log, tuple, Map)
+_CHOSEN = Obligation(
+    "choice",
+    "chosen slots",
+    if_none="nothing was ever chosen for any log slot, so agreement was not tested",
+)
+_ONE_VALUE = Obligation("one value per slot", "values compared")
+_FINAL = Obligation("chosen values are final", "log changes")
+_MACHINES = Obligation(EQUAL_STATES, "state machines compared")
+SLOT_OBLIGATIONS = (_CHOSEN, _ONE_VALUE, _FINAL, _MACHINES)
+_READABLE_LOG = "`chosen` as a Log, a tuple or a Map by slot"
 
 
 class ChosenLogInvariants:
@@ -37,89 +58,107 @@ class ChosenLogInvariants:
         self.broken: Violated | None = None
         self.place: int | None = None
         """The slot for which two different values were chosen, if any."""
-        self._chosen: dict[int, tuple[Any, str]] = {}  # slot → value, first node to learn it
-        self._machines: dict[int, tuple[Any, Any]] = {}
+        self._cluster = cluster
+        self._chosen: dict[int, tuple[Any, str, int]] = {}  # slot → value, first learner, its event
+        self._values_compared = self._log_changes = 0
+        self._machines = MachineRecord()
+        self._applied: dict[str, tuple[int, Any]] = {}  # node → its last index and state machine
         self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
-        self._skipped: dict[Skipped, None] = {}
+        self._lacks_log = self._lacks_machine = False
         self._raft = ReplicatedLogInvariants(cluster) if _has_raft_nodes(cluster) else None
         for node in cluster.non_byzantine_nodes.values():
             if _has_chosen_slots(node):
-                add_after_step_callback(node, self._after_step)
+                roles = [name if has_role(node.process, name) else "" for name in FIELDS]
+                add_after_step_callback(node, partial(self._after_step, roles))
 
-    def _after_step(self, node: Node) -> None:
+    def _after_step(self, roles: list[str], node: Node) -> None:
         self.steps += 1
         p = node.process
         before = self._seen.get(node.id, (None, None, None))
-        if not _has_chosen_slots(node):
-            self._skipped[_SLOTS] = None
-        elif self.broken is None and (
-            before[0] is not p
-            or before[1] is not p.chosen
-            or before[2] != getattr(p, "last_applied", None)
+        if self.broken is not None or (
+            before[0] is p and before[1] is p.chosen and before[2] == getattr(p, roles[1], None)
         ):
-            now = (p, *[getattr(p, name, None) for name in FIELDS])
-            check = partial(self._check_node_state, node, now, node.step_cause)
-            if node.disk is None:
-                check()
-            else:
-                node.when_durable(check)
+            return
+        if not isinstance(p.chosen, _LOG_TYPES):
+            self._lacks_log = True
+            return
+        now = (p, *[getattr(p, name, None) for name in roles])
+        check = partial(self._check_node_state, node.id, now, node.step_cause, bool(roles[2]))
+        if node.disk is None:
+            check()
+        else:
+            node.when_durable(check)
 
-    def _check_node_state(self, node: Node, now: tuple[Any, ...], event: int) -> None:
+    def _check_node_state(
+        self, node: str, now: tuple[Any, ...], event: int, has_machine: bool
+    ) -> None:
         process, log, applied, machine, sessions = now
-        before, self._seen[node.id] = self._seen.get(node.id, (None, None)), now
-        why = self._find_violation(before, process, log, node.id)
-        if type(applied) is not int or not hasattr(process, "machine"):
-            self._skipped[_MACHINES] = None
-        elif why is None and not applied % SAMPLE_INTERVAL:
-            first = self._machines.setdefault(applied, (machine, sessions))
-            if first != (machine, sessions):
-                why = (
-                    f"has a state machine that differs from another server's at slot {applied} (§3)"
-                )
-        if why is not None and self.broken is None:
-            events = (event,) if event >= 0 else ()
-            self.broken = build_violation(f"{node.id} {why}", (node.id,), node.cluster.now, events)
+        before, self._seen[node] = self._seen.get(node, (None, None)), now
+        self._check_slots(before[1], log, node, event, is_restart=before[0] is not process)
+        if type(applied) is not int or not has_machine or not is_comparable(machine):
+            self._lacks_machine = True
+            return
+        self._applied[node] = applied, machine
+        if self._machines.is_sampled(applied):
+            sampled = None if applied % SAMPLE_INTERVAL else sessions
+            self._compare_machines(self._machines, applied, Applied(node, machine, sampled, event))
 
-    def _find_violation(
-        self, before: tuple[Any, ...], process: Any, log: Any, node: str
-    ) -> str | None:
-        forgotten, learned = _lost_and_learned_slots(before[1], log)
-        if before[0] is process and forgotten is not None:
-            return f"has forgotten the value chosen for slot {forgotten} (§2.3)"
+    def _check_slots(self, old: Any, log: Any, node: str, event: int, *, is_restart: bool) -> None:
+        forgotten, learned = _lost_and_learned_slots(old, log)
+        if not is_restart and old is not log and isinstance(log, Log):
+            self._log_changes += 1
+            if forgotten is not None:
+                why = f"has forgotten the value chosen for slot {forgotten} (§2.3)"
+                self._violate(_FINAL, why, (node,), (event,))
         for slot, value in learned:
-            first, by = self._chosen.setdefault(slot, (value, node))
-            if first is not value and first != value:
+            first, by, then = self._chosen.setdefault(slot, (value, node, event))
+            self._values_compared += by != node
+            if first is not value and first != value and self.broken is None:
                 self.place = slot
                 here, there = _describe_conflicting_values(value, first)
-                return f"learned {here} for slot {slot}, but {by} learned {there} (§2.1)"
-        return None
+                why = f"learned {here} for slot {slot}, but {by} learned {there} (§2.1)"
+                self._violate(_ONE_VALUE, why, (by, node), (then, event))
+
+    def _compare_machines(self, record: MachineRecord, slot: int, state: Applied) -> None:
+        if other := record.find_conflict(slot, state):
+            why = f"has a state machine that differs from another server's at slot {slot} (§3)"
+            self._violate(_MACHINES, why, (other.node, state.node), (other.event, state.event))
+
+    def _violate(
+        self, rule: Obligation, what: str, nodes: tuple[str, ...], events: tuple[int, ...]
+    ) -> None:
+        why, now = f"{nodes[-1]} {what}", self._cluster.now
+        found = Evidence().violate(rule, why, dict.fromkeys(nodes), now, events)
+        if self.broken is None and isinstance(found, Violated):
+            self.broken = found
 
     def result(self) -> Result:
         """Return the verdict after the run has ended."""
+        evidence, final = Evidence(), self._machines.start_final_comparison()
+        for node, (slot, machine) in self._applied.items():
+            self._compare_machines(final, slot, Applied(node, machine))
+        machines = final.require_if_due(_MACHINES, len(self._applied), self._cluster.history)
+        evidence.count(_CHOSEN, len(self._chosen))
+        evidence.count(_ONE_VALUE, self._values_compared)
+        evidence.count(_FINAL, self._log_changes)
+        evidence.count(machines, final.compared)
         if self.broken is not None:
-            return self.broken
-        if self._raft is not None and isinstance(raft := self._raft.result(), Violated):
-            return raft
-        skipped = tuple(self._skipped)
-        if _SLOTS in skipped:
-            return Unknown(f"cannot read the log: expected {_SLOTS.needs}", skipped=skipped)
+            evidence.include(self.broken, READABLE)
+        if self._lacks_log:
+            why = f"cannot read the log: expected {_READABLE_LOG}"
+            evidence.undecided(_ONE_VALUE, why, _READABLE_LOG)
+        if self._lacks_machine:
+            evidence.skip(_MACHINES, "the fields `last_applied` and `machine`")
         if self._raft is not None:
-            return Unknown("the Raft and Multi-Paxos logs were not compared; run each kind alone")
-        if not self._chosen:
-            return Unknown(
-                f"{self.steps} steps were checked, but nothing was ever chosen for any log "
-                "slot, so agreement was not tested"
-            )
-        slot_count = len(self._chosen)
-        return Ok(
-            f"one value was chosen for each of {slot_count:,} slots",
-            {"steps": self.steps},
-            skipped=skipped,
-        )
+            why = "the Raft and Multi-Paxos logs were not compared; run each kind alone"
+            evidence.undecided(READABLE, why)
+            evidence.include(self._raft.result(), READABLE)
+        summary = f"one value was chosen for each of {len(self._chosen):,} slots"
+        return evidence.verdict(summary, {"steps": self.steps})
 
 
 def _has_chosen_slots(node: Node) -> bool:
-    return isinstance(getattr(node.process, "chosen", None), (Log, tuple, Map))
+    return has_role(node.process, "chosen") and isinstance(node.process.chosen, _LOG_TYPES)
 
 
 def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, Any]]]:
@@ -156,10 +195,10 @@ def _describe_command(value: Any) -> Any:
 
 def has_chosen_log(process: Any, *, beside_raft: bool) -> bool:
     """Return whether ``chosen`` is a log. Beside Raft servers, a tuple or Map may be a client's."""
-    if isinstance(getattr(process, "chosen", None), Log):
+    if has_role(process, "chosen") and isinstance(process.chosen, Log):
         return True
     required = ("chosen", "last_applied", "machine") if beside_raft else ("chosen",)
-    return all(hasattr(process, name) for name in required)
+    return all(has_role(process, name) for name in required)
 
 
 def _has_raft_nodes(cluster: Cluster) -> bool:

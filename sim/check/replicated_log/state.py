@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.sim.check.replicated_log.machines import MachineRecord
+from splitbrain.sim.check.replicated_log.premises import STEPS, Premise
+from splitbrain.sim.check.result import Obligation
+
 if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
-
-
-SAMPLE_INTERVAL = 16
-"""State machines and sessions are compared at indexes that are multiples of this."""
 
 _PRUNE_INTERVAL = 4096  # steps between prunings of compacted entries
 
@@ -69,6 +70,7 @@ class ClusterRecord:
 
     Attributes:
         leaders: The leader of each term.
+        elected_in: The event that made each term's leader.
         votes: Term → voter → candidate.
         committed: Committed entries by index.
         highest: The highest committed index.
@@ -77,21 +79,24 @@ class ClusterRecord:
         machines: The state machine and sessions after each sampled index.
         latest: Each node's state after its last step.
         lossy: Nodes that recovered with a shorter log.
+        tally: The number of checked steps of each kind; see `premises`.
     """
 
     def __init__(self, nodes: dict[str, Node]) -> None:
         self.nodes = nodes
         self.leaders: dict[int, str] = {}
+        self.elected_in: dict[int, int] = {}
         self.votes: dict[int, dict[str, str]] = {}
         self.committed: dict[int, Any] = {}
         self.highest = 0
         self.committed_in: dict[int, int] = {}
         self.places: dict[int, dict[int, tuple[Any, int]]] = {}
-        self.machines: dict[int, tuple[Any, Any]] = {}
+        self.machines = MachineRecord()
         self.latest: dict[str, Values] = {}
         self.compared: dict[str, int] = {}
         self.sampled: dict[str, Any] = {}
         self.lossy: set[str] = set()
+        self.tally: defaultdict[int, int] = defaultdict(int)
         self._steps = 0
         self._forgotten = 0
 
@@ -115,8 +120,9 @@ class ClusterRecord:
                 return index
         return None
 
-    def count_step_and_prune(self) -> None:
+    def count_step_and_prune(self, kind: int = 0) -> None:
         """Count a checked step, and periodically forget log entries compacted by all nodes."""
+        self.tally[kind] += 1
         self._steps += 1
         if not self._steps % _PRUNE_INTERVAL:
             self.drop_compacted_entries()
@@ -129,8 +135,6 @@ class ClusterRecord:
             self.committed.pop(index, None)
             self.places.pop(index, None)
         self._forgotten = max(self._forgotten, min(low, self.highest))
-        while len(self.machines) > 64:
-            del self.machines[next(iter(self.machines))]
 
 
 class Step:
@@ -138,13 +142,16 @@ class Step:
 
     ``now`` is the new state and ``earlier`` the previous one, even across a crash. ``before`` is
     the same as ``earlier``, but None after a crash. A rule sets ``index`` if its violation concerns
-    a log entry.
+    a log entry, and ``other`` to the node that it conflicts with and, if known, that node's event.
     """
 
-    __slots__ = ("_kept", "before", "earlier", "index", "known", "node", "now")
+    __slots__ = ("_kept", "before", "earlier", "event", "index", "known", "node", "now", "other")
 
-    def __init__(self, node: Node, earlier: State | None, now: State, known: ClusterRecord) -> None:
-        self.node, self.now, self.known = node, now, known
+    def __init__(
+        self, node: Node, earlier: State | None, now: State, known: ClusterRecord, event: int = -1
+    ) -> None:
+        self.node, self.now, self.known, self.event = node, now, known, event
+        self.other: tuple[str, int] | None = None
         self.earlier = earlier
         self.before = earlier if earlier is not None and earlier[0] is now[0] else None
         self.index: int | None = None
@@ -181,6 +188,14 @@ class Step:
         before, now = self.before, self.now
         return now.is_leader and (before is None or not before.is_leader or before.term != now.term)
 
+    def cite_entry(self, index: int, entry: Any) -> None:
+        """Set ``index``, and ``other`` to a node whose log has ``entry`` there, if any does."""
+        self.index = index
+        for node, state in self.known.latest_states.items():
+            log = state.log
+            if node != self.node.id and index in range(log.first, log.last_index + 1):
+                self.other = self.other or ((node, -1) if log[index] == entry else None)
+
 
 RuleCheck = Callable[[Step], str | None]
 
@@ -193,7 +208,10 @@ class Rule:
         source: The section of the paper that states it.
         about: The fields whose change triggers the check.
         check: The check; returns a description of the violation, or None.
-        needs: The fields that a process must have for the rule to apply.
+        needs: The fields that a process must have for the rule to apply, or other requirements
+            that `adapter` decides.
+        premise: The steps that could violate it, which are its instances.
+        text: Its definition, if the name does not say it all.
     """
 
     name: str
@@ -201,6 +219,29 @@ class Rule:
     about: tuple[str, ...]
     check: RuleCheck
     needs: tuple[str, ...] = ()
+    premise: Premise = STEPS
+    text: str = ""
 
     def __str__(self) -> str:
         return f"{self.name} ({self.source})"
+
+    @property
+    def obligation(self) -> Obligation:
+        """The rule as results report it."""
+        title, text = str(self), f"{self.text or self.name} ({self.source})"
+        return Obligation(self.name, self.premise.unit, title=title, kind=title, text=text)
+
+
+class RuleTable(list[Rule]):
+    """Rules in the order of their definition, which is the order in which they are checked."""
+
+    def define(
+        self, name: str, source: str, premise: Premise, *about: str, needs: str = "", text: str = ""
+    ) -> Callable[[RuleCheck], RuleCheck]:
+        """Add the decorated check as a `Rule`. ``needs`` is separated by spaces."""
+
+        def add(check: RuleCheck) -> RuleCheck:
+            self.append(Rule(name, source, about, check, tuple(needs.split()), premise, text))
+            return check
+
+        return add

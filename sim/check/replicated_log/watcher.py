@@ -6,22 +6,27 @@ Only invariants that depend on a changed field are evaluated.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from itertools import compress
 from operator import attrgetter, is_not
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.protocols.contract import declaration_of, has_role
 from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log.adapter import (
-    OPTIONAL_RULES,
+    NEEDS,
     RaftAdapter,
     UnreadableStateError,
+    describe_sliced_log,
     needs_adapter,
 )
 from splitbrain.sim.check.replicated_log.cluster_rules import CLUSTER_RULES
 from splitbrain.sim.check.replicated_log.fast_path import passes_fast_path
+from splitbrain.sim.check.replicated_log.inference import MembershipEvidence, read_other_attributes
+from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
 from splitbrain.sim.check.replicated_log.member_rules import MEMBER_RULES
 from splitbrain.sim.check.replicated_log.node_rules import NODE_RULES
+from splitbrain.sim.check.replicated_log.premises import classify_step
 from splitbrain.sim.check.replicated_log.state import (
     ATTRIBUTES,
     FIELDS,
@@ -31,7 +36,7 @@ from splitbrain.sim.check.replicated_log.state import (
     Step,
     Values,
 )
-from splitbrain.sim.check.result import Ok, Result, Skipped, Unknown, Violated, build_violation
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
@@ -42,6 +47,14 @@ if TYPE_CHECKING:
 RULES: tuple[Rule, ...] = (*NODE_RULES, *CLUSTER_RULES, *MEMBER_RULES)
 """All Raft invariants, in the order in which they are checked."""
 
+COMMITTED = Obligation(
+    "commit",
+    "committed entries",
+    if_none="nothing was ever committed, so the safety of the replicated log was not tested",
+)
+READABLE = Obligation("readable-state", "servers")
+"""Left undecided if the servers' state cannot be read, so that no rule applies."""
+
 RuleRunner = Callable[["Node", Values, tuple[Rule, ...], int], None]
 
 
@@ -49,10 +62,8 @@ class _ClassRules:
     """The log invariants that apply to one process class."""
 
     def __init__(self, process: Any, rules: Sequence[Rule]) -> None:
-        names = set(spec_of(type(process)).declared)
-        self.rules = tuple(
-            rule for rule in rules if rule.name in OPTIONAL_RULES or names.issuperset(rule.needs)
-        )
+        names = {*spec_of(type(process)).declared, *NEEDS}
+        self.rules = tuple(rule for rule in rules if names.issuperset(rule.needs))
         self.selected: dict[tuple[bool, ...], tuple[Rule, ...]] = {}
 
     def rules_affected_by_change(
@@ -137,7 +148,7 @@ class _NodeMonitor:
                 leader, p.match_index, p.next_index, configurations, p.acked, p.lease_from_us,
                 configuration, p.machine, p.sessions,
             )  # fmt: skip
-            if passes_fast_path(self.known, node.id, before, now):
+            if passes_fast_path(self.known, node.id, before, now, node.step_cause):
                 self.values = self.known.latest[node.id] = now
                 return
         self._check_affected_rules(node, (p, *_read(p)), node.step_cause)
@@ -177,29 +188,40 @@ class _AdaptedMonitor(_NodeMonitor):
 
 def missing_raft_fields(node: Node) -> list[str]:
     """Return the fields that a node lacks for the Raft invariants to apply to it."""
-    return [name for name in FIELDS if not hasattr(node.process, name)]
+    return [name for name in FIELDS if not has_role(node.process, name)]
+
+
+class _Failure(NamedTuple):
+    """A failed rule, with the nodes' ``states`` at that time."""
+
+    rule: Rule
+    detail: str
+    nodes: tuple[str, ...]
+    time_us: int
+    events: tuple[int, ...]
+    log_index: int | None
+    states: dict[str, State]
 
 
 class ReplicatedLogInvariants:
-    """Checks the Raft invariants on a cluster's nodes and keeps the first violation.
-
-    ``broken`` is that violation, ``rule`` the violated rule and ``index`` the log index, if any.
-    """
+    """Checks the Raft invariants on a cluster's nodes and keeps the first violation."""
 
     def __init__(self, cluster: Cluster, rules: Sequence[Rule] = RULES) -> None:
         self.cluster = cluster
         self.rules = tuple(rules)
         self.known = ClusterRecord(cluster.non_byzantine_nodes)
-        self.broken: Violated | None = None
-        self.rule: Rule | None = None
-        self.index: int | None = None
+        self._failure: _Failure | None = None
+        # A majority rule that failed without a declared membership; later steps may excuse it.
+        self._doubtful: _Failure | None = None
+        self._voters_field: str | None = None
         self._watched: list[_NodeMonitor] = []
         self._adapters: dict[str, RaftAdapter] = {}
         self._entries: dict[tuple[int, int], Any] = {}
-        self._unreadable: Unknown | None = None
+        self._unreadable: tuple[str, str] | None = None  # why, and what the rules need
         self._servers = [
             name for name, node in cluster.nodes.items() if not missing_raft_fields(node)
         ]
+        self._membership = MembershipEvidence(self._servers, self.known)
         for node in cluster.non_byzantine_nodes.values():
             if not missing_raft_fields(node):
                 self._watch_node(node)
@@ -219,59 +241,15 @@ class ReplicatedLogInvariants:
         add_after_step_callback(node, monitor.after_step)
 
     def _read_through_adapter(self, node: Node) -> State | None:
+        if node.id not in self._membership.at_boot:
+            self._membership.at_boot[node.id] = read_other_attributes(node.process)
         # The rules relate all servers, so one unreadable state ends the check for all of them.
         if self._unreadable is None:
             try:
                 return self._adapters[node.id].read_state(node.process)
             except UnreadableStateError as error:
-                why = f"cannot read the state of {node.id}: {error}"
-                self._unreadable = self._unchecked_verdict(why, error.needs)
+                self._unreadable = f"cannot read the state of {node.id}: {error}", error.needs
         return None
-
-    def _unchecked_verdict(self, why: str, needs: str) -> Unknown:
-        return Unknown(why, skipped=tuple(Skipped(r.name, needs) for r in self.rules if r.source))
-
-    def _skipped_rules(self) -> tuple[Skipped, ...]:
-        needs = {
-            rule: need for one in self._adapters.values() for rule, need in one.skipped.items()
-        }
-        return tuple(Skipped(r.name, needs[r.name]) for r in self.rules if r.name in needs)
-
-    def result(self) -> Result:
-        """Return the verdict after the run has ended."""
-        self._compare_final_states()
-        result = self._compute_verdict()
-        return replace(result, skipped=result.skipped or self._skipped_rules())
-
-    def _compute_verdict(self) -> Result:
-        if self.broken is not None:
-            return self.broken
-        if self._unreadable is not None:
-            return self._unreadable
-        if not self._servers:
-            missing = min(
-                map(missing_raft_fields, self.cluster.nodes.values()), key=len, default=FIELDS
-            )
-            names = ", ".join(f"`{name}`" for name in missing)
-            why = f"no node has the fields of a replicated log: nothing was checked; add {names}"
-            return self._unchecked_verdict(why, f"{names}, as fields or properties")
-        if not self._watched:
-            return Unknown("all nodes with a replicated log are Byzantine: nothing was checked")
-        if not self.known.highest:
-            return Unknown(
-                f"{self.steps} steps were checked, but nothing was ever committed, so the "
-                "safety of the replicated log was not tested"
-            )
-        if self._adapters and not self.known.leaders:
-            why = "entries were committed, but no node's `role` was ever leader"
-            return self._unchecked_verdict(why, "a `role` named leader while a server leads")
-        skipped = len(self._skipped_rules())
-        rules = max(len(watched.kind.rules) for watched in self._watched) - skipped
-        named = sum(bool(rule.source) for rule in self.rules)
-        which = f"all {named - skipped} evaluated" if skipped else "all"
-        facts = {"steps": self.steps, "committed": self.known.highest}
-        more = {"terms": len(self.known.leaders), "rules": rules}
-        return Ok(f"{which} invariants of the replicated log held", {**facts, **more})
 
     @property
     def steps(self) -> int:
@@ -279,50 +257,161 @@ class ReplicatedLogInvariants:
         return sum(watched.steps for watched in self._watched)
 
     @property
+    def broken(self) -> Violated | None:
+        """The first violation so far."""
+        first = self._first_failure()
+        found = first and _violate(Evidence(), first.rule.obligation, first)
+        return found if isinstance(found, Violated) else None
+
+    @property
+    def rule(self) -> Rule | None:
+        """The rule that was violated first."""
+        return first.rule if (first := self._first_failure()) else None
+
+    @property
+    def index(self) -> int | None:
+        """The log index that the first violation concerns, if any."""
+        return first.log_index if (first := self._first_failure()) else None
+
+    @property
     def states(self) -> dict[str, State]:
         """The latest state of each node, or its state at the first violation if one occurred."""
-        return self.known.latest_states
+        return first.states if (first := self._first_failure()) else self.known.latest_states
+
+    def _first_failure(self) -> _Failure | None:
+        if self._doubtful is not None:
+            self._voters_field = self._voters_field or self._membership.find_field()
+        return self._failure if self._voters_field else self._doubtful or self._failure
 
     def _run_rules(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
-        if self.broken is not None:
+        if self._failure is not None:
             return
         known = self.known
         earlier, known.latest[node.id] = known.latest.get(node.id), now
         before = None if earlier is None else State(*earlier)
-        step = Step(node, before, State(*now), known)
-        if (adapter := self._adapters.get(node.id)) is not None:
-            selected = tuple(rule for rule in selected if rule.name not in adapter.skipped)
+        step = Step(node, before, State(*now), known, event)
+        unmet = adapter.unmet if (adapter := self._adapters.get(node.id)) else None
+        if unmet and self._doubtful:
+            unmet = unmet | {"members"}
+        known.count_step_and_prune(classify_step(step))
         for rule in selected:
+            if unmet and rule.needs and not unmet.isdisjoint(rule.needs):
+                continue
             what = rule.check(step)
-            if what is not None:
-                self._record_violation(node, rule, what, step.index, event)
+            if what is not None and self._record_failure(rule, what, step):
                 return
-        known.count_step_and_prune()
 
-    def _record_violation(
-        self, node: Node, rule: Rule, what: str, index: int | None, event: int
-    ) -> None:
-        why, now = f"{rule}: {node.id} {what}", self.cluster.engine.now
-        self.rule, self.index = rule, index
-        self.broken = build_violation(why, (node.id,), now, (event,))
+    def _record_failure(self, rule: Rule, what: str, step: Step) -> bool:
+        """Record that a rule failed, and return whether that ends the check."""
+        node, now, states = step.node.id, self.cluster.engine.now, self.known.latest_states
+        for name, adapter in self._adapters.items():
+            if adapter.offset_field is not None:
+                why = (
+                    f"cannot read the state of {name}: {describe_sliced_log(adapter.offset_field)}"
+                )
+                self._unreadable = why, NEEDS["compaction"]
+                return True
+        witnesses = [*filter(None, [step.other]), (node, step.event)]
+        nodes, events = zip(*witnesses, strict=True)
+        failure = _Failure(
+            rule, f"{node} {what}", tuple(dict.fromkeys(nodes)), now, events, step.index, states
+        )
+        is_declared = declaration_of(type(step.now.process)).membership is not None
+        if "members" in rule.needs and node in self._adapters and not is_declared:
+            self._doubtful = self._doubtful or failure
+            self._voters_field = self._membership.find_field()  # it may change back
+            step.index = None  # the remaining rules share the step
+            return False
+        self._failure = failure
         for watched in self._watched:  # freeze the recorded states
             watched.fast = False
+        return True
 
-    def _compare_final_states(self) -> None:
-        """Check, after the run, that servers at the same applied index have equal states."""
-        name = "equal logs give equal states"
-        rule = next((rule for rule in self.rules if rule.name == name), None)
-        if rule is None or name in dict(self._skipped_rules()):
-            return
-        first: dict[int, State] = {}
-        for node, state in self.known.latest_states.items():
-            if self.broken is not None or state.machine is None:
-                return
-            other = first.setdefault(state.applied, state)
-            if (other.machine, other.sessions) != (state.machine, state.sessions):
+    def _compare_final_states(self, rule: Rule) -> MachineRecord:
+        """Check that the servers which end at the same applied index have equal states."""
+        final = self.known.machines.start_final_comparison()
+        for name, state in self.known.latest_states.items():
+            node, adapter = self.cluster.nodes[name], self._adapters.get(name)
+            if self._failure or (adapter and not adapter.unmet.isdisjoint(rule.needs)):
+                continue
+            last = Applied(name, state.machine, state.sessions, node.step_cause)
+            if other := final.find_conflict(state.applied, last):
+                step = Step(node, None, state, self.known, last.event)
+                step.index, step.other = state.applied, (other.node, other.event)
                 what = (
-                    "has a state machine that differs from another server's at index "
-                    f"{state.applied}"
+                    f"has a state machine that differs from another server's at index {step.index}"
                 )
-                last = self.cluster.nodes[node]
-                self._record_violation(last, rule, what, state.applied, last.step_cause)
+                self._record_failure(rule, what, step)
+        return final
+
+    def result(self) -> Result:
+        """Return the verdict after the run has ended."""
+        evidence = self._collect_evidence()
+        skipped = len(self._skipped_rules())
+        rules = max((len(watched.kind.rules) for watched in self._watched), default=0) - skipped
+        named = sum(bool(rule.source) for rule in self.rules)
+        which = f"all {named - skipped} evaluated" if skipped else "all"
+        facts = {"steps": self.steps, "committed": self.known.highest}
+        more = {"terms": len(self.known.leaders), "rules": rules}
+        return evidence.verdict(f"{which} invariants of the replicated log held", facts | more)
+
+    def _collect_evidence(self) -> Evidence:
+        evidence = Evidence()
+        evidence.count(COMMITTED, self.known.highest)
+        skipped, obligations = self._skipped_rules(), {}
+        applicable = {rule for watched in self._watched for rule in watched.kind.rules}
+        for rule in self.rules:
+            obligation, instances = rule.obligation, rule.premise.count_in(self.known.tally)
+            if rule.name == EQUAL_STATES:
+                machines = self._compare_final_states(rule)
+                instances = machines.compared
+                obligation = machines.require_if_due(
+                    obligation, len(self._watched), self.cluster.history
+                )
+            obligations[rule] = obligation
+            if rule.source and rule in applicable and rule not in skipped:
+                evidence.count(obligation, instances)
+        if (first := self._first_failure()) is not None:
+            _violate(evidence, obligations[first.rule], first)
+        elif (obstacle := self._find_obstacle()) is not None:
+            why, needs = obstacle
+            evidence.undecided(READABLE, why)
+            skipped = {rule: needs for rule in self.rules if rule.source and needs}
+        elif self._doubtful is not None:
+            why = (
+                f"{self._doubtful.detail}, but `{self._voters_field}` suggests that not all "
+                'servers vote. If so, declare @sb.contract(membership="changing"), which skips the '
+                'majority rules; otherwise declare membership="fixed"'
+            )
+            evidence.undecided(self._doubtful.rule.obligation, why)
+        for rule, needs in skipped.items():
+            evidence.skip(rule.obligation, needs)
+        return evidence
+
+    def _skipped_rules(self) -> dict[Rule, str]:
+        """Map each rule that some server does not support to what the rule needs."""
+        unmet = {need for adapter in self._adapters.values() for need in adapter.unmet}
+        if self._doubtful and self._first_failure() is not self._doubtful:
+            unmet.add("members")
+        lacking = {rule: [need for need in rule.needs if need in unmet] for rule in self.rules}
+        return {rule: NEEDS[needs[0]] for rule, needs in lacking.items() if needs}
+
+    def _find_obstacle(self) -> tuple[str, str] | None:
+        """Return why no rule could be evaluated and what they need, or None if they could."""
+        if not self._servers:
+            missing = min(
+                map(missing_raft_fields, self.cluster.nodes.values()), key=len, default=FIELDS
+            )
+            names = ", ".join(f"`{name}`" for name in missing)
+            why = f"no node has the fields of a replicated log: nothing was checked; add {names}"
+            return why, f"{names}, as fields or properties"
+        if not self._watched:
+            return "all nodes with a replicated log are Byzantine: nothing was checked", ""
+        if self._adapters and self.known.highest and not (self.known.leaders or self._unreadable):
+            why = "entries were committed, but no node's `role` was ever leader"
+            return why, "a `role` named leader while a server leads"
+        return self._unreadable
+
+
+def _violate(evidence: Evidence, obligation: Obligation, found: _Failure) -> Result:
+    return evidence.violate(obligation, found.detail, found.nodes, found.time_us, found.events)

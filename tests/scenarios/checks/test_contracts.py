@@ -22,8 +22,6 @@ from splitbrain.scenarios.checks.contracts import CHECK_CONTRACTS, METRIC_CONTRA
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.sim.check.replicated_log import RULES
-from splitbrain.sim.check.replicated_log.adapter import OPTIONAL_RULES
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.history_properties import agreement_property, linearizable
 from splitbrain.sim.explore.history_variables import Entry
@@ -47,7 +45,6 @@ def test_manual_names_every_check_metric_and_observation() -> None:
     for contract in CHECK_CONTRACTS.values():
         for name in contract.shapes:
             assert contract.signature(name).replace("(peer", "(detector, peer") in page
-    assert {rule.name for rule in RULES} >= OPTIONAL_RULES
 
 
 @pytest.mark.parametrize("cls", [Actor, Raft])
@@ -67,6 +64,7 @@ def first_commit(log: Any = ((1, "a"),), role: Any = "leader", index: int = 1) -
         ("n1", {**vote, "role": role, "log": log, "match_index": Map({"n2": 0, "n3": 0})}),
         ("n2", {"log": log, "leader": "n3", "sessions": 7}),
         ("n1", {"commit_index": index, "last_applied": index, "machine": "a"}),
+        ("n2", {"commit_index": index, "last_applied": index, "machine": "a"}),
     ]
 
 
@@ -104,7 +102,7 @@ def test_raft_indexes_may_count_from_zero() -> None:
         (("n1", {"current_term": 2, "role": "follower", "log": ((2, "b"),)}), "state machine"),
         (("n1", {"match_index": Map({"n2": 2})}), "match ≤ last index"),
         (("n2", {"commit_index": 1, "last_applied": 1, "machine": "b"}), "equal logs"),
-        (("n2", {"snapshot": value("Image", last_index=1, last_term=1)}), "a snapshot holds"),
+        (("n2", {"snapshot": value("Image", last_index=2, last_term=1)}), "a snapshot holds"),
     ],
 )
 def test_raft_bugs_are_caught(step: Any, rule: str) -> None:
@@ -158,7 +156,7 @@ def test_model_checker_reports_a_model_that_does_not_fit() -> None:
 
 
 def test_model_checker_reads_decided_values() -> None:
-    script = [at("n2", "Decided", value="never proposed")]
+    script = [at("n2", "Proposed", value="v"), at("n2", "Decided", value="never proposed")]
     assert explored(Actor, script, "agreement").verdict == "violated"
 
 
@@ -338,6 +336,6 @@ def test_checks_and_reports_survive_arbitrary_states_and_observations(data: st.D
 
 @pytest.mark.slow
 @settings(max_examples=40, deadline=None)
-@given(st.dictionaries(st.sampled_from(["leader", "sessions", "next_index", "machine"]), VALUES))
+@given(st.dictionaries(st.sampled_from(["leader", "sessions", "next_index"]), VALUES))
 def test_private_bookkeeping_never_fails_a_correct_raft(fields: dict[str, Any]) -> None:
     assert play(Raft, [*first_commit(), ("n1", fields)], "replicated-log").passed

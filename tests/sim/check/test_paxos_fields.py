@@ -64,9 +64,13 @@ class BareLearner(Actor):
     chosen: sb.Log = sb.durable(sb.Log())
 
 
+WAIT_FOR_FSYNC = [("n3", {})] * 10
+
+
 def choose(field: str, *acceptors: str) -> Script:
     votes = [(node, {field: 1, "accepted": (1, "v")}) for node in acceptors]
-    return [("n1", value("Proposed", value="v")), *votes, ("n1", value("Chosen", value="v"))]
+    learn = [*WAIT_FOR_FSYNC, ("n1", value("Chosen", value="v"))]
+    return [("n1", value("Proposed", value="v")), *votes, *learn]
 
 
 @pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "50ms"}}])
@@ -103,6 +107,7 @@ def test_tuple_promise_is_not_compared_with_the_proposers_ballot(disk) -> None:
         ("n1", value("Proposed", value="v")),
         ("n2", {"ballot": ("1", "n2"), "promised": ballot}),
         *[(node, {"promised": ballot, "accepted": (ballot, "v")}) for node in ("n1", "n2")],
+        *WAIT_FOR_FSYNC,
         ("n1", value("Chosen", value="v")),
     ]
     verdict = play(ProposingAcceptor, script, "agreement", **disk).verdict

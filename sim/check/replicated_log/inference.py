@@ -1,0 +1,134 @@
+"""Looks for evidence that a violation by a user's Raft is only a misreading of its state.
+
+The rules assume that every server votes, and that a position in ``log`` is an index. When one
+fails, the values of the fields, never their names, show whether the assumption was wrong. Such
+evidence only ever withholds a verdict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import fields, is_dataclass
+from enum import Enum
+from typing import Any
+
+from splitbrain.protocols.contract import declaration_of
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.values import Log
+from splitbrain.sim.check.replicated_log.state import FIELDS, ClusterRecord
+
+_ROLES = (*FIELDS, "last_applied", "match_index", "next_index", "machine", "sessions")
+_MAX_DEPTH = 4
+
+
+def field_for_role(cls: type, role: str) -> str:
+    """Return the name of the field that plays a documented role in a process class."""
+    return declaration_of(cls).fields.get(role) or role
+
+
+def read_other_attributes(process: Any) -> dict[str, Any]:
+    """Return the parameters, fields and properties whose role is not known."""
+    known = {*_ROLES, *(field_for_role(type(process), role) for role in _ROLES)}
+    values = {}
+    for name in dir(process):
+        if name not in known and not name.startswith("__"):
+            with suppress(Exception):  # a property need not be defined in every state
+                values[name] = getattr(process, name)
+    return values
+
+
+class MembershipEvidence:
+    """Finds the field which shows that the voters are not always all of ``servers``.
+
+    That is a set of only some servers, unless it is a tally. A tally, such as of votes or
+    acknowledgements, is empty at boot, and fills while its server campaigns or leads.
+    """
+
+    def __init__(self, servers: Collection[str], known: ClusterRecord) -> None:
+        self._servers, self._known = frozenset(servers), known
+        self.at_boot: dict[str, dict[str, Any]] = {}
+
+    def find_field(self) -> str | None:
+        """Return the name of such a field, judging by the values at boot and now, and the logs."""
+        for node, at_boot in self.at_boot.items():
+            process = self._known.nodes[node].process
+            for name, value in read_other_attributes(process).items():
+                initial = [*self._server_sets(at_boot.get(name))]
+                current = [*self._server_sets(value)]
+                if not initial:
+                    is_durable = name in spec_of(type(process)).durable
+                    current = [one for one in current if not self._is_tally(node, one, is_durable)]
+                if any(one | {node} != self._servers for one in (*initial, *current)):
+                    return name
+        return "log" if self._is_server_named_in_log() else None
+
+    def _is_tally(self, node: str, held: frozenset[str], is_durable: bool) -> bool:
+        if not is_durable and node in self._known.leaders.values():
+            return True
+        terms = self._known.votes.values()
+        return any(all(votes.get(one) == node for one in held - {node}) for votes in terms)
+
+    def _is_server_named_in_log(self) -> bool:
+        # An ordinary command may name the leader that appended it, as the server that must reply.
+        return any(
+            isinstance(part, str)
+            and part in self._servers
+            and part != self._known.leaders.get(term)
+            for entries in self._known.places.values()
+            for term, (entry, _) in entries.items()
+            for part in _walk(getattr(entry, "source", None))
+        )
+
+    def _server_sets(self, value: Any) -> Iterator[frozenset[str]]:
+        for part in _walk(value):
+            if not isinstance(part, tuple | frozenset | Mapping) or not part:
+                continue
+            if all(isinstance(one, str) and one in self._servers for one in part):
+                yield frozenset(part)
+                for status in part.values() if isinstance(part, Mapping) else ():
+                    if isinstance(status, bool | str | Enum):  # such as voter or learner
+                        yield frozenset(one for one in part if part[one] == status)  # type: ignore[index]
+
+
+def find_offset_field(process: Any, old: Log[Any], new: Log[Any], commit: int) -> str | None:
+    """Return the field that counts the entries cut off the front of a log, if there is one.
+
+    Args:
+        process: A server whose log has lost entries, or ends before its commit index.
+        old: Its previous log.
+        new: Its present log.
+        commit: Its commit index. Only committed entries can be compacted.
+    """
+    spec = spec_of(type(process))
+    is_log_durable = field_for_role(spec.cls, "log") in spec.durable
+    entries = tuple(new)
+    for name, value in read_other_attributes(process).items():
+        if name not in spec.fields or value == spec.defaults[name]:
+            continue
+        numbers = [part for part in _walk(value, depth=1) if type(part) is int]
+        numbers += [len(value)] if isinstance(value, tuple | Log) else []
+        # The field may hold the last index dropped or the first one kept, counted from 0 or 1.
+        for dropped in (number + base for number in numbers for base in (-1, 0, 1)):
+            if not 0 < dropped <= commit <= dropped + len(entries):
+                continue
+            if kept := tuple(old[dropped + 1 :]):
+                if kept in (entries[: len(kept)], entries[1 : len(kept) + 1]):  # after a sentinel
+                    return name
+            elif not new.shared_prefix(old) and (name in spec.durable or not is_log_durable):
+                return name  # no entry confirms the offset, but it is stored with the log
+    return None
+
+
+def _walk(value: Any, depth: int = _MAX_DEPTH) -> Iterator[Any]:
+    """Yield a value and the values nested in it."""
+    yield value
+    parts: Collection[Any] = ()
+    if isinstance(value, Mapping):
+        parts = (*value, *value.values())
+    elif isinstance(value, tuple | frozenset):
+        parts = value
+    elif is_dataclass(value) and not isinstance(value, type):
+        parts = [getattr(value, one.name) for one in fields(value)]
+    for part in parts if depth else ():
+        yield from _walk(part, depth - 1)

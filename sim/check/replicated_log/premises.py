@@ -1,0 +1,80 @@
+"""Classifies Raft steps, to count for each invariant the steps that could have violated it.
+
+A step's kind is a set of flags, and the monitor only tallies kinds. That is one increment per step
+however many rules there are, and it includes the steps that the fast path accepts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, NamedTuple
+
+from splitbrain.sim.check.replicated_log.machines import SAMPLE_INTERVAL
+
+if TYPE_CHECKING:
+    from splitbrain.sim.check.replicated_log.state import Step
+
+# Plain integers, because enum.Flag is too slow for the fast path.
+LEADER, NON_LEADER, LOG, COMMIT, APPLY, PROGRESS, ACK, LEASE = (1 << n for n in range(8))
+_TERM, _VOTE, _FOLLOW, _SNAPSHOT, _CONFIGURATION, _SAMPLE = (1 << n for n in range(8, 14))
+_ELECTED, _AFTER_COMMIT, _AFTER_LEASE = (1 << n for n in range(14, 17))
+
+
+class Premise(NamedTuple):
+    """The steps that have all of ``flags``; ``unit`` names them."""
+
+    unit: str
+    flags: int
+
+    def count_in(self, tally: Mapping[int, int]) -> int:
+        """Return the number of such steps in a tally by kind."""
+        return sum(steps for kind, steps in tally.items() if kind & self.flags == self.flags)
+
+
+STEPS = Premise("steps", 0)
+TERM_CHANGES = Premise("term changes and restarts", _TERM)
+VOTES = Premise("votes", _VOTE)
+ELECTIONS = Premise("elections", _ELECTED)
+ELECTIONS_AFTER_COMMIT = Premise("elections after a commit", _ELECTED | _AFTER_COMMIT)
+ELECTIONS_AFTER_LEASE = Premise("elections after a lease", _ELECTED | _AFTER_LEASE)
+LEADERS_LEARNED = Premise("leaders learned", NON_LEADER | _FOLLOW)
+LOG_CHANGES = Premise("log changes", LOG)
+LEADER_LOG_CHANGES = Premise("log changes on leaders", LEADER | LOG)
+FOLLOWER_LOG_CHANGES = Premise("log changes on followers", NON_LEADER | LOG)
+COMMITS = Premise("commit index changes", COMMIT)
+LEADER_COMMITS = Premise("commits by leaders", LEADER | COMMIT)
+APPLIES = Premise("applied index changes", APPLY)
+MACHINES = Premise("state machines compared", APPLY)  # `MachineRecord` counts these
+SAMPLES = Premise("session samples", APPLY | _SAMPLE)
+PROGRESS_CHANGES = Premise("match and next index changes", LEADER | PROGRESS)
+ACKS = Premise("acknowledged rounds", LEADER | ACK)
+SNAPSHOTS = Premise("snapshots", _SNAPSHOT)
+CONFIGURATION_CHANGES = Premise("configuration changes", _CONFIGURATION)
+LEASES = Premise("lease renewals", LEADER | LEASE)
+
+
+def classify_step(s: Step) -> int:
+    """Return the kind of a step. The fast path sets the same flags for the steps it accepts."""
+    old, now = s.before, s.now
+    kind = LEADER if now.is_leader else NON_LEADER
+    if s.became_leader():
+        has_lease = any(one.lease_from_us is not None for one in s.known.latest_states.values())
+        kind |= _ELECTED | _AFTER_COMMIT * bool(s.known.highest) | _AFTER_LEASE * has_lease
+    if old is None:
+        return kind if s.earlier is None else kind | _TERM | _VOTE * bool(s.earlier.voted_for)
+    is_new_term = now.term != old.term
+    return (
+        kind
+        | _TERM * is_new_term
+        | _VOTE * bool(now.voted_for and (is_new_term or now.voted_for != old.voted_for))
+        | _FOLLOW * bool(now.leader and (is_new_term or now.leader != old.leader))
+        | LOG * (now.log is not old.log)
+        | COMMIT * (now.commit_index != old.commit_index)
+        | APPLY * (now.applied != old.applied)
+        | _SAMPLE * (not now.applied % SAMPLE_INTERVAL)
+        | PROGRESS * (now.match is not old.match or now.following is not old.following)
+        | ACK * (now.acked is not old.acked)
+        | LEASE * (now.lease_from_us is not old.lease_from_us)
+        | _SNAPSHOT * (now.snapshot is not old.snapshot)
+        | _CONFIGURATION * (now.configurations is not old.configurations)
+    )
