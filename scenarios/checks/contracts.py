@@ -161,8 +161,7 @@ _COMMIT = Contract(
 )
 _CONSENSUS = Contract(
     {name: {"value": _ANY} for name in ("Proposed", "Chosen", "Decided")},
-    ("Proposed", "Chosen|Decided"),
-    {"validity": "Proposed"},
+    ("Chosen|Decided",),
 )
 _MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
 _CLOCKS = Contract({"Stamped": _STAMP}, ("Stamped",))

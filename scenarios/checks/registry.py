@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import declaration_of
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
@@ -385,7 +386,10 @@ _BUNDLED: dict[str, Check] = {
             "all servers decide the same value, which was proposed and accepted by a majority",
             {},
             lambda run, p: check_agreement_and_validity(
-                run.settled, run.attached["agreement"], run.cluster.byzantine
+                run.settled,
+                run.attached["agreement"],
+                run.cluster.byzantine,
+                {kind for cls in run.scenario.kinds.classes for kind in declaration_of(cls).emits},
             ),
             lambda cluster, p: AcceptorMonitor(cluster),
         ),

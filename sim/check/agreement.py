@@ -15,7 +15,7 @@ from collections.abc import Container, Iterable, Mapping
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.contract import has_role, kind_of
+from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -92,7 +92,7 @@ class AcceptorMonitor:
         for node in () if cluster.byzantine else cluster.nodes.values():
             process = node.process  # multi-slot acceptors start with a non-None `accepted`
             promises = has_role(process, "promised") or has_role(process, "ballot")
-            if promises and has_role(process, "accepted") and process.accepted is None:
+            if promises and field_of(process, "accepted", process) is None:
                 self.servers += 1
                 self._acceptors.add(node.id)
                 add_after_step_callback(node, self.after_step)
@@ -117,7 +117,7 @@ class AcceptorMonitor:
         process, event = node.process, node.step_cause
         field = self._promised_ballot_field_name(process)
         ballot, accepted = getattr(process, field, None), process.accepted
-        decided = getattr(process, "is_decided", False) and has_role(process, "is_decided")
+        decided = field_of(process, "is_decided", False)
         if ballot is not None:
             self._promisers[node.id] = process
         elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
@@ -141,7 +141,7 @@ class AcceptorMonitor:
 
     def _promised_ballot_field_name(self, process: Any) -> str:
         """Name the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
-        promised: Any = process.promised if has_role(process, "promised") else frozenset()
+        promised = field_of(process, "promised", frozenset())
         cls, accepted = type(process), process.accepted
         # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
         if promised and isinstance(accepted, tuple) and accepted[:1] == (promised,):
@@ -226,6 +226,7 @@ def check_agreement_and_validity(
     observations: Iterable[ObservationRecord],
     acceptors: AcceptorMonitor | None = None,
     byzantine: Container[str] = (),
+    emits: Container[str] = (),
 ) -> Result:
     """Check agreement and validity of the learned values; Unknown if none was learned.
 
@@ -233,13 +234,15 @@ def check_agreement_and_validity(
         observations: The run's observations, in the order of execution.
         acceptors: If given, also check that a majority accepted the learned value.
         byzantine: Byzantine nodes. Their proposals count; the values they learn are ignored.
+        emits: The observations that the protocol declares. Without ``Proposed`` among them, a run
+            that has no proposal leaves validity undecided.
     """
     records = [(kind_of(record[2]), *record) for record in observations]
     evidence = Evidence(_LEARNING, _VALIDITY, _AGREEMENT)
     if acceptors is not None:
         for rule in (_PROMISES, _ONE_VALUE):
             evidence.count(rule, acceptors.evidence[rule])
-    reports_proposals = any(record[0] == "Proposed" for record in records)
+    reports_proposals = "Proposed" in emits or any(record[0] == "Proposed" for record in records)
     proposed: dict[Any, None] = {}
     first: tuple[int, str, Any, int] | None = None
     learners: set[str] = set()
@@ -269,7 +272,7 @@ def check_agreement_and_validity(
     if first is None:
         return evidence.verdict()
     if not reports_proposals:
-        needs = "ctx.observe(Proposed(value))"
+        needs = "ctx.observe(Proposed(value)), or @sb.contract(emits='Proposed') if it is emitted"
         evidence.undecided(_VALIDITY, f"validity cannot be checked: expected {needs}", needs)
     _check_majority(evidence, acceptors, *first)
     facts = {"learned_by": len(learners), "proposed": len(proposed), "first_us": first[0]}

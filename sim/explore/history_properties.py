@@ -225,8 +225,7 @@ def agreement_property(*, emits: Container[str] = ("Proposed",)) -> Property:
     """
 
     def check_agreement_history(entries: Entries) -> Result:
-        result = check_agreement_and_validity(_observation_records(entries))
-        return _unless_uninstrumented(result, "validity", "Proposed", entries, emits)
+        return check_agreement_and_validity(_observation_records(entries), emits=emits)
 
     def order_matters(a: Entry, b: Entry) -> bool:
         return type(a.what) is not type(b.what) and bool(a.what.value == b.what.value)

@@ -19,7 +19,7 @@ from itertools import combinations
 from types import SimpleNamespace
 from typing import Any
 
-from splitbrain.protocols.contract import has_role
+from splitbrain.protocols.contract import field_of, has_role
 from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.check.replicated_log import FIELDS
 from splitbrain.sim.check.replicated_log.adapter import (
@@ -194,8 +194,8 @@ def _chosen_is_final_property() -> Property:
     """Compare slots across time, since a crash hides or erases the values that a node learned."""
 
     def newly_chosen_entries(step: Step) -> Iterator[Entry]:
-        old, new = (getattr(process, "chosen", None) for process in (step.before, step.after))
-        if isinstance(new, Log) and new is not old and has_role(step.after, "chosen"):
+        old, new = (field_of(process, "chosen") for process in (step.before, step.after))
+        if isinstance(new, Log) and new is not old:
             kept = new.shared_prefix(old) if isinstance(old, Log) else 0
             for slot in range(max(kept + 1, new.first), new.last_index + 1):
                 yield Entry("observation", step.node, Chosen(slot, new[slot]))

@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.contract import has_role
+from splitbrain.protocols.contract import field_of, has_role
 from splitbrain.protocols.values import Log, Map
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log.machines import (
@@ -158,7 +158,7 @@ class ChosenLogInvariants:
 
 
 def _has_chosen_slots(node: Node) -> bool:
-    return has_role(node.process, "chosen") and isinstance(node.process.chosen, _LOG_TYPES)
+    return isinstance(field_of(node.process, "chosen"), _LOG_TYPES)
 
 
 def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, Any]]]:
@@ -195,7 +195,7 @@ def _describe_command(value: Any) -> Any:
 
 def has_chosen_log(process: Any, *, beside_raft: bool) -> bool:
     """Return whether ``chosen`` is a log. Beside Raft servers, a tuple or Map may be a client's."""
-    if has_role(process, "chosen") and isinstance(process.chosen, Log):
+    if isinstance(field_of(process, "chosen"), Log):
         return True
     required = ("chosen", "last_applied", "machine") if beside_raft else ("chosen",)
     return all(has_role(process, name) for name in required)

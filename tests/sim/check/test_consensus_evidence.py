@@ -314,6 +314,16 @@ def test_agreement_is_checked_without_proposals(other, verdict, rule) -> None:
     assert (found.verdict, found.rule) == (verdict, rule)
 
 
+@sb.contract(emits="Proposed")
+class Instrumented(Mixed): ...
+
+
+@pytest.mark.parametrize(("cls", "verdict"), [(Mixed, "unknown"), (Instrumented, "violated")])
+def test_value_that_nobody_proposed_is_invalid_if_proposals_are_declared(cls, verdict) -> None:
+    found = play(cls, [*ACCEPTED, CHOSEN], "agreement").verdict
+    assert (found.verdict, found.rule) == (verdict, "validity")
+
+
 @pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "1ms"}}])
 def test_value_learned_before_a_majority_accepts_it_is_a_violation(disk) -> None:
     found = play(Mixed, [PROPOSED, ACCEPTED[0], CHOSEN, ACCEPTED[1]], "agreement", **disk).verdict
