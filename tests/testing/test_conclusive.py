@@ -56,6 +56,9 @@ def test_passes_if_it_expects_a_violation():
     with pytest.raises(AssertionError):
         check(case(FAILS))
 
+def test_warns_if_only_some_checks_hold():
+    check(case(HOLDS, LATE))
+
 def test_warns_if_it_reads_something_else():
     assert check(case()).end_us > 0
 
@@ -148,7 +151,7 @@ def test_each_test_has_the_outcome_in_its_name(folder):
         vacuous = "conclusive" in text or "runs nothing" in text
         outcome = ("warns" if "UserWarning" in text else "fails") if vacuous else text or "passes"
         outcomes[f"{case.get('classname')}.{case.get('name')}"] = outcome
-    assert len(outcomes) == 18, done.stdout
+    assert len(outcomes) == 19, done.stdout
     assert {name: one for name, one in outcomes.items() if f"_{one}_" not in name} == {}
     assert "test_user.test_passes_on_its_own_seeds[seed4]" in outcomes
 

@@ -19,7 +19,7 @@ class Tally:
         examples: The scenarios, searches and state machine runs that the test started.
         conclusive: How many of them had a verdict, or had their result checked by the test itself.
         reason: Why the latest of the others was inconclusive.
-        ambiguous: Whether the test may have checked an example in a way that cannot be detected.
+        ambiguous: Whether the test verified part of an example, or may have done so undetected.
     """
 
     examples: int = 0

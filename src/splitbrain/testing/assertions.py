@@ -47,8 +47,8 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
 
     Under Hypothesis, a failure's description and the scenario as YAML are added to the report.
     One inconclusive run does not fail the test, since generated faults may have no effect;
-    ``--hypothesis-show-statistics`` shows how often that happened. If all of a test's runs are
-    inconclusive, the pytest plugin fails it, unless the test reads their verdicts itself.
+    ``--hypothesis-show-statistics`` shows how often that happened. If no check holds in any of
+    a test's runs, the pytest plugin fails it, unless the test reads their verdicts itself.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.
@@ -85,6 +85,7 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
         return result
     no_checks = "the scenario has no checks; pass checks=[...], or call run() instead of check()"
     tally.add(result.verdict.why if result.checks else no_checks)
+    tally.ambiguous |= any(one.verdict == "ok" for _, one in result.checks)
     return _InconclusiveRun.of(result, tally)
 
 
