@@ -118,6 +118,7 @@ class RaftAdapter:
         self._source: Any = ()
         self._log: Log[_Entry] = Log()
         self._commit = 0
+        self._converted: dict[str, tuple[Any, Any]] = {}  # field → its last value, and as read
         self._configuration = _FixedConfiguration(tuple(servers))
         self.offset_field: str | None = None
         declared = declaration_of(spec.cls)
@@ -138,22 +139,17 @@ class RaftAdapter:
         commit = _require_integer("commit_index", process.commit_index) + self._shift
         if commit < 0:
             raise UnreadableStateError("commit_index", commit)
-        fields: dict[str, Any] = dict.fromkeys(State._fields)
-        fields.update(
-            process=process,
-            commit_index=commit,
-            term=_require_integer("current_term", process.current_term),
-            voted_for=vote or None,
-            role=_ROLES.get(role, _Role.FOLLOWER),
-            log=self._read_log(process, commit),
-            applied=self._read_optional_field(process, "last_applied", self._convert_last_applied)
-            or 0,
-            snapshot=self._read_optional_field(process, "snapshot", self._convert_snapshot),
-            match=self._read_optional_field(process, "match_index", _convert_match_indexes),
-            machine=self._read_optional_field(process, "machine", _require_comparable_machine),
-            configuration=self._configuration,
-        )
-        return State(**fields)
+        term = _require_integer("current_term", process.current_term)
+        log = self._read_log(process, commit)
+        applied = self._read_optional_field(process, "last_applied", self._convert_last_applied)
+        snapshot = self._read_optional_field(process, "snapshot", self._convert_snapshot)
+        match = self._read_optional_field(process, "match_index", _convert_match_indexes)
+        machine = self._read_optional_field(process, "machine", _require_comparable_machine)
+        return State(
+            process, commit, 0, term, vote or None, _ROLES.get(role, _Role.FOLLOWER), log,
+            applied or 0, snapshot, None, match, None, None, None, None, self._configuration,
+            machine, None,
+        )  # fmt: skip
 
     def _is_durable(self, role: str) -> bool:
         return field_for_role(self._spec.cls, role).partition(".")[0] in self._spec.durable
@@ -167,12 +163,16 @@ class RaftAdapter:
             return 0
 
     def _read_optional_field(self, process: Any, field: str, convert: Callable[[Any], Any]) -> Any:
-        if field not in self.unmet:
-            try:
-                return convert(getattr(process, field))
-            except (UnreadableStateError, AttributeError):
-                self.unmet.add(field)
-        return None
+        if field in self.unmet:
+            return None
+        try:
+            value, last = getattr(process, field), self._converted.get(field)
+            if last is None or last[0] is not value:
+                last = self._converted[field] = value, convert(value)
+        except (UnreadableStateError, AttributeError):
+            self.unmet.add(field)
+            return None
+        return last[1]
 
     def _convert_last_applied(self, value: Any) -> int:
         return _require_integer("last_applied", value) + self._applied_shift
