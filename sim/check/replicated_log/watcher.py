@@ -168,8 +168,7 @@ class _NodeMonitor:
         else:
             selected = self.kind.rules_affected_by_change(before, now)
         self.values = now
-        if selected:
-            self.ask(node, now, selected, event)
+        self.ask(node, now, selected, event)  # even without rules: the final comparison needs `now`
 
 
 class _AdaptedMonitor(_NodeMonitor):
