@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from contextlib import chdir
 from pathlib import Path
+from threading import Event
 
 import pytest
 import yaml
 
 from splitbrain.classroom.grading.assignment import load_assignment
+from splitbrain.classroom.grading.supervisor import run_submission
+from tests.classroom.grading.patches import SOLUTIONS
 from tests.compat.support import cli_json, missing, read_json, since
 from tests.compat.tools.json_keys import key_paths
 
@@ -42,3 +45,10 @@ def test_grading_again_reuses_the_folder_and_gives_the_same_scores() -> None:
 def test_counterexample_in_the_feedback_still_fails(stage: str) -> None:
     with chdir("grades/feedback/fails"):
         assert cli_json(f"run {stage}.yaml --no-trace")["verdict"] == "violated"
+
+
+def test_correct_raft_passes_the_stage_whose_scenario_never_reads() -> None:
+    assignment = load_assignment("handouts/raft").select(["persistence"])
+    solution = (SOLUTIONS / "raft/reference.py").read_bytes()
+    outcomes = run_submission(assignment, solution, Event())
+    assert [one.status for one in outcomes.values()] == ["passed"], outcomes

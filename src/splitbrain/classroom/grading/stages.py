@@ -14,6 +14,7 @@ from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.grading.assignment import Limits, Spec, Stage
 from splitbrain.classroom.grading.results import Outcome
 from splitbrain.protocols.api import ProtocolError
+from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
@@ -24,6 +25,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw, describe_case
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario
 from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.cluster import Cluster
@@ -120,6 +122,9 @@ def _failure(run: RunResult, spec: Spec, stage: Stage) -> Outcome | None:
         kind, violation = violations[0]
         reason = f"{run.error}\n{run.error.place}".strip() if run.error else violation.why
         return Outcome("failed", kind, reason)
+    run.checks = [
+        (check, one) for check, one in run.checks if not _is_untestable(run, one)
+    ] or run.checks
     if not run.passed:
         unknown = [(check, result) for check, result in run.checks if result.verdict == "unknown"]
         if not unknown:
@@ -132,6 +137,16 @@ def _failure(run: RunResult, spec: Spec, stage: Stage) -> Outcome | None:
             if invariant not in may_skip:
                 return Outcome("failed", f"{check}: {invariant}", f"not evaluated; needs {needs}")
     return None
+
+
+def _is_untestable(run: RunResult, result: Result) -> bool:
+    """Return whether a history check lacked a read because the assignment scripts only writes.
+
+    No submission could pass such a check, so the scenario's other checks decide.
+    """
+    calls = () if run.scenario.traffic is None else run.scenario.traffic.calls
+    scripts_only_writes = bool(calls) and not any(is_read_only(one.command) for one in calls)
+    return scripts_only_writes and result.verdict == "unknown" and result.obligation == OBSERVED
 
 
 def _raised_by_submission(error: RunError, spec: Spec) -> bool:
