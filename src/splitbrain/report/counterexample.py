@@ -83,9 +83,7 @@ def _leaders(run: RunResult, from_us: int, to_us: int) -> Iterator[str]:
     """List the nodes that were leader during a time interval; yield nothing if none ever led."""
     from splitbrain.sim.check.elections import extract_leader_events, summarize_elections
 
-    found = summarize_elections(
-        extract_leader_events(run.observations), run.cluster.lifecycle, run.end_us
-    )
+    found = summarize_elections(extract_leader_events(run.stream), (), run.end_us)
     if found is None:
         return
     views = any(hasattr(run.cluster.nodes[node].process, "view") for node in run.scenario.nodes)

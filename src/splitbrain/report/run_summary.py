@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
+_MAX_COUNTED_CHECKS, _MAX_RULES = 8, 5
 _MAX_SKIPPED = 3
 _MAX_METRIC_LINES = 6
 """Maximum lines per metric family in the report of a violation, to keep that report short."""
@@ -105,9 +106,36 @@ def _verdicts(run: RunResult, first: FirstViolation | None) -> Iterator[str]:
         ]
         yield from table(("check", "verdict", "why"), rows)
     if first is None:
+        yield from _evaluated(run)
         yield from _skipped(run)
     if broken > 1:
         yield "  for all counterexamples, use --json or see result.json in the run's folder"
+
+
+def _evaluated(run: RunResult) -> Iterator[str]:
+    """Say how much each check evaluated: its required activity, and its other rules in brief."""
+    counted = [(name, found.evaluated) for name, found in run.checks if found.evaluated]
+    if counted:
+        yield from ("", "evaluated")
+    for name, counts in counted[:_MAX_COUNTED_CHECKS]:
+        others = [one for one in counts if not one.obligation.required]
+        tested = [f"{one.obligation.id} ({one.instances:,})" for one in others if one.instances]
+        unused = [one.obligation.id for one in others if not one.instances]
+        parts = [
+            f"{one.obligation.unit} ({one.instances:,})"
+            for one in counts
+            if one.obligation.required
+        ]
+        parts += tested if len(tested) <= _MAX_RULES else [f"{len(tested)} rules"]
+        text = f"{name}: {', '.join(parts) or 'nothing'}"
+        if unused:
+            listed = ", ".join(unused) if len(unused) <= _MAX_RULES else f"{len(unused)} rules"
+            text += f"; never arose: {listed}"
+        yield from textwrap.wrap(
+            text, 98, initial_indent="  ", subsequent_indent="    ", break_on_hyphens=False
+        )
+    if len(counted) > _MAX_COUNTED_CHECKS:
+        yield f"  {len(counted) - _MAX_COUNTED_CHECKS} more checks in result.json"
 
 
 def _skipped(run: RunResult) -> Iterator[str]:

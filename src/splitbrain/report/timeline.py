@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 _ROWS = 12
 _MAX_NODES = 3
-_ACCURACY_CHECKS = ("strong-accuracy", "eventual-strong-accuracy", "eventually-perfect")
+_ACCURACY_RULES = ("strong-accuracy", "eventual-strong-accuracy")
 
 
 def timeline(run: RunResult, name: str, found: Violated) -> Iterator[str]:
@@ -85,7 +85,7 @@ def unchanged_since(run: RunResult, name: str, found: Violated) -> int | None:
             # Pausing or resuming a node does not change its state.
             changes = (one for one in states.steps if one.event["kind"] not in ("pause", "resume"))
             times = [one.event["t"] for one in changes]
-    elif name in _ACCURACY_CHECKS and "accuracy" in f"{name} {found.why}":  # a false suspicion
+    elif found.rule in _ACCURACY_RULES:  # a false suspicion
         times = [row.at_us for row in relevant_observations(run, found) if row.values]
     return times[-1] if times and times[-1] < found.counterexample.time_us else None
 

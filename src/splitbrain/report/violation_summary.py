@@ -23,20 +23,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.linearizable import Failure
 
 _WIDTH, _LINES = 98, 8
-_RULE = re.compile(r"([^:(]+) (\([^()]*§[^()]*\)): (.+)", re.DOTALL)
-"""Matches a violation message of the form ``rule name (§section): details``."""
-_PREFIX = re.compile(r"(\d+ of \d+ checks violated; earliest: )?((eventual )?strong \w+: |AC\d: )?")
-"""Matches the prefix of a failure-detector or atomic-commit violation message."""
 _PUT_RESULT = re.compile(r"(put\([^()]*\)) → None")
-_RULES = {
-    "election safety": "at most one leader is elected per term",
-    "leader append-only": "a leader never overwrites or deletes entries in its log",
-    "log matching": "two logs that have an entry with the same index and term are identical up to "
-    "that entry",
-    "leader completeness": "a leader's log contains every entry committed in earlier terms",
-    "state machine safety": "no two servers apply different commands at the same log index",
-}
-"""Definitions of Raft's five safety properties, by their names in the paper."""
 CHECK_PROPERTIES = {
     **{check.id: check.text for check in CHECKS.values()},
     "runs-unchanged": "a node behaves identically when its recorded inputs are replayed",
@@ -49,16 +36,14 @@ def summarize_violation(run: RunResult) -> Iterator[str]:
     if run.error is not None or (first := earliest_violation(run)) is None:
         return
     name, found, since_us = first
-    happened, monitor = _PREFIX.sub("", found.why), run.attached.get(name)
-    expected = _describe_property(name, monitor)
-    if broken := _RULE.fullmatch(happened):
-        rule, section, happened = broken.groups()
-        expected = f"{_RULES.get(rule, rule)} {section}"
-    elif not hasattr(monitor, "states"):  # not Raft: the report does not name the cited paper
-        happened = re.sub(r" \(§[\d.]+\)", "", happened)
+    monitor, rule = run.attached.get(name), found.obligation
+    if rule is not None and rule.text:
+        expected, happened = rule.text, found.happened
+    else:
+        expected, happened = _describe_property(name, monitor), found.message
     happened = _wrong_result(getattr(monitor, "failure", None)) or happened
     explanation = found.counterexample.explanation
-    if found.counterexample.operations and happened == found.why and "\n" not in explanation:
+    if found.counterexample.operations and happened == found.message and "\n" not in explanation:
         happened = _PUT_RESULT.sub(r"\1", explanation)  # more detailed than the verdict
     if name.endswith(("accuracy", "completeness", "perfect")):  # elsewhere "1m" may be user data
         happened = in_seconds(happened)
