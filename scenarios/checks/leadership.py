@@ -33,7 +33,9 @@ if TYPE_CHECKING:
 
 ROLE_MONITOR = "roles"
 """The key of a run's `RoleMonitor` in ``RunResult.attached``."""
-ONE_LEADER = Obligation("eventual-leader", "final periods", liveness=True)
+ONE_LEADER = Obligation(
+    "eventual-leader", "final periods", "the run ended before a leader was due", liveness=True
+)
 OBLIGATIONS = (ONE_LEADER,)
 
 

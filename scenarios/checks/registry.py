@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import declaration_of
+from splitbrain.scenarios.checks import convergence, leadership, maelstrom, training
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
@@ -17,13 +18,18 @@ from splitbrain.scenarios.checks.checker_inputs import (
     rumor_arrivals,
     stable_from,
 )
-from splitbrain.scenarios.checks.commit import check_atomic_commit, check_atomic_transactions
+from splitbrain.scenarios.checks.commit import (
+    SUCCESSES,
+    check_atomic_commit,
+    check_atomic_transactions,
+)
 from splitbrain.scenarios.checks.contracts import check_under_contract
 from splitbrain.scenarios.checks.convergence import converged, watch_field
 from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
 from splitbrain.scenarios.checks.histories import (
     check_linearizability,
     consistency_checker,
+    consistency_obligations,
     operations_of,
 )
 from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
@@ -34,26 +40,29 @@ from splitbrain.scenarios.checks.leadership import (
     check_eventual_leader,
     watch_leaders,
 )
-from splitbrain.scenarios.checks.maelstrom import PARAMETERS as MAELSTROM_PARAMETERS
-from splitbrain.scenarios.checks.maelstrom import check_maelstrom
 from splitbrain.scenarios.checks.ordering import check_snapshots
-from splitbrain.scenarios.checks.training import check_all_reduce, check_training_goodput
 from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.plugins import Registry
-from splitbrain.sim.check import broadcast, detectors, gossip
-from splitbrain.sim.check.agreement import AcceptorMonitor, check_agreement_and_validity
-from splitbrain.sim.check.clocks import check_clock_condition
+from splitbrain.sim.check import (
+    agreement,
+    all_reduce,
+    broadcast,
+    clocks,
+    commit,
+    detectors,
+    gossip,
+    invariants,
+    mutual_exclusion,
+    replicated_log,
+    snapshots,
+)
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
-from splitbrain.sim.check.liveness import check_bounded_progress
-from splitbrain.sim.check.mutual_exclusion import check_mutual_exclusion
-from splitbrain.sim.check.replicated_log import attach_log_checker
-from splitbrain.sim.check.result import Obligation, Result, Unknown
-from splitbrain.sim.check.snapshots import total_balance
+from splitbrain.sim.check.liveness import PROGRESS, check_bounded_progress
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.suspicion_timeline import PairRecord
-from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.check.transactions.checker import isolation_obligations
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -76,6 +85,7 @@ class Check:
             parameter such as ``bound_us`` as a duration named ``bound``.
         evaluate: Computes the result after the run.
         attach: If set, called before the run starts to install a runtime monitor.
+        obligations: The rules that it can report. A user's function declares none in advance.
     """
 
     id: str
@@ -83,6 +93,7 @@ class Check:
     parameters: Mapping[str, int | float | str | None]
     evaluate: Checker
     attach: Callable[[Cluster, Parameters], Any] | None = None
+    obligations: tuple[Obligation, ...] = field(default=(), kw_only=True)
 
 
 def _load_check(name: str, path: str) -> Check:
@@ -130,16 +141,9 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
         if isinstance(outcome, dict):
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
-            if "that" in spec.parameters and outcome.verdict == "ok" and _read_no_app(run):
-                outcome = Unknown("an invariant reads `app`, but no node ever assigned `node.app`")
             results.append((_name(spec.id, spec.parameters), outcome))
     run.known.clear()  # drop the cache: the run may continue and be checked again
     return results
-
-
-def _read_no_app(run: RunResult) -> bool:
-    usage = run.cluster.get_or_create_shared_state(AppUsage)
-    return usage.read and not usage.assigned
 
 
 def _from_monitor(check: str) -> Checker:
@@ -211,6 +215,7 @@ _BUNDLED: dict[str, Check] = {
                 detectors.STRONG_COMPLETENESS,
                 lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"]),
             ),
+            obligations=(detectors.STRONG_COMPLETENESS,),
         ),
         Check(
             "eventual-strong-accuracy",
@@ -222,6 +227,7 @@ _BUNDLED: dict[str, Check] = {
                     r, stable_from(run), p["bound_us"]
                 ),
             ),
+            obligations=(detectors.EVENTUAL_STRONG_ACCURACY,),
         ),
         Check(
             "eventually-perfect",
@@ -234,6 +240,7 @@ _BUNDLED: dict[str, Check] = {
                     r, stable_from(run), p["bound_us"]
                 ),
             ),
+            obligations=detectors.EVENTUALLY_PERFECT_OBLIGATIONS,
         ),
         Check(
             "strong-accuracy",
@@ -243,12 +250,14 @@ _BUNDLED: dict[str, Check] = {
                 detectors.STRONG_ACCURACY,
                 lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"]),
             ),
+            obligations=(detectors.STRONG_ACCURACY,),
         ),
         Check(
             "delivered-to-all",
             "every rumor reaches every live node within the time bound after the last fault",
             {"bound_us": None},
             _check_delivery,
+            obligations=gossip.OBLIGATIONS,
         ),
         Check(
             "reliable-broadcast",
@@ -256,38 +265,44 @@ _BUNDLED: dict[str, Check] = {
             "that a correct node broadcasts or delivers",
             {"bound_us": None},
             check_reliable_broadcast,
+            obligations=broadcast.RELIABLE_OBLIGATIONS,
         ),
         Check(
             "fifo-order",
             "messages of one sender are delivered in the order in which it sent them",
             {},
             order_checker(broadcast.check_fifo_order),
+            obligations=(broadcast.FIFO_ORDER,),
         ),
         Check(
             "causal-order",
             "no message is delivered before one that its sender had sent or delivered earlier",
             {},
             order_checker(broadcast.check_causal_order),
+            obligations=(broadcast.CAUSAL_ORDER,),
         ),
         Check(
             "total-order",
             "any two nodes deliver any two messages in the same order",
             {},
             order_checker(broadcast.check_total_order),
+            obligations=(broadcast.TOTAL_ORDER,),
         ),
         Check(
             "replicated-log",
             f"all servers apply the same commands in the same order{RAFT_CLAUSE}",
             {},
             _from_monitor("replicated-log"),
-            lambda cluster, p: attach_log_checker(cluster),
+            lambda cluster, p: replicated_log.attach_log_checker(cluster),
+            obligations=replicated_log.OBLIGATIONS,
         ),
         Check(
             "always",
             f"{CUSTOM_INVARIANT} holds after every step",
             {"that": None, "from_us": 0},
             _from_monitor("always"),
-            lambda cluster, p: Always(cluster, invariant_of(p["that"]), p["from_us"]),
+            lambda cluster, p: invariants.Always(cluster, invariant_of(p["that"]), p["from_us"]),
+            obligations=invariants.OBLIGATIONS,
         ),
         Check(
             "eventually-always",
@@ -297,35 +312,46 @@ _BUNDLED: dict[str, Check] = {
             lambda run, p: run.attached[_name("eventually-always", p)].result(
                 stable_from(run) + p["bound_us"]
             ),
-            lambda cluster, p: EventuallyAlways(cluster, invariant_of(p["that"])),
+            lambda cluster, p: invariants.EventuallyAlways(cluster, invariant_of(p["that"])),
+            obligations=invariants.OBLIGATIONS,
         ),
         Check(
             "finally",
             f"{CUSTOM_INVARIANT} holds at the end of the run",
             {"that": None},
             _from_monitor("finally"),
-            lambda cluster, p: Finally(cluster, invariant_of(p["that"])),
+            lambda cluster, p: invariants.Finally(cluster, invariant_of(p["that"])),
+            obligations=invariants.OBLIGATIONS,
         ),
         Check(
             "linearizable",
             "every operation appears to take effect atomically between its invocation and response",
             HISTORY_PARAMETERS,
             check_linearizability,
+            obligations=consistency_obligations("linearizable"),
         ),
         Check(
             "sequential",
             "all results fit one total order of operations that keeps each client's program order",
             HISTORY_PARAMETERS,
             consistency_checker("sequential"),
+            obligations=consistency_obligations("sequential"),
         ),
         Check(
             "causal",
             "no client observes an effect without its causes (causal memory)",
             HISTORY_PARAMETERS,
             consistency_checker("causal"),
+            obligations=consistency_obligations("causal"),
         ),
         *(
-            Check(name, MODELS[name].promise, HISTORY_PARAMETERS, consistency_checker(name))
+            Check(
+                name,
+                MODELS[name].promise,
+                HISTORY_PARAMETERS,
+                consistency_checker(name),
+                obligations=consistency_obligations(name),
+            )
             for name in ("pram", *weaker_models("pram"), "writes-follow-reads")
         ),
         Check(
@@ -333,6 +359,7 @@ _BUNDLED: dict[str, Check] = {
             "all reads return the same value once a given time has passed since the last update",
             {"model": "", "within_us": 1_000_000},
             consistency_checker("eventual"),
+            obligations=consistency_obligations("eventual"),
         ),
         Check(
             "progress",
@@ -340,6 +367,7 @@ _BUNDLED: dict[str, Check] = {
             "time bound",
             {"bound_us": None, "from_us": 0},
             _progress,
+            obligations=(PROGRESS,),
         ),
         Check(
             "eventual-leader",
@@ -348,6 +376,7 @@ _BUNDLED: dict[str, Check] = {
             {"bound_us": None},
             check_eventual_leader,
             watch_leaders,
+            obligations=leadership.OBLIGATIONS,
         ),
         Check(
             "atomic-commit",
@@ -355,15 +384,23 @@ _BUNDLED: dict[str, Check] = {
             "if one is set",
             {"bound_us": 0, "may_block": "any-crash"},
             check_atomic_commit,
+            obligations=commit.OBLIGATIONS,
         ),
         Check(
             "atomic-transactions",
             "every transaction appears to take effect atomically, on all shards at once",
             {"steps": 2_000_000},
             check_atomic_transactions,
+            obligations=(SUCCESSES, *consistency_obligations("linearizable")),
         ),
         *(
-            Check(name, text, ISOLATION_PARAMETERS, isolation_checker(name))
+            Check(
+                name,
+                text,
+                ISOLATION_PARAMETERS,
+                isolation_checker(name),
+                obligations=isolation_obligations(name),
+            )
             for name, text in (
                 (
                     "strict-serializable",
@@ -385,50 +422,59 @@ _BUNDLED: dict[str, Check] = {
             "agreement",
             "all servers decide the same value, which was proposed and accepted by a majority",
             {},
-            lambda run, p: check_agreement_and_validity(
+            lambda run, p: agreement.check_agreement_and_validity(
                 run.settled,
                 run.attached["agreement"],
                 run.cluster.byzantine,
                 {kind for cls in run.scenario.kinds.classes for kind in declaration_of(cls).emits},
             ),
-            lambda cluster, p: AcceptorMonitor(cluster),
+            lambda cluster, p: agreement.AcceptorMonitor(cluster),
+            obligations=agreement.OBLIGATIONS,
         ),
         Check(
             "mutual-exclusion",
             "at most one node is in the critical section at a time",
             {},
-            lambda run, p: check_mutual_exclusion(run.honest(run.stream), ()),
+            lambda run, p: mutual_exclusion.check_mutual_exclusion(run.honest(run.stream), ()),
+            obligations=mutual_exclusion.OBLIGATIONS,
         ),
         Check(
             "snapshots",
             "each snapshot accounts for all the money, in node balances or in flight",
             {},
             lambda run, p: check_snapshots(run),
-            lambda cluster, p: total_balance(node.process for node in cluster.nodes.values()),
+            lambda cluster, p: snapshots.total_balance(
+                node.process for node in cluster.nodes.values()
+            ),
+            obligations=snapshots.OBLIGATIONS,
         ),
         Check(
             "clock-condition",
             "logical clocks order causes before effects; vector clocks order no concurrent events",
             {},
-            lambda run, p: check_clock_condition(run.honest(run.settled)),
+            lambda run, p: clocks.check_clock_condition(run.honest(run.settled)),
+            obligations=clocks.OBLIGATIONS,
         ),
         Check(
             "all-reduce",
             "every rank's result is the sum of all inputs, within the time bound if one is set",
             {"bound_us": 0},
-            check_all_reduce,
+            training.check_all_reduce,
+            obligations=all_reduce.OBLIGATIONS,
         ),
         Check(
             "training-goodput",
             "a training job spends at least the given fraction of the run on work that it keeps",
             {"at_least": 0.9},
-            check_training_goodput,
+            training.check_training_goodput,
+            obligations=training.OBLIGATIONS,
         ),
         Check(
             "maelstrom",
             "the replies to clients satisfy the Maelstrom workload",
-            MAELSTROM_PARAMETERS,
-            check_maelstrom,
+            maelstrom.PARAMETERS,
+            maelstrom.check_maelstrom,
+            obligations=maelstrom.OBLIGATIONS,
         ),
         Check(
             "converged",
@@ -436,6 +482,7 @@ _BUNDLED: dict[str, Check] = {
             {"field": "data"},
             converged,
             watch_field,
+            obligations=convergence.OBLIGATIONS,
         ),
     )
 }

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.check.result import Counterexample, Violated
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Violated
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -14,36 +14,44 @@ if TYPE_CHECKING:
 
 HUNG = "hung"
 """Failure kind of a run that makes no progress or exceeds its time limit."""
-_PROPERTY = re.compile(r"([^\W\d_][^\d:;()']{2,60}(?:\([^():;]{1,40}\))?): ")
+_EXCEPTION = Obligation("no-exception", "runs")
+_NOT_IN_REGISTRY = ("error", "runs-unchanged")
 
 
 def failure_kind(check: str, result: Violated) -> str:
     """Return the label by which a violation is grouped with similar failures.
 
-    The label is the check's id, followed by the violated property if the check covers several, as
-    in ``linearizable``, ``always: one_holder`` or ``replicated-log: election safety (§5.2)``.
-
-    The property is the text before the first colon of the violation's message. That text may
-    contain digits only in a parenthesized citation, so that labels never include node ids or times.
+    The label is the check's id, followed by the violated rule's ``kind`` if it has one, as in
+    ``linearizable``, ``always: one_holder`` or ``replicated-log: election safety (§5.2)``. For a
+    user's check function the form is ``bank:audit (overdraft)``.
     """
     name, _, about = check.partition("[")
     if name in ("always", "eventually-always", "finally"):  # custom: distinguished by function
         return f"{name}: {about.rstrip(']').partition(':')[2]}"
-    if result.obligation is not None:
-        return f"{name}: {result.obligation.kind}" if result.obligation.kind else name
-    prefix = _PROPERTY.match(result.why)
-    if prefix is None or prefix[1].replace(" ", "-").lower() == name:
+    if result.obligation is None or not (kind := result.obligation.kind):
         return name
-    return f"{name}: {prefix[1].strip()}"
+    return f"{name}: {kind}" if _is_built_in(name) else f"{name} ({kind})"
 
 
 def current_kind(kind: str) -> str:
-    """Return a failure kind that a user gave, or that was stored, with its rule's current name."""
+    """Return the present form of a failure kind that a user gave, or that was stored.
+
+    Earlier releases had other names for some rules. They also appended the start of the message,
+    which for `progress` and for users' checks could be anything.
+    """
     from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
 
     check, colon, rest = kind.partition(": ")
+    if check == "progress" or not _is_built_in(check):
+        return check
     rule, bracket, citation = rest.partition(" (")
     return f"{check}{colon}{current_rule_name(rule)}{bracket}{citation}"
+
+
+def _is_built_in(check: str) -> bool:
+    from splitbrain.scenarios.checks.registry import CHECKS
+
+    return check in CHECKS or check in _NOT_IN_REGISTRY
 
 
 class SeedsByKind(dict[str, tuple[int, ...]]):
@@ -78,8 +86,9 @@ def error_kind(error: BaseException) -> str:
 
 def error_as_violation(error: RunError, at_us: int) -> tuple[str, Violated]:
     """Convert an exception raised by a protocol into a (failure kind, violation) pair."""
-    why = str(error.__cause__ or error)
-    return error_kind(error), Violated(why, Counterexample((), at_us, (), why))
+    found = Evidence().violate(_EXCEPTION, str(error.__cause__ or error), time_us=at_us)
+    assert isinstance(found, Violated)
+    return error_kind(error), found
 
 
 def failures(run: RunResult) -> list[tuple[str, Violated]]:

@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
-from splitbrain.protocols.contract import kind_of
+from splitbrain.protocols.contract import has_role, kind_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import STOPS, NodeEvent, merge_by_time
@@ -62,10 +62,14 @@ def check_mutual_exclusion(
 
 def at_most_one_in_critical_section(state: Any) -> str | None:
     """Check that at most one live node is in the critical section."""
-    inside = [node for node, process in state.items() if process and process.inside]
+    inside = [node for node, process in state.items() if _is_inside(process)]
     return f"{' and '.join(inside)} are in the critical section" if len(inside) > 1 else None
 
 
 def any_in_critical_section(state: Any) -> bool:
     """Return whether any node is in the critical section."""
-    return any(process and process.inside for _, process in state.items())
+    return any(_is_inside(process) for _, process in state.items())
+
+
+def _is_inside(process: Any) -> bool:
+    return has_role(process, "inside") and bool(process.inside)

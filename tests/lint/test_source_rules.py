@@ -208,6 +208,41 @@ def test_orderings_by_hash_are_seen(program: str, orderings: int) -> None:
     assert len(list(orderings_by_hash(ast.parse(program)))) == orderings
 
 
+# --- verdicts ---------------------------------------------------------------------------------
+
+RESULTS = ("Ok", "Unknown", "Violated", "build_violation")
+TEXT_METHODS = ("startswith", "endswith", "removeprefix", "partition", "split", "find")
+
+
+@each_file_of("sim", *APPLICATION)
+def test_only_evidence_builds_results(path: Path) -> None:
+    """A lesson's claim is a statement about one fixed run, not a check."""
+    if path.parent.name == "lessons" or path in (
+        ROOT / "sim/check" / f"{n}.py" for n in ("evidence", "result")
+    ):
+        return
+    for node in ast.walk(parse(path)):
+        if isinstance(node, ast.Call) and getattr(node.func, "id", "") in RESULTS:
+            raise AssertionError(f"line {node.lineno}: derive the result with Evidence")
+
+
+@each_file_of("sim", "scenarios", "src/splitbrain/search", "src/splitbrain/_api")
+def test_no_decision_depends_on_the_text_of_a_result(path: Path) -> None:
+    for node in ast.walk(parse(path)):
+        match node:
+            case ast.Compare(left, _, others):
+                read = [left, *others]
+            case ast.Call(ast.Attribute(owner, name), arguments):
+                read = [owner] if name in TEXT_METHODS else []
+                read += arguments if name in ("match", "fullmatch", "search", "sub") else []
+            case _:
+                continue
+        texts = [
+            one for one in read if getattr(one, "attr", "") in ("why", "happened", "explanation")
+        ]
+        assert not texts, f"line {node.lineno}: decide on the result's rule"
+
+
 # --- hygiene of the repository ---------------------------------------------------------------
 
 MACHINE_PATH = re.compile(r"(?<![\w.~)}\-])/(?:work|root|tmp)(?=/|\b(?![\w-]))")

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import library, load, load_scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -46,6 +47,9 @@ def test_scenario_has_the_expected_verdict_and_every_fault_takes_effect(name: st
     listed = result.usage[: len(scenario.faults)]
     assert [describe(usage.fault) for usage in listed if not usage.touched] == []
     assert set(result.metrics) == set(scenario.metrics)
+    for check, found in result.checks:
+        declared = {one.id for one in CHECKS[check.partition("[")[0]].obligations}
+        assert found.counts and declared >= found.counts.keys(), check
 
 
 @pytest.mark.slow

@@ -4,28 +4,40 @@ from __future__ import annotations
 
 import pytest
 
-from splitbrain.scenarios.checks.violation_kinds import failure_kind, failures
+import splitbrain as sb
+from splitbrain.scenarios.checks.violation_kinds import current_kind, failure_kind, failures
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.sim.check.result import Counterexample, Violated
+from splitbrain.sim.check.detectors import STRONG_ACCURACY
 from splitbrain.sim.cluster.node import RunError
+
+OVERDRAFT = sb.Obligation("no-overdraft", "balances", kind="overdraft")
 
 
 @pytest.mark.parametrize(
-    ("check", "why", "kind"),
+    ("check", "rule", "kind"),
     [
-        ("converged", "n1 and n2 hold different data at the end", "converged"),
-        ("strong-accuracy[phi]", "strong accuracy: n1 suspects n2", "strong-accuracy"),
-        (
-            "replicated-log",
-            "election safety (§5.2): n1 and n2 lead term 3",
-            "replicated-log: election safety (§5.2)",
-        ),
-        ("always[rules:one_holder]", "it is false here", "always: one_holder"),
+        ("strong-accuracy[phi]", STRONG_ACCURACY, "strong-accuracy"),
+        ("replicated-log", OVERDRAFT, "replicated-log: overdraft"),
+        ("always[rules:one_holder]", OVERDRAFT, "always: one_holder"),
+        ("bank:audit", OVERDRAFT, "bank:audit (overdraft)"),
     ],
 )
-def test_a_kind_never_differs_by_nodes_or_times(check: str, why: str, kind: str) -> None:
-    assert failure_kind(check, Violated(why, Counterexample((), 0))) == kind
+def test_kind_depends_on_the_rule_and_not_on_the_message(check, rule, kind) -> None:
+    found = sb.Evidence().violate(rule, "alice: balance is negative")
+    assert failure_kind(check, found) == kind == current_kind(kind)
+
+
+def audit(run):
+    return f"{'alice' if run.seed % 2 else 'bob'}: balance is negative"
+
+
+def test_messages_of_a_users_check_are_one_kind_that_matches_the_stored_ones() -> None:
+    name = f"{__name__}:audit"
+    raw = {"protocol": "anti-entropy", "nodes": 2, "duration": "1ms", "checks": [name]}
+    found = sb.campaign(raw, seeds=4).failures
+    assert found == {name: (1, 2, 3, 4)}
+    assert found[f"{name}: alice"] == (1, 2, 3, 4)
 
 
 def test_protocol_exception_is_the_only_failure(monkeypatch: pytest.MonkeyPatch) -> None:

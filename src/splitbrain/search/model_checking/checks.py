@@ -7,7 +7,7 @@ from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
-from splitbrain.protocols.contract import declaration_of
+from splitbrain.protocols.contract import declaration_of, has_role
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import TRANSACTIONS
@@ -98,6 +98,8 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "agreement":
         yield agreement_property(emits=("Proposed",) if is_bundled(scenario) else emits)
     elif spec.id == "mutual-exclusion":
+        if not any(has_role(process, "inside") for process in model.nodes.values()):
+            raise ModelError("no node has a bool field `inside`")
         yield always(spec.id, at_most_one_in_critical_section)
         yield witness("somebody is inside", any_in_critical_section)
     elif spec.id == "snapshots":

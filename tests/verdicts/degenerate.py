@@ -1,0 +1,91 @@
+"""Protocols that do nothing useful, although they have the fields that the checks look for."""
+
+import splitbrain as sb
+from splitbrain.protocols.machines.kv import Put
+
+
+@sb.timer
+class Tick:
+    pass
+
+
+@sb.observation
+class Doubted:
+    """What a correct detector would call Suspect."""
+
+    peer: sb.NodeId
+
+
+@sb.process
+class Silent:
+    """Takes steps, but never sends, replies or reports anything."""
+
+    me: sb.NodeId
+    peers: tuple[sb.NodeId, ...]
+    role: str = sb.volatile("follower")
+    current_term: int = sb.durable(0)
+    voted_for: str | None = sb.durable(None)
+    log: tuple = sb.durable(())
+    commit_index: int = sb.volatile(0)
+    data: sb.Map = sb.durable(sb.Map())
+    balance: int = sb.durable(10)
+    inside: bool = sb.volatile(False)
+
+    def on_start(self, ctx):
+        ctx.set_timer(Tick(), after=10 * sb.MS)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        pass
+
+    @sb.on_operation(Put)
+    def put(self, ctx, id, operation):
+        pass
+
+
+class Discarding(Silent):
+    """Acknowledges every write, and stores nothing."""
+
+    def put(self, ctx, id, operation):
+        ctx.reply(id, sb.ok())
+
+
+@sb.process
+class Misnamed:
+    """Keeps its state and reports its events under names that no check knows."""
+
+    me: sb.NodeId
+    peers: tuple[sb.NodeId, ...]
+    detector: str = "rounds"
+    status: str = sb.volatile("follower")
+    entries: tuple = sb.durable(())
+
+    def on_start(self, ctx):
+        ctx.set_timer(Tick(), after=10 * sb.MS)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        self.status = "leader"
+        for peer in self.peers:
+            ctx.observe(Doubted(peer))
+
+    @sb.on_operation(Put)
+    def put(self, ctx, id, operation):
+        self.entries += (operation.value,)
+
+
+@sb.process
+class AllDown(Discarding):
+    """Its scenario crashes every node at the start."""
+
+    detector: str = "rounds"
+
+
+class CrashingAtBoot(Silent):
+    def on_start(self, ctx):
+        raise KeyError("configuration")
+
+
+def nobody_stays_empty(state):
+    """An invariant that holds for none of these protocols, but vacuously without nodes."""
+    return all(getattr(process, "data", None) for process in state.processes)
