@@ -225,7 +225,8 @@ def _check_committed_on_majority(s: Step) -> str | None:
     if is_quorum(now.configuration, holders):
         return None
     s.index = index
-    return f"committed index {index}, which only {', '.join(sorted(holders))} hold"
+    verb = "holds" if len(holders) == 1 else "hold"
+    return f"committed index {index}, which only {', '.join(sorted(holders))} {verb}"
 
 
 def _may_hold_entry(state: Any, index: int, entry: Any) -> bool:

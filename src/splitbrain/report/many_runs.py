@@ -9,6 +9,7 @@ from typing import Any
 from splitbrain.report.table import coloured
 
 _MAX_WARNINGS = 10
+_MAX_RULES = 8
 _WIDTH = 100
 
 
@@ -28,8 +29,10 @@ def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
         yield ""
         yield f"evaluated, in all {unit}s:"
     for check, rules in checks.items():
-        counts = ", ".join(f"{rule}={count:,}" for rule, count in rules.items() if count)
-        yield from _wrapped(f"{check}: {counts or 'nothing'}", "  ")
+        counts = [f"{rule}={count:,}" for rule, count in rules.items() if count]
+        if len(counts) > _MAX_RULES:  # a check lists its required activity first
+            counts[1:] = [f"and {len(counts) - 1} more rules, which --json lists"]
+        yield from _wrapped(f"{check}: {', '.join(counts) or 'nothing'}", "  ")
         if never := ", ".join(rule for rule, count in rules.items() if not count):
             yield from _wrapped(f"never evaluated: {never}", "    ")
 
