@@ -6,29 +6,13 @@ however many rules there are, and it includes the steps that the fast path accep
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple
-
 from splitbrain.sim.check.replicated_log.machines import SAMPLE_INTERVAL
-
-if TYPE_CHECKING:
-    from splitbrain.sim.check.replicated_log.state import Step
+from splitbrain.sim.check.replicated_log.state import Premise, Step
 
 # Plain integers, because enum.Flag is too slow for the fast path.
 LEADER, NON_LEADER, LOG, COMMIT, APPLY, PROGRESS, ACK, LEASE = (1 << n for n in range(8))
 _TERM, _VOTE, _FOLLOW, _SNAPSHOT, _CONFIGURATION, _SAMPLE = (1 << n for n in range(8, 14))
 _ELECTED, _AFTER_COMMIT, _AFTER_LEASE = (1 << n for n in range(14, 17))
-
-
-class Premise(NamedTuple):
-    """The steps that have all of ``flags``; ``unit`` names them."""
-
-    unit: str
-    flags: int
-
-    def count_in(self, tally: Mapping[int, int]) -> int:
-        """Return the number of such steps in a tally by kind."""
-        return sum(steps for kind, steps in tally.items() if kind & self.flags == self.flags)
 
 
 STEPS = Premise("steps", 0)

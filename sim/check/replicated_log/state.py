@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.sim.check.replicated_log.machines import MachineRecord
-from splitbrain.sim.check.replicated_log.premises import STEPS, Premise
 from splitbrain.sim.check.result import Obligation
 
 if TYPE_CHECKING:
@@ -200,6 +199,20 @@ class Step:
 RuleCheck = Callable[[Step], str | None]
 
 
+class Premise(NamedTuple):
+    """The steps that have all of ``flags`` (see `premises`); ``unit`` names them."""
+
+    unit: str
+    flags: int
+
+    def count_in(self, tally: Mapping[int, int]) -> int:
+        """Return the number of such steps in a tally by kind."""
+        return sum(steps for kind, steps in tally.items() if kind & self.flags == self.flags)
+
+
+_ALL_STEPS = Premise("steps", 0)
+
+
 @dataclass(frozen=True, slots=True)
 class Rule:
     """A named invariant of a replicated log.
@@ -219,7 +232,7 @@ class Rule:
     about: tuple[str, ...]
     check: RuleCheck
     needs: tuple[str, ...] = ()
-    premise: Premise = STEPS
+    premise: Premise = _ALL_STEPS
     text: str = ""
 
     def __str__(self) -> str:
