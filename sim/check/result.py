@@ -11,8 +11,8 @@ Results are frozen, hashable, picklable (campaign workers return them) and conve
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, ClassVar, Literal, NamedTuple, NoReturn, TypeAlias
+from dataclasses import dataclass, field, fields
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, NamedTuple, NoReturn, TypeAlias
 
 if TYPE_CHECKING:
     from splitbrain.sim.history.operations import Operation
@@ -239,6 +239,20 @@ class Unknown(_ResultBase):
 
 
 Result: TypeAlias = Ok | Violated | Unknown
+
+
+def _unpickle(result: Any, state: list[Any]) -> None:
+    """Restore a result. Earlier releases pickled the positional fields, and then ``skipped``."""
+    if isinstance(state[0], str):
+        count = len(result.__match_args__)
+        result.__init__(*state[:count], skipped=next(iter(state[count:]), ()))
+    else:
+        for one, value in zip(fields(result), state, strict=True):
+            object.__setattr__(result, one.name, value)
+
+
+for _cls in (Ok, Violated, Unknown):
+    _cls.__setstate__ = _unpickle  # type: ignore[attr-defined]
 
 
 def build_violation(
