@@ -17,7 +17,7 @@ from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from splitbrain._runtime.error_attribution import describe_error, error_location
 from splitbrain._runtime.watchdog import one_step
@@ -33,8 +33,12 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster, OperationRecord
     from splitbrain.sim.cluster.node import Node
 
+S = TypeVar("S", bound=Sequence[Any])
+
 INVARIANT = Obligation(
-    "invariant", "states", if_none="the predicate never saw a live node: nothing was checked"
+    "invariant",
+    "states",
+    if_none="the predicate never saw a live node or an operation: nothing was checked",
 )
 _EVENTUAL_INVARIANT = INVARIANT._replace(liveness=True)
 ACTIVITY = Obligation(
@@ -52,14 +56,13 @@ class ClusterState:
     def __init__(self, nodes: tuple[Node, ...], operations: Sequence[OperationRecord] = ()) -> None:
         self._operations = operations
         self._nodes = {node.id: node for node in nodes}
-        # A predicate that asked for nodes and received nothing at all holds vacuously.
+        # A predicate that asked for nodes or operations and received nothing holds vacuously.
         self._missed = self._received = False
 
     @property
     def operations(self) -> Sequence[OperationRecord]:
         """The client history so far. The model checker's states do not have it."""
-        self._received |= bool(self._operations)
-        return self._operations
+        return self._hand_over(self._operations)
 
     def __getitem__(self, node: NodeId) -> Any:
         """Return a node's process, or None while the node is down."""
@@ -84,7 +87,7 @@ class ClusterState:
         up = [(name, node.process) for name, node in self._nodes.items() if node.up]
         return Pairs(self._hand_over(up))
 
-    def _hand_over(self, found: list[Any]) -> list[Any]:
+    def _hand_over(self, found: S) -> S:
         if found:
             self._received = True
         else:
@@ -127,7 +130,10 @@ class _PredicateCheck:
         return not next(reversed(self._unstarted.values())).up
 
     def _on_node_event(self, node: NodeId, kind: str, event: int) -> None:
-        if kind not in ("crash", "leave") or node not in self.present._nodes:
+        if node not in self.present._nodes:
+            return
+        self._steps_after_boot -= kind == "recover"  # its next step is another boot
+        if kind not in ("crash", "leave"):
             return
         self._unstarted.pop(node, None)
         try:
@@ -154,6 +160,8 @@ class _PredicateCheck:
         why = evaluate_predicate(self.predicate, state)
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)
+        elif why is not None and not any(node.up for node in state._nodes.values()):
+            why += " (no node is up; if that is allowed, return True for an empty state)"
         return why
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
@@ -164,7 +172,7 @@ class _PredicateCheck:
         if self._from_boot and any(
             s.handlers or s.timers or s.operations or s.inner for s in specs
         ):
-            evidence.count(ACTIVITY, self._steps_after_boot)
+            evidence.count(ACTIVITY, max(0, self._steps_after_boot))
         evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
         apps = self.cluster.get_or_create_shared_state(AppUsage)
         if apps.read and not apps.assigned:

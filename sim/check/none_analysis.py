@@ -11,6 +11,8 @@ import ast
 import builtins
 import inspect
 import linecache
+import logging
+import warnings
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache, partial
@@ -54,7 +56,7 @@ class _Source:
         self.body: list[Any] = lambda_body or tree.body  # type: ignore[assignment]
         self.nodes = [node for statement in self.body for node in _walk_own_scope(statement)]
         returns = [node for node in self.nodes if isinstance(node, ast.Return)]
-        self.answers = [one for node in returns for one in _alternatives(node.value)]
+        self.answers = [one for node in returns for one in self._alternatives(node.value)]
         if _can_fall_through(self.body):
             self.answers.append(ast.Constant(None))
 
@@ -70,14 +72,13 @@ class _Source:
 
     def doubt(self) -> Doubt | None:
         """Return the reason to doubt a None from this function, if any."""
-        for node in self.nodes:
-            if isinstance(node, ast.Expr) and self._is_test(node.value):
-                fix = "the result of this test is discarded; put `return` or `assert` before it"
-                return self._describe(node.value, fix, certain=True)
+        for value in filter(self._is_test, self._discarded_values()):
+            fix = "the result of this test is discarded; put `return` or `assert` before it"
+            return self._describe(value, fix, certain=True)
         deliberate = any(_is_constant(answer, None) for answer in self.answers)
         for answer in self.answers:
             if _is_and_chain(answer) and not self._is_message(answer):
-                fix = "`and` yields None if an operand is None; wrap the expression in bool()"
+                fix = "`and` yields None if an operand is None; test for that, and return a bool"
                 return self._describe(answer, fix, certain=not deliberate)
             if (helper := self._callee(answer)) is not None and (doubt := helper.doubt()):
                 return doubt._replace(certain=doubt.certain and not deliberate)
@@ -92,27 +93,67 @@ class _Source:
         meaning = "" if certain else ", which counts as a pass"
         return Doubt(f"{code.co_name} returned None{meaning} ({place}): {problem}", certain)
 
+    def _discarded_values(self) -> Iterator[ast.expr]:
+        """Yield the expression statements, and the values of variables that are never read."""
+        names = (one for statement in self.body for one in ast.walk(statement))
+        read = {one.id for one in names if isinstance(one, ast.Name) and type(one.ctx) is ast.Load}
+        can_fail = self._raises() or not all(_is_constant(one, None, True) for one in self.answers)
+        for node in self.nodes:
+            match node:
+                case ast.Expr(value):
+                    yield value
+                case ast.Assign([ast.Name(name)], value) if not (can_fail or name in read):
+                    if name in self.function.__code__.co_varnames:
+                        yield value
+
+    def _alternatives(self, value: ast.expr | None, depth: int = 0) -> list[ast.expr]:
+        """Split an expression into those whose None it could yield."""
+        parts: list[ast.expr] = []
+        match value:
+            case None:
+                return [ast.Constant(None)]
+            case ast.IfExp(_, then, otherwise):
+                parts = [then, otherwise]
+            case ast.BoolOp(ast.Or(), [*_, last]) if _is_and_chain(last):
+                parts = [last]
+            case ast.Name(name) if depth < _MAX_DEPTH:
+                stores = [n for n in self.nodes if _is_store(n, name)]
+                plain = [
+                    n for n in self.nodes if isinstance(n, ast.Assign) and n.targets[0] in stores
+                ]
+                parts = [one.value for one in plain] if len(plain) == len(stores) else []
+        return [one for part in parts for one in self._alternatives(part, depth + 1)] or [value]
+
     def _is_test(self, node: ast.expr) -> bool:
         """Return whether an expression only computes an answer, so that discarding it is a bug."""
         if isinstance(node, ast.Tuple) and node.elts:  # `holds, "message"`
             return self._is_test(node.elts[0])
         if isinstance(node, ast.BoolOp):  # `holds or fail()` is a statement in disguise
             return self._is_test(node.values[-1]) or not isinstance(node.values[-1], ast.Call)
+        if (helper := self._callee(node)) is not None:
+            answers = any(helper._is_test(one) or helper._is_message(one) for one in helper.answers)
+            return answers and not helper._raises() and helper._calls_only_built_ins()
         if isinstance(node, ast.Call):
             return any(self._resolve(node.func) is test for test in _TESTS) and not self._raises()
         return isinstance(node, ast.Compare | ast.UnaryOp)
 
     def _is_message(self, node: ast.expr) -> bool:
-        """Return whether an expression is a failure message, or else None."""
+        """Return whether an expression can be a failure message, so that its None is a pass."""
         if (helper := self._callee(node)) is not None:
-            return all(_is_constant(one, None) or helper._is_message(one) for one in helper.answers)
+            asserts = helper._raises() and all(_is_constant(one, None) for one in helper.answers)
+            return asserts or any(map(helper._is_message, helper.answers))
         match node:
             case ast.JoinedStr() | ast.Constant(value=str()):
                 return True
+            case ast.Tuple([ast.Constant(False), _]):
+                return True
             case ast.BinOp(left=text) | ast.Call(func=ast.Attribute(value=text)):
                 return self._is_message(text)
-            case ast.BoolOp(ast.And(), [*_, last]):
-                return self._is_message(last)
+            case ast.BoolOp(_, [*_, last]):
+                ends = self._alternatives(last)  # a variable may be defined in terms of itself
+                return any(
+                    not isinstance(one, ast.BoolOp) and self._is_message(one) for one in ends
+                )
         return isinstance(node, ast.Call) and self._resolve(node.func) in (str, repr)
 
     def _raises(self) -> bool:
@@ -156,7 +197,11 @@ class _Source:
         if not isinstance(node, ast.Call) or self._callee(node) is not None:
             return False
         if isinstance(node.func, ast.Attribute):
-            return node.func.attr not in _BUILT_IN_METHODS
+            owner = self._resolve(node.func.value)
+            only_reports = (
+                owner is logging or owner is warnings or isinstance(owner, logging.Logger)
+            )
+            return node.func.attr not in _BUILT_IN_METHODS and not only_reports
         return getattr(self._resolve(node.func), "__module__", "") not in _BUILT_IN_MODULES
 
     def _callee(self, node: ast.AST) -> _Source | None:
@@ -203,16 +248,6 @@ def _walk_own_scope(node: ast.AST) -> Iterator[ast.AST]:
             yield from _walk_own_scope(child)
 
 
-def _alternatives(value: ast.expr | None) -> list[ast.expr]:
-    """Split a returned expression into those whose None it could return."""
-    match value:
-        case None:
-            return [ast.Constant(None)]
-        case ast.IfExp(_, then, otherwise):
-            return [*_alternatives(then), *_alternatives(otherwise)]
-    return [value]
-
-
 def _can_fall_through(body: list[ast.stmt]) -> bool:
     match body[-1] if body else None:
         case ast.Return() | ast.Raise():
@@ -220,6 +255,10 @@ def _can_fall_through(body: list[ast.stmt]) -> bool:
         case ast.If(_, then, otherwise):
             return _can_fall_through(then) or _can_fall_through(otherwise)
     return True
+
+
+def _is_store(node: ast.AST, name: str) -> bool:
+    return isinstance(node, ast.Name) and node.id == name and isinstance(node.ctx, ast.Store)
 
 
 def _is_and_chain(node: ast.expr) -> bool:

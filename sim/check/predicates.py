@@ -12,7 +12,10 @@ from typing import Any
 
 from splitbrain._runtime.error_attribution import definition
 from splitbrain.protocols.api import ProtocolError
+from splitbrain.protocols.client import Outcome
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.none_analysis import diagnose_none
+from splitbrain.sim.check.result import Ok, Unknown, Violated
 
 _FALSE = "the predicate is false"
 
@@ -55,6 +58,14 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
                     raise ProtocolError(doubt.message)
                 warnings.warn(doubt.message, stacklevel=1)
             return None
+        case Outcome():
+            return None if answer.kind == "ok" else str(answer.value or _FALSE)
+        case Evidence():
+            return failure_message_or_none(answer.verdict(), predicate)
+        case Ok():
+            return None
+        case Violated():
+            return answer.why or _FALSE
         case (True, str() | None):
             return None
         case tuple((False, why)):
@@ -70,7 +81,9 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
         return _FALSE
     if type(answer).__name__ not in ("bool", "bool_"):  # NumPy's
         # Only a warning: a list of leaders means "true", although a list of errors does not.
-        unless = "empty" if isinstance(answer, Collection) else "it is zero or None"
+        unless = "zero; compare it, or wrap it in bool()"
+        if isinstance(answer, Collection):
+            unless = "empty; combine tests with all(), and join messages into one"
         message = f"{_describe_bad_answer(answer, predicate)}. It counts as true unless {unless}"
         warnings.warn(message, stacklevel=1)
     return None
@@ -87,6 +100,8 @@ def _fix_for_meaningless(answer: object) -> str | None:
         isinstance(answer, type) and issubclass(answer, BaseException)
     ):
         return "return a message instead, or use assert"
+    if isinstance(answer, Unknown):
+        return "return True in states to which the invariant does not apply"
     return "call it, by adding ()" if callable(answer) else None
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
+from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.predicates import Pairs
 from splitbrain.sim.explore.steps import Envelope
@@ -74,6 +75,14 @@ class State:
         """The current value of the history variable, as computed by ``Model.record``."""
         self.read = max(self.read, WORLD)
         return self._space.worlds.known[self._code[3]].history
+
+    @property
+    def operations(self) -> NoReturn:
+        """Unavailable: a state of the model does not record how it was reached."""
+        raise ProtocolError(
+            "an invariant reads state.operations, which the model checker does not have; use a "
+            "history check such as linearizable, or a history variable and state.history"
+        )
 
     @property
     def crashes_left(self) -> int:

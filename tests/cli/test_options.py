@@ -122,6 +122,7 @@ def test_check_takes_a_time_limit(splitbrain: Splitbrain) -> None:
     Path("history.jsonl").write_text(
         '{"splitbrain_history":1,"model":"register"}\n'
         '{"client":"a","start":0,"end":1,"kind":"ok","op":"write","value":1}\n'
+        '{"client":"a","start":2,"end":3,"kind":"ok","op":"read","result":1}\n'
     )
     assert splitbrain("check", "history.jsonl", "--time", "1m").exit_code == 0
 

@@ -1,5 +1,6 @@
 """Invariants and protocols as newcomers write them: slips must not pass, and idioms must."""
 
+import logging
 from dataclasses import dataclass
 from functools import partial
 
@@ -8,6 +9,8 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.sim.check.predicates import evaluate_predicate
+
+LOG = logging.getLogger(__name__)
 
 
 @sb.timer
@@ -86,6 +89,24 @@ def discards_a_helpers_answer(state):
     returns_a_message(state)
 
 
+def returns_an_and_chain_in_a_variable(state):
+    agreed = state["n1"].chosen and state["n1"].leads
+    return agreed
+
+
+def at_most_one(state):
+    return len(leaders(state)) <= 1
+
+
+def asserts_but_discards_a_helpers_test(state):
+    assert state.processes
+    at_most_one(state)
+
+
+def never_reads_its_result(state):
+    holds = all(process.is_valid() for process in state.processes)  # noqa: F841
+
+
 def returns_an_exception(state):
     return len(leaders(state)) <= 1 or ValueError("two leaders")
 
@@ -104,7 +125,8 @@ def returns_a_method_in_a_pair(state):
         *(discards_a_comparison, discards_a_message, discards_all, returns_an_and_chain),
         *(delegates_to_an_and_chain, only_prints, forgets_to_raise, forgets_to_return_false),
         *(discards_a_helpers_answer, returns_an_exception, returns_a_method),
-        returns_a_method_in_a_pair,
+        *(returns_a_method_in_a_pair, returns_an_and_chain_in_a_variable),
+        *(asserts_but_discards_a_helpers_test, never_reads_its_result),
     ],
 )
 def test_meaningless_answer_is_an_error_that_names_the_line(that):
@@ -122,6 +144,38 @@ def returns_a_message(state):
 def chains_to_a_message(state):
     second = next(iter(leaders(state)[1:]), None)
     return second and f"{second} leads, too"
+
+
+def chains_to_a_message_or_none(state):
+    return state["n1"] and ("two leaders" if len(leaders(state)) > 1 else None)
+
+
+def chains_to_a_pair(state):
+    second = next(iter(leaders(state)[1:]), None)
+    return second and (False, "two leaders")
+
+
+def chains_to_an_assertion(state):
+    return state["n1"] and asserts(state)
+
+
+def keeps_the_message_in_a_variable(state):
+    problem = None
+    for node in leaders(state)[1:]:
+        problem = problem or f"{node} leads, too"
+    return problem
+
+
+def returns_an_outcome(state):
+    return sb.ok() if at_most_one(state) else sb.fail("two leaders")
+
+
+def returns_evidence(state):
+    evidence, rule = sb.Evidence(), sb.Obligation("one-leader", "states")
+    evidence.count(rule)
+    if not at_most_one(state):
+        evidence.violate(rule, "two leaders")
+    return evidence
 
 
 def asserts(state):
@@ -147,7 +201,9 @@ def uses_numpy(state):
     "that",
     [
         *(returns_a_message, chains_to_a_message, asserts, delegates_to_an_assertion),
-        *(iterates_twice, uses_numpy),
+        *(iterates_twice, uses_numpy, chains_to_a_message_or_none, chains_to_an_assertion),
+        *(keeps_the_message_in_a_variable, returns_an_outcome, returns_evidence),
+        chains_to_a_pair,
     ],
 )
 def test_idiom_passes_silently_until_the_violation(that):
@@ -169,7 +225,10 @@ def test_ambiguous_none_passes_with_a_warning():
             return None
         return value and value > 1
 
-    for predicate in (probe, early_exit, partial(probe)):
+    def logs(value):
+        LOG.debug(value)
+
+    for predicate in (probe, logs, early_exit, partial(probe)):
         with pytest.warns(UserWarning, match="returned None, which counts as a pass"):
             assert evaluate_predicate(predicate, 0) is None
 
@@ -194,6 +253,27 @@ def n1_down(state):
     return state["n1"] is None
 
 
+def all_succeeded(state):
+    return all(operation.outcome for operation in state.operations)
+
+
+def test_invariant_over_an_empty_history_is_inconclusive():
+    assert run(all_succeeded).verdict.verdict == "unknown"
+    with pytest.raises(sb.ProtocolError, match="model checker does not have"):
+        sb.explore(Usurper, nodes=2, invariants=[all_succeeded])
+
+
+class Idle(Usurper):
+    def on_start(self, ctx):
+        pass
+
+
+@pytest.mark.parametrize("faults", [[], [{"at": "1s", "for": "1s", "crash": "n1"}]])
+def test_booting_again_is_no_activity(faults):
+    verdict = run(at_most_one, protocol=Idle, faults=faults).verdict
+    assert (verdict.verdict, verdict.rule) == ("unknown", "activity")
+
+
 def test_next_still_works_on_items():
     assert run(first_is_n1).passed
 
@@ -206,6 +286,7 @@ def test_crash_is_seen_although_no_step_follows():
     outage = [{"at": "2s", "for": "500ms", "crash": "all"}]
     verdict = run(somebody_up, faults=outage).verdict
     assert (verdict.verdict, verdict.counterexample.time_us) == ("violated", 2 * sb.SECOND)
+    assert "no node is up" in verdict.why
 
 
 def test_exception_after_a_crash_is_only_a_warning():
@@ -225,10 +306,11 @@ class Voter:
     members: tuple[sb.NodeId, ...]
     voted: bool = False  # the author forgot sb.durable
     quorum: int = 0
+    helper: object = None
     ballots: int = sb.durable(0)
 
     def on_start(self, ctx):
-        self.quorum = len(self.members)
+        self.quorum, self.helper = len(self.members), object()
         if not self.voted:
             self.voted = True
             ctx.send(ctx.choose(self.members), Ballot())
