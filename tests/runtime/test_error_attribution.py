@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import inspect
 import json
+from pathlib import Path
 
 import pytest
 
 import splitbrain as sb
-from splitbrain._runtime.error_attribution import RunError, error_location, innermost
+from splitbrain._runtime.error_attribution import RunError, error_location, innermost, is_user_code
 from splitbrain.protocols.api import MS, Context, on_timer, process, timer, volatile
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.recorder import Recorder
@@ -117,3 +119,9 @@ def test_ambiguous_receiver_is_attributed_to_user_code() -> None:
     with pytest.raises(sb.ProtocolError, match="could be for first or second") as caught:
         sb.step(node, event)
     assert error_location(caught.value, node, event).endswith(", in TwoListeners")
+
+
+def test_a_virtual_environment_inside_the_checkout_is_not_user_code():
+    root = Path(inspect.getfile(Context)).parents[1]
+    assert not is_user_code(str(root / ".venv/lib/python3.11/site-packages/library/core.py"))
+    assert is_user_code(str(root / "protocols" / "gossip.py"))

@@ -68,7 +68,9 @@ def is_external_stop(error: BaseException) -> bool:
 def is_user_code(filename: str) -> bool:
     """Return whether a file is user or protocol code, rather than framework or library code."""
     path = Path(filename)
-    installed = "site-packages" in path.parts and not path.is_relative_to(_ROOT)
+    # _ROOT may be inside site-packages, or be a checkout that contains a virtual environment.
+    parts = (path.relative_to(_ROOT) if path.is_relative_to(_ROOT) else path).parts
+    installed = "site-packages" in parts or "dist-packages" in parts
     return not (installed or filename.startswith("<") or any(map(path.is_relative_to, _OURS)))
 
 
