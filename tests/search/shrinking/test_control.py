@@ -69,3 +69,24 @@ def test_shrinking_keeps_the_input_that_a_correct_protocol_needs(check):
     minimal = sb.shrink(sb.run(scenario))
     assert minimal.run().verdict.verdict == "violated"
     assert minimal.run(parameters={"repeats": True}).passed
+
+
+@pytest.mark.parametrize(
+    "network",
+    [
+        {"link": {"loss": "60%"}},
+        {"link": {"corrupt": "60%"}},
+        {"topology": {"edges": [["n1", "n2", {"loss": "60%"}]]}},
+    ],
+)
+def test_the_control_run_has_reliable_links(network):
+    scenario = {
+        "protocol": Announcer,
+        "nodes": 2,
+        "duration": "4s",
+        "workload": [{"at": "1s", "node": "n1", "invoke": "Announce"}],
+        "checks": [{"finally": {"that": all_informed}}],
+    }
+    minimal = sb.shrink(sb.campaign(scenario | network, 20, stop_after=1))
+    assert minimal.run().verdict.verdict == "violated"
+    assert minimal.run(parameters={"repeats": True}).passed

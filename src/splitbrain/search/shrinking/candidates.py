@@ -31,6 +31,7 @@ from splitbrain.sim.check.result import Verdict
 Raw = dict[str, Any]
 
 _BEST_FIRST = ("ok", "unknown", "violated")
+_LINK_FAULTS = ("loss", "burst", "duplicate", "reorder", "corrupt", "recording")
 
 
 class BudgetExhausted(Exception):
@@ -70,8 +71,16 @@ def fails_without_seeded_bug(raw: Mapping[str, Any], seed: int, kind: str) -> bo
 
 
 def _verdict_without_faults(raw: Mapping[str, Any], seed: int) -> Verdict:
-    _, run = kinds_of({**raw, "faults": []}, seed)
+    network = {key: _without_link_faults(raw[key]) for key in ("link", "topology") if key in raw}
+    _, run = kinds_of({**raw, **network, "faults": []}, seed)
     return "unknown" if run is None else combine_results(one for _, one in run.checks).verdict
+
+
+def _without_link_faults(value: Any) -> Any:
+    """Make every link in a ``link`` or ``topology`` reliable. A recording has losses too."""
+    if isinstance(value, Mapping):
+        return {k: _without_link_faults(v) for k, v in value.items() if k not in _LINK_FAULTS}
+    return [*map(_without_link_faults, value)] if isinstance(value, list | tuple) else value
 
 
 def _is_liveness_failure(case: Case, kind: str) -> bool:
