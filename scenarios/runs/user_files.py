@@ -7,10 +7,16 @@ code runs.
 
 from __future__ import annotations
 
+import json
 import os
+import subprocess
 import sys
+import traceback
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from functools import cache, lru_cache
+from importlib import import_module
+from importlib.util import source_from_cache
 from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any, TypeVar
@@ -21,11 +27,19 @@ from splitbrain.scenarios.runs.code_digest import imported_names
 
 T = TypeVar("T")
 
+UNOBSERVED = "<unobserved>"
+"""Stands in for the files that a module read during an import that could not be observed."""
+
 _VOLATILE = ("/dev/", "/proc/", "/sys/")
-_opened: list[dict[tuple[str, bool, frozenset[str]], None]] = []
-"""While a watcher listens, one collection of (path, whether written, modules on the stack)."""
-_read_at_import: dict[str, dict[str, None]] = {}
-"""The files that each module read while it was imported, which may precede any watcher."""
+_IMPORT_LIMIT_S = 120
+_IMPORT_AGAIN = f"""
+import json, sys
+sys.path[:], *arguments = json.load(sys.stdin)
+from {__name__} import _print_imported_files
+_print_imported_files(*arguments)
+"""
+_opened: list[dict[tuple[str, bool, frozenset[tuple[str, str]]], None]] = []
+"""While a watcher listens, a collection of (path, whether replaced, callers' names and files)."""
 
 
 class FileWatcher:
@@ -40,9 +54,11 @@ class FileWatcher:
 
     def __init__(self, references: Sequence[str]) -> None:
         named = (name for name, colon, _ in (one.partition(":") for one in references) if colon)
-        self._roots = dict.fromkeys(name for name in named if not is_ours(name))
+        self._named = [name for name in named if not is_ours(name)]
+        self._roots = dict.fromkeys(self._named)
         self._packages = {name.partition(".")[0] for name in self._roots}
         self._written: set[str] = set()
+        self._observed = {""}  # the modules whose reads at import are known
         self._module_count = 0
         self.files: dict[str, str] = {}
 
@@ -50,12 +66,19 @@ class FileWatcher:
         """Call a function that runs the user's code, and add to ``files``.
 
         Data files are recorded only with ``data``, because that takes an audit hook, which Python
-        cannot remove again.
+        cannot remove again, and a second import of the modules that were loaded without it.
         """
         if not self._roots:
             return function()
+        result = self._watch(function, data=data)
+        if data and (earlier := {*self._named, *self.files.values()} - self._observed):
+            self.files |= _files_of_import(sorted(earlier))
+            self._observed.update(earlier, self.files.values())
+        return result
+
+    def _watch(self, function: Callable[[], T], *, data: bool) -> T:
         if data:
-            watch_data_files()
+            _watch_data_files()
         count = len(sys.modules)
         _opened.append({})
         try:
@@ -63,19 +86,26 @@ class FileWatcher:
         finally:
             opened = _opened.pop()
             if len(sys.modules) != self._module_count or not self.files:
-                self._add_modules(list(sys.modules)[count:])  # they are in the order of import
-            for path, written, callers in opened:
-                if any(map(self._is_users, callers)):
-                    self._add_data(os.path.abspath(path), written)
+                new = list(sys.modules)[count:]  # they are in the order of import
+                self._add_modules(new)
+                self._observed.update(new if data else ())
+            for path, replaced, callers in opened:
+                if any(self._is_users_file(name, file) for name, file in callers):
+                    self._add_data(os.path.abspath(path), replaced)
 
     def _is_users(self, name: str) -> bool:
         file = getattr(sys.modules.get(name), "__file__", None)
-        if not isinstance(file, str) or is_ours(name):
-            return False
-        return name.partition(".")[0] in self._packages or _is_user_file(file)
+        return isinstance(file, str) and self._is_users_file(name, file)
 
-    def _add_data(self, path: str, written: bool) -> None:
-        if written:
+    def _is_users_file(self, name: str, file: str) -> bool:
+        in_named_package = name.partition(".")[0] in self._packages
+        return not is_ours(name) and (in_named_package or _is_user_file(file))
+
+    def _add_data(self, path: str, replaced: bool) -> None:
+        if path.endswith(".pyc"):  # a module that is loaded by path may come from its cache
+            with suppress(ValueError):
+                path = source_from_cache(path)
+        if replaced:
             self._written.add(path)  # what the code reads back is its own output
         elif path not in self._written and not path.startswith(_VOLATILE):
             self.files.setdefault(path, "")
@@ -96,8 +126,6 @@ class FileWatcher:
                 if self._is_users(name):
                     module = sys.modules[name]
                     self.files[os.path.abspath(str(module.__file__))] = name
-                    for path in _read_at_import.get(name, ()):
-                        self._add_data(os.path.abspath(path), written=False)
                     waiting += _referenced_modules(module)
 
 
@@ -108,6 +136,40 @@ def watcher_for(references: tuple[str, ...], code: str, directory: str) -> FileW
     It outlives a campaign, since code that has imported or cached a file does not read it again.
     """
     return FileWatcher(references)
+
+
+def _files_of_import(names: Sequence[str]) -> dict[str, str]:
+    """Find the files of modules that are already loaded, by importing them in a new process."""
+    running = _running_modules()
+    if running.isdisjoint(names):
+        request = json.dumps([list(map(str, sys.path)), names, sorted(running)]).encode()
+        with suppress(OSError, ValueError, subprocess.SubprocessError):
+            output = subprocess.run(
+                [sys.executable, "-B", "-P", "-c", _IMPORT_AGAIN],
+                input=request, capture_output=True, check=True, timeout=_IMPORT_LIMIT_S,
+            ).stdout  # fmt: skip
+            files: dict[str, str] = json.loads(output.rpartition(b"\0")[2].partition(b"\n")[0])
+            return files
+    return {UNOBSERVED: ""}
+
+
+def _running_modules() -> set[str]:
+    """Name the main script and unfinished imports, which might start the campaign once more."""
+    main = sys.modules["__main__"]
+    names = {name for name, module in list(sys.modules.items()) if module is main}
+    for frame, _ in traceback.walk_stack(sys._getframe()):
+        if frame.f_code.co_name == "<module>":
+            names.add(frame.f_globals.get("__name__", "__main__"))
+    return names
+
+
+def _print_imported_files(names: Sequence[str], forbidden: Sequence[str]) -> None:
+    modules: dict[str, Any] = sys.modules
+    for name in forbidden:
+        modules.setdefault(name, None)  # makes its import fail
+    watcher = FileWatcher([f"{name}:" for name in names])
+    watcher._watch(lambda: list(map(import_module, names)), data=True)
+    os.write(1, f"\0{json.dumps(watcher.files)}\n".encode())  # the modules may print too
 
 
 def _referenced_modules(module: ModuleType) -> Iterator[str]:
@@ -125,27 +187,25 @@ _is_user_file = cache(is_user_code)
 
 
 @cache
-def watch_data_files() -> None:
-    """Start to record which files are read. Call this before importing the user's modules."""
+def _watch_data_files() -> None:
     sys.addaudithook(_record_open)
 
 
 def _record_open(event: str, arguments: tuple[Any, ...]) -> None:
     # Python calls this for every audited operation, including id(), so the first test is cheap.
     # The rest avoids the file system and the clock, which a simulated program has replaced.
-    if event != "open" or isinstance(arguments[0], int):
+    if event != "open" or not _opened or isinstance(arguments[0], int):
         return
-    path, written = os.fsdecode(arguments[0]), bool(arguments[2] & (os.O_WRONLY | os.O_CREAT))
-    callers, frame = set[str](), sys._getframe().f_back
-    while frame is not None and frame.f_code is not FileWatcher.call.__code__:
-        name = frame.f_globals.get("__name__", "")
-        if name == "linecache" or frame.f_code.co_filename.startswith("<frozen importlib"):
+    replaced = bool(arguments[2] & (os.O_TRUNC | os.O_EXCL))
+    if arguments[2] & os.O_WRONLY and not replaced:
+        return  # appending reads nothing, and keeps the content for a later read
+    callers, frame = set[tuple[str, str]](), sys._getframe().f_back
+    while frame is not None and frame.f_code is not FileWatcher._watch.__code__:
+        name, code = frame.f_globals.get("__name__", ""), frame.f_code
+        if name == "linecache" or code.co_name == "_find_and_load":
             return  # source code, for a traceback or an import
-        if frame.f_code.co_name == "<module>":
-            if not written and name not in ("__main__", "__mp_main__"):
-                _read_at_import.setdefault(name, {})[path] = None
-            break
-        callers.add(name)
+        callers.add((name, code.co_filename))
+        if code.co_name == "<module>":
+            break  # what a library reads at import is its own, whoever imports it
         frame = frame.f_back
-    if _opened:
-        _opened[-1][path, written, frozenset(callers)] = None
+    _opened[-1][os.fsdecode(arguments[0]), replaced, frozenset(callers)] = None

@@ -29,7 +29,6 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import validate_coverage_conditions
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO, check_writable
-from splitbrain.scenarios.runs.user_files import watch_data_files
 from splitbrain.search.campaign.campaign import FAILING_VERDICTS, Campaign, Stop, run_campaign
 from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure, new_seeds
@@ -159,8 +158,6 @@ def campaign(
             "failures after which the campaign stops"
         )
     stop, seed_s = Stop(stop_after, seconds(time)), seconds(seed_time)
-    if out is not None:
-        watch_data_files()
     overrides = dotted(changes)
     scenario = load_with(wanted, overrides)
     source: Path | Scenario

@@ -28,7 +28,6 @@ from splitbrain._api.multi_run_results import BatchResult
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.run_directory import check_writable
-from splitbrain.scenarios.runs.user_files import watch_data_files
 from splitbrain.search.campaign.job_runner import SEED_S
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep import Sweep, run_sweep, sweep_of
@@ -95,8 +94,6 @@ def sweep(
     """
     if resume and out is None:
         raise ArgumentError("resume=True needs out, the folder of the sweep to continue")
-    if out is not None:
-        watch_data_files()
     settings = [(path, tuple(map(with_references, values))) for path, values in vary.items()]
     plan = sweep_of(load(wanted, **changes), settings, seed_list(seeds))
     for index in range(0, len(plan), len(plan.seeds)):

@@ -12,6 +12,7 @@ import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.report.many_runs import evidence_lines
 from splitbrain.scenarios.process.class_loading import clear_class_cache
+from splitbrain.search.campaign import sweep
 from splitbrain.search.campaign.fix_confidence import KnownFailure
 from splitbrain.search.campaign.tally import Tally
 
@@ -168,3 +169,50 @@ def test_a_seed_is_evidence_only_if_it_evaluated_the_check(fields, counts):
     known = KnownFailure("log: a rule", 5, 50, "", (), (), (), "", check="log")
     seed = row(1, **{"failures": [], "evaluated": {"log": {}, "progress": {}}} | fields)
     assert known.could_show_in(seed) == counts
+
+
+NOISY = """
+import warnings
+
+class Late(RuntimeWarning):
+    def __init__(self, node, ms):
+        super().__init__(f"{node} is {ms} ms late")
+
+class Lost(RuntimeWarning):
+    def __init__(self, node):
+        self.node = node
+    def __str__(self):
+        return f"{self.node} is lost"
+
+def check(state):
+    warnings.warn(Late("n1", 4))
+    warnings.warn(Lost("n1"))
+    return bool(state.processes)
+"""
+
+
+def test_warnings_keep_their_class_module_and_line():
+    Path("dice_rules.py").write_text(NOISY)
+    Path("lib/dice_rules.py").unlink()
+    file = dice("fixed", checks=[{"always": {"that": "dice_rules:check"}}])
+    with warnings.catch_warnings(record=True, action="always") as issued:
+        result = sb.campaign(file, 2)
+    assert [
+        (w.category.__name__, str(w.message), Path(w.filename).name, w.lineno) for w in issued
+    ] == [
+        ("Late", "n1 is 4 ms late", "dice_rules.py", 15),
+        ("UserWarning", "n1 is lost", "dice_rules.py", 16),
+    ]
+    assert str(Path.cwd()) not in json.dumps(result.warnings)
+    with warnings.catch_warnings(action="error"):
+        warnings.filterwarnings("ignore", module="dice_rules")
+        assert sb.sweep(file, {}, 2).passed
+
+
+def test_a_single_job_gives_the_row_of_the_whole_sweep():
+    plan = sweep.plan_sweep(dice("fixed"), [("parameters.mode", ("fixed", "raises"))], [1])
+    rows = [sweep.run_job(plan, index) for index in range(2)]
+    assert rows == sweep.run_sweep(plan)
+    assert [one["verdict"] for one in rows] == ["ok", "error"]
+    with pytest.raises(sb.CampaignError, match="other files"):
+        sweep.check_empty(Path.cwd(), "sweep")

@@ -72,10 +72,13 @@ class Folder:
         self.kinds: dict[str, int] = {}  # failure kind → count
         self._check(resume)
         self.inputs = StoredInputs(path)
-        if discard_stale and self.inputs.changed():
+        if not discard_stale:
+            self.inputs.check_unchanged()
+            if self.inputs.unverifiable:
+                self.inputs.warn_unverifiable()
+        if self.inputs.unverifiable or (discard_stale and self.inputs.changed()):
             self._rows.write(())
             self.inputs.clear()
-        self.inputs.check_unchanged()
         for seed, line in self._rows.read().items():
             self._load_row(seed, line)
 

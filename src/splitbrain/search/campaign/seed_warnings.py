@@ -5,38 +5,71 @@ from __future__ import annotations
 import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from types import FrameType
 from typing import Any
 
 _MAX_PER_SEED = 10
 
 
 @contextmanager
-def recorded_warnings() -> Iterator[list[dict[str, str]]]:
+def recorded_warnings() -> Iterator[list[dict[str, Any]]]:
     """Record the block's distinct warnings in the list that this yields, instead of showing them.
 
     The result is the same in every process, whatever its filters and its earlier seeds: changing
     the filters also makes Python forget which warnings it has shown.
     """
-    found: list[dict[str, str]] = []
+    found: set[tuple[str, str, str]] = set()
+    rows: list[dict[str, Any]] = []
+    block = sys._getframe(2)  # beyond contextlib
 
-    def record(message: Warning | str, category: type[Warning], *_: object) -> None:
-        one = {"category": f"{category.__module__}:{category.__name__}", "message": str(message)}
-        if len(found) < _MAX_PER_SEED and one not in found:
-            found.append(one)
+    def record(text: object, category: type[Warning], file: str, line: int, *_: object) -> None:
+        name, module = f"{category.__module__}:{category.__name__}", _module_of(file, block)
+        if len(rows) < _MAX_PER_SEED and (name, str(text), module) not in found:
+            found.add((name, str(text), module))
+            place = {"module": module, "line": line} if module else {}
+            rows.append({"category": name, "message": str(text), **place})
 
     with warnings.catch_warnings(action="default"):
         # The garbage collector raises these, so they may concern an earlier seed.
         warnings.simplefilter("ignore", ResourceWarning)
         warnings.showwarning = record  # type: ignore[assignment]
-        yield found
+        yield rows
+
+
+def _module_of(file: str, block: FrameType) -> str:
+    """Name the module that runs ``file`` inside the block; frames outside it depend on the pool."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None and frame is not block:
+        if frame.f_code.co_filename == file:
+            name = str(frame.f_globals.get("__name__", ""))
+            # Workers import the main script under its file's name.
+            is_script = name in ("__main__", "__mp_main__") and "__file__" in frame.f_globals
+            return Path(file).stem if is_script else name
+        frame = frame.f_back
+    return ""
 
 
 def reissue(recorded: Iterable[Mapping[str, Any]]) -> None:
-    """Issue recorded warnings in this process. An unknown category becomes `UserWarning`."""
+    """Issue recorded warnings from their original module and line, so that filters apply."""
     for one in recorded:
-        module, _, name = one["category"].partition(":")
-        category: Any = getattr(sys.modules.get(module), name, None)  # stored data imports nothing
-        if not (isinstance(category, type) and issubclass(category, Warning)):
-            category = UserWarning
-        warnings.warn(one["message"], category, stacklevel=3)
+        name = one.get("module", "splitbrain")
+        module = sys.modules.get(name)  # stored data imports nothing
+        warning = _rebuild(one["category"], one["message"])
+        file, line = getattr(module, "__file__", None) or name, one.get("line", 0)
+        warnings.warn_explicit(
+            warning, type(warning), file, line, getattr(module, "__name__", name)
+        )
+
+
+def _rebuild(category: str, message: str) -> Warning:
+    """Create a warning of the recorded category, or else a `UserWarning`."""
+    module, _, name = category.partition(":")
+    cls: Any = getattr(sys.modules.get(module), name, None)
+    if isinstance(cls, type) and issubclass(cls, Warning):
+        with suppress(Exception):  # its __new__ or __str__ may need what was not recorded
+            warning = cls.__new__(cls, message)  # __init__ may take other arguments
+            if str(warning) == message:
+                return warning
+    return UserWarning(message)

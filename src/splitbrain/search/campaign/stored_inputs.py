@@ -10,13 +10,17 @@ import hashlib
 import json
 import os
 import sys
+import warnings
 from collections.abc import Mapping
 from pathlib import Path
 
+from splitbrain.scenarios.runs.user_files import UNOBSERVED
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 INPUTS = "inputs.json"
+_started_here: set[Path] = set()
+"""The inputs of results that this process computed, and so with the imports that it still has."""
 
 
 class StoredInputs:
@@ -38,6 +42,7 @@ class StoredInputs:
         """Store the digests of the new ones among ``files``, which maps paths to module names."""
         if new := [path for path in files if path not in self._seen]:
             self._seen.update(new)
+            _started_here.add(self._path.resolve())
             for path in new:
                 self._files.setdefault(_relative(path), (files[path], _digest(path)))
             data = {path: {"module": m, "digest": d} for path, (m, d) in self._files.items()}
@@ -60,6 +65,20 @@ class StoredInputs:
                 f"{self._path.parent}: its results are out of date, because {changed[0]}{more} "
                 "changed; delete the folder, or choose another with --out"
             )
+
+    @property
+    def unverifiable(self) -> bool:
+        """Whether the results depend on an import in another process that was not observed."""
+        return UNOBSERVED in self._files and self._path.resolve() not in _started_here
+
+    def warn_unverifiable(self) -> None:
+        """Warn that the results are discarded because they are `unverifiable`."""
+        warnings.warn(
+            f"{self._path.parent}: its results are computed again, because splitbrain could not "
+            "observe which files their code read at import; to resume instead, move the protocol "
+            "and the checks from the main script into an importable module",
+            stacklevel=2,
+        )
 
     def clear(self) -> None:
         """Forget all inputs."""

@@ -22,6 +22,7 @@ from splitbrain._version import __version__
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.errors import CampaignError as CampaignError
+from splitbrain.search.campaign.errors import check_empty as check_empty
 from splitbrain.search.campaign.job_runner import SEED_S, run_jobs
 from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.search.campaign.stored_inputs import StoredInputs
@@ -175,27 +176,46 @@ def _scenario(sweep: Sweep, job: Job) -> Any:
 class _SweepJob:
     """Runs one job of a sweep as a campaign runs a seed.
 
-    ``by_code`` has a template for each set of references to code, since settings can change those.
+    ``templates`` has an entry for each combination of settings, since those can select other code.
+    The parent chooses them: finding a scenario's code imports it, and a worker must not do that
+    before it watches which files are read.
     """
 
     sweep: Sweep
-    by_code: Mapping[tuple[str, ...], SeedJob]
+    templates: Sequence[SeedJob]
     notes: str
 
     def __call__(self, index: int) -> Row:
         job = self.sweep.job(index)
         raw = with_overrides(self.sweep.raw, job.settings)
-        template = self.by_code[modules_named(raw)]
+        template = self.templates[index // len(self.sweep.seeds)]
         return replace(template, raw=pickle.dumps(raw), notes=self.notes)(job.seed, index)
 
 
-def _templates(sweep: Sweep, **options: Any) -> dict[tuple[str, ...], SeedJob]:
-    firsts = map(sweep.job, range(0, len(sweep), len(sweep.seeds)))
-    raws = {modules_named(r): r for r in (with_overrides(sweep.raw, j.settings) for j in firsts)}
-    return {
-        code: replace(SeedJob.for_scenario(raw, sweep.source, metrics=True), **options)
-        for code, raw in raws.items()
-    }
+def _templates(sweep: Sweep, **options: Any) -> list[SeedJob]:
+    by_code: dict[tuple[str, ...], SeedJob] = {}
+    templates = []
+    for index in range(0, len(sweep), len(sweep.seeds)):
+        raw = with_overrides(sweep.raw, sweep.job(index).settings)
+        if (code := modules_named(raw)) not in by_code:
+            by_code[code] = replace(_template(sweep, raw), **options)
+        templates.append(by_code[code])
+    return templates
+
+
+def _template(sweep: Sweep, raw: Mapping[str, Any]) -> SeedJob:
+    return replace(SeedJob.for_scenario(raw, sweep.source, metrics=True), coverage=False)
+
+
+def _row(job: Job, outcome: Row) -> Row:
+    fields = {key: outcome[key] for key in _ROW_FIELDS if key in outcome}
+    return {"job": job.index, "settings": dict(job.settings), **fields}
+
+
+def run_job(sweep: Sweep, index: int) -> Row:
+    """Run one job in this process, and return its row as `run_sweep` does."""
+    job = sweep.job(index)
+    return _row(job, _template(sweep, with_overrides(sweep.raw, job.settings))(job.seed))
 
 
 def run_sweep(
@@ -224,14 +244,13 @@ def run_sweep(
     pending = [index for index in range(len(sweep)) if index not in found]
 
     def add(index: int, outcome: Row) -> None:
-        fields = {key: outcome[key] for key in _ROW_FIELDS if key in outcome}
-        row = found[index] = {"job": index, "settings": dict(sweep.job(index).settings), **fields}
+        row = found[index] = _row(sweep.job(index), outcome)
         if keep is not None:
             keep(row)
         if progress is not None:
             progress(len(found), len(sweep))
 
-    templates = _templates(sweep, limit_s=seed_s, watches_data=inputs is not None, coverage=False)
+    templates = _templates(sweep, limit_s=seed_s, watches_data=inputs is not None)
     workers = min(workers, len(pending)) or 1
     pool: Pool = ProcessPool(workers) if isolate or workers > 1 else InlinePool()
     finished = False

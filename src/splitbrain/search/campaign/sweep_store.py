@@ -48,6 +48,10 @@ class Store(Rows):
             check_empty(folder, "sweep")
         self.inputs = StoredInputs(folder)
         self.inputs.check_unchanged()
+        if self.inputs.unverifiable:
+            self.inputs.warn_unverifiable()
+            self.finish(())
+            self.inputs.clear()
         rows = map(decode_row, self.read().values())
         self.done = [row for row in rows if row["verdict"] != "error"]
 

@@ -108,7 +108,7 @@ class Tally:
         self._nemesis: int | None = None
         self._evaluated: dict[str, dict[str, int]] = {}
         self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
-        self._warnings: dict[tuple[str, str], _Group] = {}
+        self._warnings: dict[tuple[str, ...], tuple[Row, _Group]] = {}
         for row in rows:
             self.add(row)
 
@@ -127,9 +127,9 @@ class Tally:
             rules = tuple((one["check"], one["rule"]) for one in row.get("undecided", ()))
             self._unknown.setdefault(rules, _Group(row)).add(row)
         for warning in row.get("warnings", ()):
-            key = warning["category"], warning["message"]
+            key = warning["category"], warning["message"], warning.get("module", "")
             if key in self._warnings or len(self._warnings) < _MAX_WARNINGS:
-                self._warnings.setdefault(key, _Group(row)).add(row)
+                self._warnings.setdefault(key, (warning, _Group(row)))[1].add(row)
 
     @property
     def nemesis_idle(self) -> bool:
@@ -179,8 +179,8 @@ class Tally:
             ],
             "evaluated": self._evaluated,
             "warnings": [
-                {"category": category, "message": text, "count": one.count, "seed": one.seeds[0]}
-                for (category, text), one in self._warnings.items()
+                {**warning, "count": group.count, "seed": group.seeds[0]}
+                for warning, group in self._warnings.values()
             ],
         }
 

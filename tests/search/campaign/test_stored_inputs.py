@@ -1,0 +1,109 @@
+"""Stored results are not reused after a file changed, however and whenever it was read."""
+
+import os
+import py_compile
+import subprocess
+import sys
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.process.class_loading import clear_class_cache
+from splitbrain.scenarios.runs.user_files import FileWatcher
+
+GAUGE = """
+import importlib
+import splitbrain as sb
+
+with open("level.txt") as file:
+    LEVEL = int(file.read()) + importlib.import_module("gauge_" + "offset").OFFSET
+
+@sb.process
+class Gauge:
+    level: int = sb.volatile(0)
+
+    def on_start(self, ctx):
+        self.level = LEVEL
+
+def low(state):
+    return all(p.level < 5 for p in state.processes)
+
+SCENARIO = {"protocol": Gauge, "nodes": 1, "duration": "1s", "checks": [{"always": {"that": low}}]}
+"""
+TOOLS = ["sb.campaign(SCENARIO, 2, **options)", "sb.sweep(SCENARIO, {}, 2, **options)"]
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.syspath_prepend(tmp_path)
+    Path("gauge.py").write_text(GAUGE)
+    Path("gauge_offset.py").write_text("OFFSET = 0\n")
+    Path("level.txt").write_text("1")
+    yield
+    for name in ("gauge", "gauge_offset"):
+        sys.modules.pop(name, None)
+    clear_class_cache()
+
+
+@pytest.mark.parametrize(
+    ("code", "is_input"),
+    [
+        ("import pkgutil; pkgutil.get_data('gauge', 'extra.py')", True),
+        (
+            "from importlib.util import *; spec = spec_from_file_location('extra', 'extra.py')\n"
+            "spec.loader.exec_module(module_from_spec(spec))",
+            True,
+        ),
+        ("open('extra.py', 'a+').close()", True),
+        ("open('extra.py', 'a').close(); open('extra.py').close()", True),
+        ("open('extra.py', 'a').close()", False),
+        ("open('extra.py', 'w').close(); open('extra.py').close()", False),
+    ],
+)
+def test_a_file_is_an_input_if_its_earlier_content_can_be_read(code, is_input):
+    Path("gauge.py").write_text(code)
+    Path("extra.py").write_text("")
+    py_compile.compile("extra.py")
+    watcher = FileWatcher(["gauge:Gauge"])
+    watcher.call(lambda: import_module("gauge"), data=True)
+    expected = {"gauge.py", "extra.py"} if is_input else {"gauge.py"}
+    assert {Path(path).name for path in watcher.files} == expected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("workers", [1, 2])
+def test_reads_at_import_count_if_the_caller_imported_the_module(workers):
+    scenario = import_module("gauge").SCENARIO
+    options = {"out": "out", "workers": workers}
+    assert sb.sweep(scenario, {}, 2, **options).passed
+    for file in map(Path, ("level.txt", "gauge_offset.py")):
+        assert sb.sweep(scenario, {}, 2, resume=True, **options).passed
+        before = file.read_text()
+        file.write_text(before + "0")
+        with pytest.raises(sb.CampaignError, match=file.name):
+            sb.sweep(scenario, {}, 2, resume=True, **options)
+        file.write_text(before)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("tool", TOOLS)
+def test_results_of_code_in_the_main_script_are_reused_only_by_their_process(tool):
+    ending = f"""
+for _ in range(2):
+    options = dict(out="out", resume=__import__("os").path.exists("out"))
+    print({tool}.verdict.verdict)
+"""
+    Path("gauge.py").write_text(GAUGE + ending)
+
+    def run():
+        environment = {**os.environ, "PYTHONWARNINGS": "always::UserWarning"}
+        command = [sys.executable, "gauge.py"]
+        done = subprocess.run(command, capture_output=True, text=True, check=True, env=environment)
+        return done.stdout.split(), done.stderr.count("computed again, because")
+
+    assert run() == (["ok", "ok"], 0)
+    Path("level.txt").write_text("9")
+    assert run() == (["violated", "violated"], 1)
