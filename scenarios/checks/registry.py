@@ -427,6 +427,7 @@ _BUNDLED: dict[str, Check] = {
                 run.attached["agreement"],
                 run.cluster.byzantine,
                 {kind for cls in run.scenario.kinds.classes for kind in declaration_of(cls).emits},
+                servers=sum(node not in run.cluster.byzantine for node in run.scenario.nodes),
             ),
             lambda cluster, p: agreement.AcceptorMonitor(cluster),
             obligations=agreement.OBLIGATIONS,

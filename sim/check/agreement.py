@@ -11,7 +11,7 @@ round)``. Acceptors are recognized by their fields ``promised`` (or ``ballot``) 
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Collection, Container, Iterable, Mapping
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
@@ -62,6 +62,11 @@ _ONE_VALUE = Obligation(
 OBLIGATIONS = (_LEARNING, _VALIDITY, _AGREEMENT, _MAJORITY, _PROMISES, _ONE_VALUE)
 """Everything that the check can report."""
 
+_NOT_COMPARED = (
+    "only {node} reported a chosen value, so no two servers were compared: emit Chosen(value) on "
+    "every learner, or give the acceptors the fields `promised` and `accepted` (None or (ballot, "
+    "value))"
+)
 _ACCEPTORS = (
     "non-Byzantine acceptors with the fields `promised` and `accepted` (None or (ballot, value))"
 )
@@ -82,7 +87,7 @@ class AcceptorMonitor:
         self.needs = _ACCEPTORS  # what the rules lack, while `servers` is 0
         self.chosen_when_learned: frozenset[Any] | None = None  # as of the first learner's step
         self._learners: set[str] = set()
-        self._acceptors: set[str] = set()
+        self.names: set[str] = set()
         self.servers = 0
         self._collects: dict[type, bool] = {}  # class → whether `promised` is not a ballot
         # (server, field) → (ballot, accepted); ballots read from different fields do not compare
@@ -90,11 +95,9 @@ class AcceptorMonitor:
         self._promisers: dict[str, Any] = {}  # server → its process, while it holds a promise
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.byzantine else cluster.nodes.values():
-            process = node.process  # multi-slot acceptors start with a non-None `accepted`
-            promises = has_role(process, "promised") or has_role(process, "ballot")
-            if promises and field_of(process, "accepted", process) is None:
+            if is_acceptor(node.process):
                 self.servers += 1
-                self._acceptors.add(node.id)
+                self.names.add(node.id)
                 add_after_step_callback(node, self.after_step)
         if self.servers:
             cluster.observers.append(self._observe)
@@ -105,7 +108,7 @@ class AcceptorMonitor:
 
     def _record_learner(self, node: str) -> None:
         self._learners.add(node)
-        if node not in self._acceptors:  # an acceptor may complete the majority in the same step
+        if node not in self.names:  # an acceptor may complete the majority in the same step
             self._record_first_learning()
 
     def _record_first_learning(self) -> None:
@@ -197,6 +200,21 @@ class AcceptorMonitor:
             self.broken = found if isinstance(found, Violated) else None
 
 
+def is_acceptor(process: Any) -> bool:
+    """Return whether a new process is an acceptor. A multi-slot one starts with an ``accepted``."""
+    promises = has_role(process, "promised") or has_role(process, "ballot")
+    return promises and field_of(process, "accepted", process) is None
+
+
+def read_acceptance(process: Any) -> tuple[Any, Any] | None:
+    """Return the ballot and value that an acceptor last accepted, if they are readable."""
+    ballots = (field_of(process, name) for name in ("promised", "ballot"))
+    accepted = field_of(process, "accepted")
+    if accepted is None or not any(_is_acceptor_state(ballot, accepted) for ballot in ballots):
+        return None
+    return accepted[0], _proposed_value(accepted[1])
+
+
 def _holds_received_promises(promised: Any) -> bool:
     """Distinguish the promises that a proposer has received from a ballot such as (round, node)."""
     if isinstance(promised, tuple) and promised:
@@ -227,6 +245,9 @@ def check_agreement_and_validity(
     acceptors: AcceptorMonitor | None = None,
     byzantine: Container[str] = (),
     emits: Container[str] = (),
+    *,
+    servers: int = 1,
+    chosen: Collection[Any] = (),
 ) -> Result:
     """Check agreement and validity of the learned values; Unknown if none was learned.
 
@@ -236,6 +257,9 @@ def check_agreement_and_validity(
         byzantine: Byzantine nodes. Their proposals count; the values they learn are ignored.
         emits: The observations that the protocol declares. Without ``Proposed`` among them, a run
             that has no proposal leaves validity undecided.
+        servers: The number of non-Byzantine servers. With several, a pass needs a second learner
+            or a majority of acceptors to compare the first learner with.
+        chosen: The values that majorities accepted, for a caller that has no ``acceptors``.
     """
     records = [(kind_of(record[2]), *record) for record in observations]
     evidence = Evidence(_LEARNING, _VALIDITY, _AGREEMENT)
@@ -262,7 +286,7 @@ def check_agreement_and_validity(
         if first is None:
             first = (at, node, value, event)
             continue
-        evidence.count(_AGREEMENT)
+        evidence.count(_AGREEMENT, int(node != first[1]))
         if first[2] != value:
             why = f"{first[1]} chose {first[2]!r}, {node} chose {value!r}"
             return evidence.violate(_AGREEMENT, why, (first[1], node), at, (first[3], event))
@@ -275,7 +299,16 @@ def check_agreement_and_validity(
         needs = "ctx.observe(Proposed(value)), or @sb.contract(emits='Proposed') if it is emitted"
         evidence.undecided(_VALIDITY, f"validity cannot be checked: expected {needs}", needs)
     _check_majority(evidence, acceptors, *first)
-    facts = {"learned_by": len(learners), "proposed": len(proposed), "first_us": first[0]}
+    at, node, value, event = first
+    for other in chosen:
+        evidence.count(_ONE_VALUE)
+        if other not in (value, _proposed_value(value)):
+            why = f"{node} learned {value!r}, but a majority accepted {other!r}"
+            return evidence.violate(_ONE_VALUE, why, (node,), at, (event,))
+    has_witnesses = acceptors is not None and acceptors.servers and acceptors.names != {node}
+    if servers > 1 and not (evidence[_AGREEMENT] or has_witnesses or chosen):
+        return evidence.lacks(_AGREEMENT, _NOT_COMPARED.format(node=node))
+    facts = {"learned_by": len(learners), "proposed": len(proposed), "first_us": at}
     return evidence.verdict("one proposed value was chosen, and no other was learned", facts)
 
 

@@ -8,12 +8,18 @@ run apply only to histories in which every operation has completed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Iterator
+from collections import Counter
+from collections.abc import Callable, Collection, Container, Iterable, Iterator
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import kind_of
-from splitbrain.sim.check.agreement import check_agreement_and_validity
+from splitbrain.sim.check.agreement import (
+    check_agreement_and_validity,
+    is_acceptor,
+    read_acceptance,
+)
 from splitbrain.sim.check.commit import (
     check_commit_properties,
     collect_transactions,
@@ -30,6 +36,7 @@ from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
     from splitbrain.sim.check.linearizable import Model
+    from splitbrain.sim.explore.model import Model as SystemModel
     from splitbrain.sim.history.operations import History
 
 Read = Callable[[Step], Iterable[Entry]]
@@ -218,21 +225,49 @@ def _validate_vote_or_decision(observation: object) -> None:
         raise FieldError(repr(observation), allowed, path=("protocol",))
 
 
-def agreement_property(*, emits: Container[str] = ("Proposed",)) -> Property:
+@dataclass(frozen=True, slots=True)
+class Acceptance:
+    """A value that an acceptor accepted, as read from its state."""
+
+    ballot: Any
+    value: Any
+
+
+def agreement_property(
+    *,
+    emits: Container[str] = ("Proposed",),
+    model: SystemModel | None = None,
+    servers: Collection[str] = (),
+) -> Property:
     """Return the consensus property: only one value is chosen, and it was proposed.
 
-    Unless the protocol ``emits`` Proposed, a choice without any proposal is inconclusive.
+    Unless the protocol ``emits`` Proposed, a choice without any proposal is inconclusive. Given a
+    ``model`` and its ``servers``, so is a single learner, unless it can be compared with a majority
+    of the acceptors.
     """
+    byzantine = model.byzantine if model else frozenset()
+    nodes = model.nodes if model and not byzantine else {}
+    acceptors = {node for node, process in nodes.items() if is_acceptor(process)}
+    acceptors = acceptors if len(acceptors) > 1 else set()
 
     def check_agreement_history(entries: Entries) -> Result:
-        return check_agreement_and_validity(_observation_records(entries), emits=emits)
+        votes = Counter(entry.what for entry in entries if isinstance(entry.what, Acceptance))
+        return check_agreement_and_validity(
+            _observation_records(entries),
+            emits=emits,
+            servers=len({*servers} - byzantine),
+            chosen=[one.value for one, count in votes.items() if 2 * count > len(acceptors)],
+        )
 
     def order_matters(a: Entry, b: Entry) -> bool:
-        return type(a.what) is not type(b.what) and bool(a.what.value == b.what.value)
+        kinds = {type(a.what), type(b.what)}
+        return len(kinds) > 1 and Acceptance not in kinds and bool(a.what.value == b.what.value)
 
     def read_observations(step: Step) -> Iterator[Entry]:
         entries = _observation_reader("Proposed", "Chosen", "Decided")(step)
-        return (e for e in entries if hasattr(e.what, "value"))  # not atomic commit's Decided
+        yield from (e for e in entries if hasattr(e.what, "value"))  # not atomic commit's Decided
+        if step.node in acceptors and (accepted := read_acceptance(step.after)):
+            yield Entry("observation", step.node, Acceptance(*accepted))
 
     missing = "no value was chosen"
     memory = HistoryVariable(

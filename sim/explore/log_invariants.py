@@ -12,7 +12,7 @@ records each term's leader and each committed entry.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache
 from itertools import combinations
@@ -21,6 +21,7 @@ from typing import Any
 
 from splitbrain.protocols.contract import field_of, has_role
 from splitbrain.protocols.values import Log, Map, NodeId
+from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log import FIELDS
 from splitbrain.sim.check.replicated_log.adapter import (
     RaftAdapter,
@@ -28,8 +29,18 @@ from splitbrain.sim.check.replicated_log.adapter import (
     describe_sliced_log,
     needs_adapter,
 )
-from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, is_comparable, may_write
-from splitbrain.sim.check.replicated_log.slot_rules import has_chosen_log
+from splitbrain.sim.check.replicated_log.machines import (
+    EQUAL_STATES,
+    MachineRecord,
+    is_comparable,
+    may_write,
+)
+from splitbrain.sim.check.replicated_log.slot_rules import (
+    MACHINES,
+    count_chosen_slots,
+    has_chosen_log,
+)
+from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property, always, each, witness
@@ -59,6 +70,14 @@ class Chosen:
     value: Any
 
 
+@dataclass(frozen=True, slots=True)
+class MachineAtCommit:
+    """The state machine of a server without ``last_applied``, and how much it had committed."""
+
+    commit: int
+    machine: Any
+
+
 def has_replicated_log(process: Any) -> bool:
     """Return whether a process has the fields of a Raft-style replicated log."""
     return all(has_role(process, name) for name in FIELDS)
@@ -67,8 +86,11 @@ def has_replicated_log(process: Any) -> bool:
 _needs_adapter = cache(needs_adapter)
 
 
-def _raft_state(process: Any) -> Any:
-    """Return a process's Raft fields in the bundled representation, or None if it lacks some."""
+def _raft_state(process: Any, before: Any = None) -> Any:
+    """Return a process's Raft fields in the bundled representation, or None if it lacks some.
+
+    ``before`` is its previous state, which shows whether a step has compacted the log by slicing.
+    """
     cls: type = type(process)
     if process is None or not _needs_adapter(cls):
         return process
@@ -76,24 +98,15 @@ def _raft_state(process: Any) -> Any:
         return None
     adapter = RaftAdapter(process)
     try:
+        if before is not None:
+            adapter.read_state(before)
         state = adapter.read_state(process)
     except UnreadableStateError as error:
         raise _unreadable_state_error(process, str(error)) from error
-    if adapter.offset_field is not None:  # the log ends before the commit index
+    if adapter.offset_field is not None:
         raise _unreadable_state_error(process, describe_sliced_log(adapter.offset_field))
     applied = 0 if "durability" in adapter.unmet else state.applied
     return SimpleNamespace(**state._asdict(), current_term=state.term, last_applied=applied)
-
-
-def _reject_sliced_log(step: Step) -> None:
-    """Raise if a step that seems to replace committed entries has compacted the log instead."""
-    cls: type = type(step.after)
-    if step.before is not None and _needs_adapter(cls):
-        adapter = RaftAdapter(step.after)
-        adapter.read_state(step.before)
-        adapter.read_state(step.after)
-        if adapter.offset_field is not None:
-            raise _unreadable_state_error(step.after, describe_sliced_log(adapter.offset_field))
 
 
 def _unreadable_state_error(process: Any, why: str) -> FieldError:
@@ -111,13 +124,15 @@ def with_log_invariants(model: Model) -> Model:
     raft = len(others) < len(model.nodes)
     model = model.but(properties=(*model.properties, *_machine_properties(model)))
     if any(has_chosen_log(process, beside_raft=raft) for process in others):
-        chosen = (
+        chosen: tuple[Property, ...] = (
             always("one value a place", _check_chosen_values_agree),
             _chosen_is_final_property(),
             witness(
                 "something is chosen", lambda state: any(map(len, _logs_of_chosen_values(state)))
             ),
         )
+        if _count_servers(model, lambda process: has_role(process, "chosen")) > 1:
+            chosen += (witness("two servers learn a value", _is_learned_twice),)
         model = model.but(properties=(*model.properties, *chosen))
         if not raft:
             return model
@@ -128,13 +143,30 @@ def with_log_invariants(model: Model) -> Model:
         each("bounds of the log", _check_index_bounds),
         witness("somebody leads", lambda state: bool(state.history.leaders)),
     )
-    if _has_writes(model):
+    if _has_writes(model) and _count_servers(model, has_replicated_log) > 1:
+        properties += (witness("a committed entry is on two servers", _is_commit_replicated),)
+    elif _has_writes(model):
         properties += (witness("something is committed", lambda s: bool(s.history.committed)),)
     return model.but(
         history=LogHistory(),
         record=_update_log_history,
         history_commutes=True,
         properties=(*model.properties, *properties),
+    )
+
+
+def _count_servers(model: Model, is_server: Callable[[Any], bool]) -> int:
+    return sum(is_server(p) for node, p in model.nodes.items() if node not in model.byzantine)
+
+
+def _is_learned_twice(state: State) -> bool:
+    return sum(log.last_index > 0 for log in _logs_of_chosen_values(state)) > 1
+
+
+def _is_commit_replicated(state: State) -> bool:
+    return any(
+        sum(_term_at(server.log, index) in (term, None) for _, server in _raft_servers(state)) > 1
+        for index, (term, _, _) in state.history.committed.items()
     )
 
 
@@ -166,9 +198,40 @@ def _machine_properties(model: Model) -> tuple[Property, ...]:
         pairs = combinations(_applied_states(state.processes), 2)
         return any(one != other for (_, one), (_, other) in pairs)
 
+    if _count_servers(model, _has_unindexed_machine) > 1 and _has_writes(model):
+        return (_unindexed_machine_property(),)
     if len(_applied_states(model.nodes.values())) < 2 or not _has_writes(model):
         return ()
     return always(EQUAL_STATES, compare_machines), witness("a state machine changes", is_changed)
+
+
+def _has_unindexed_machine(process: Any) -> bool:
+    return (
+        (has_replicated_log(process) or isinstance(field_of(process, "chosen"), Log))
+        and has_role(process, "machine")
+        and is_comparable(process.machine)
+        and type(field_of(process, "last_applied")) is not int
+    )
+
+
+def _unindexed_machine_property() -> Property:
+    """Compare state machines by commit index, as a run does. A difference is inconclusive."""
+
+    def read_machine(step: Step) -> Iterator[Entry]:
+        if _has_unindexed_machine(process := step.after):
+            raft = _raft_state(process)
+            commit = raft.commit_index if raft else count_chosen_slots(process.chosen)
+            yield Entry("observation", step.node, MachineAtCommit(commit, process.machine))
+
+    def find_doubt(entries: Entries) -> Unknown | None:
+        record, evidence = MachineRecord(), Evidence()
+        for entry in entries:
+            record.record_unindexed(entry.node, entry.what.commit, entry.what.machine)
+        record.report(evidence, MACHINES, 2, ())
+        return found if isinstance(found := evidence.verdict(), Unknown) else None
+
+    memory = HistoryVariable(read_machine, lambda a, b: a.node == b.node, bool, "no server ran")
+    return always(EQUAL_STATES, find_doubt, stable=True, memory=memory)
 
 
 def _logs_of_chosen_values(state: State) -> list[Any]:
@@ -220,9 +283,9 @@ def _update_log_history(history: LogHistory, step: Step) -> LogHistory:
         history = _record_leader(history, after.current_term, step.node)
     old, new = step.before, step.after
     if old is None or new.commit_index > old.commit_index or new.log is not old.log:
-        history = _record_commits(history, after, step.node)
+        history = _record_commits(history, after)
         if history.problem:
-            _reject_sliced_log(step)
+            _raft_state(new, old)  # raises if the entries were compacted rather than replaced
     return history
 
 
@@ -236,7 +299,7 @@ def _record_leader(history: LogHistory, term: int, node: NodeId) -> LogHistory:
     return history
 
 
-def _record_commits(history: LogHistory, process: Any, node: NodeId) -> LogHistory:
+def _record_commits(history: LogHistory, process: Any) -> LogHistory:
     committed, log = history.committed, process.log
     for index in range(log.first, min(process.commit_index, log.last_index) + 1):
         entry = log[index]
@@ -277,12 +340,9 @@ def _term_at(log: Any, index: int) -> int | None:
 
 def _check_log_matching(state: State) -> str | None:
     """Check that logs with the same term at an index are identical up to it (Raft §5.3)."""
-    logs = [(n, p.log) for n, p in _raft_servers(state)]
-    for place, (a, one) in enumerate(logs):
-        for b, other in logs[place + 1 :]:
-            index = _find_log_matching_conflict(one, other)
-            if index is not None:
-                return f"the logs of {a} and {b} agree at {index + 1} but not at {index}"
+    for (a, one), (b, other) in combinations(_raft_servers(state), 2):
+        if (index := _find_log_matching_conflict(one.log, other.log)) is not None:
+            return f"the logs of {a} and {b} agree at {index + 1} but not at {index}"
     return None
 
 

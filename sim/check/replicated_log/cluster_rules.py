@@ -10,13 +10,14 @@ from __future__ import annotations
 from typing import Any
 
 from splitbrain.sim.check.replicated_log import premises as on
-from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied
+from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
 from splitbrain.sim.check.replicated_log.state import RuleTable, Step
 
 CLUSTER_RULES = RuleTable()
 """The Raft invariants that relate the states of several servers."""
 _rule = CLUSTER_RULES.define
 _ROLE = ("current_term", "role")
+STATE_MACHINE_SAFETY = "state machine safety"
 
 
 def is_quorum(configuration: Any, nodes: set[str]) -> bool:
@@ -76,6 +77,7 @@ def _check_elected_by_majority(s: Step) -> str | None:
     unmonitored = {n for n in s.now.configuration.members() if n not in watched}
     if is_quorum(s.now.configuration, voters | unmonitored):
         return None
+    s.supporters = voters | unmonitored
     return f"leads term {term} with the votes of {', '.join(sorted(voters)) or 'nobody'}"
 
 
@@ -161,7 +163,7 @@ def _check_leader_completeness(s: Step) -> str | None:
 
 
 @_rule(
-    "state machine safety",
+    STATE_MACHINE_SAFETY,
     "§5.4.3",
     on.COMMITS,
     "commit_index",
@@ -224,7 +226,7 @@ def _check_committed_on_majority(s: Step) -> str | None:
     }
     if is_quorum(now.configuration, holders):
         return None
-    s.index = index
+    s.index, s.supporters = index, holders
     verb = "holds" if len(holders) == 1 else "hold"
     return f"committed index {index}, which only {', '.join(sorted(holders))} {verb}"
 
@@ -242,7 +244,7 @@ def _may_hold_entry(state: Any, index: int, entry: Any) -> bool:
 def _check_state_machines_agree(s: Step) -> str | None:
     if not s.known.machines.is_sampled(s.now.applied):
         return None
-    return _compare_applied_state(s, s.now.applied, s.now.machine, s.now.sessions)
+    return compare_applied_state(s, s.known.machines, s.now.applied, s.now)
 
 
 @_rule("equal snapshots", "§7", on.SNAPSHOTS, "snapshot", needs="bundled")
@@ -250,18 +252,19 @@ def _check_snapshots_agree(s: Step) -> str | None:
     snapshot = s.now.snapshot
     if snapshot is None:
         return None
-    difference = _compare_applied_state(s, snapshot.last_index, snapshot.machine, snapshot.sessions)
+    difference = compare_applied_state(s, s.known.machines, snapshot.last_index, snapshot)
     entry = s.known.committed.get(snapshot.last_index)
     if difference is None and entry is not None and entry.term != snapshot.last_term:
         return f"has a snapshot up to {snapshot.last_index} with a wrong last term"
     return difference
 
 
-def _compare_applied_state(s: Step, index: int, machine: Any, sessions: Any) -> str | None:
-    first = s.known.machines.find_conflict(index, Applied(s.node.id, machine, sessions, s.event))
+def compare_applied_state(s: Step, record: MachineRecord, index: int, state: Any) -> str | None:
+    """Compare the ``machine`` and ``sessions`` of a state with those recorded at ``index``."""
+    first = record.find_conflict(index, Applied(s.node.id, state.machine, state.sessions, s.event))
     if first is None:
         return None
     s.index, s.other = index, (first.node, first.event)
-    if first.machine != machine:
+    if first.machine != state.machine:
         return f"has a state machine that differs from another server's at index {index}"
     return f"has client sessions that differ from another server's at index {index}"

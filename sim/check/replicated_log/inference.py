@@ -41,16 +41,21 @@ def read_other_attributes(process: Any) -> dict[str, Any]:
 class MembershipEvidence:
     """Finds the field which shows that the voters are not always all of ``servers``.
 
-    That is a set of only some servers, unless it is a tally. A tally, such as of votes or
-    acknowledgements, is empty at boot, and fills while its server campaigns or leads.
+    That is a set of only some servers, read as the voters or as those who do not vote, under which
+    a disputed majority would be one. A set that is empty at boot does not count if elections and
+    replication explain it, as they do a tally of votes or a record of past leaders.
     """
 
     def __init__(self, servers: Collection[str], known: ClusterRecord) -> None:
         self._servers, self._known = frozenset(servers), known
         self.at_boot: dict[str, dict[str, Any]] = {}
 
-    def find_field(self) -> str | None:
-        """Return the name of such a field, judging by the values at boot and now, and the logs."""
+    def find_field(self, supporters: frozenset[str]) -> str | None:
+        """Return a field that would make ``supporters`` a majority, at boot or now, or "log"."""
+        named = {*self._servers_named_in_log()}
+        logged = {server for server, _ in named}
+        votes = self._known.votes.values()
+        candidates = {candidate for term in votes for candidate in term.values()} - logged
         for node, at_boot in self.at_boot.items():
             process = self._known.nodes[node].process
             for name, value in read_other_attributes(process).items():
@@ -58,10 +63,25 @@ class MembershipEvidence:
                 current = [*self._server_sets(value)]
                 if not initial:
                     is_durable = name in spec_of(type(process)).durable
-                    current = [one for one in current if not self._is_tally(node, one, is_durable)]
-                if any(one | {node} != self._servers for one in (*initial, *current)):
+                    current = [
+                        one
+                        for one in current
+                        if not (one <= candidates or self._is_tally(node, one, is_durable))
+                    ]
+                if any(self._explains(supporters, node, one) for one in (*initial, *current)):
                     return name
-        return "log" if self._is_server_named_in_log() else None
+        # An entry that names a server may change a configuration that no field shows. An ordinary
+        # command may name its leader, as the server that must reply, so that name counts only if
+        # the leader's removal would explain the majority.
+        names_others = any(server != self._known.leaders.get(term) for server, term in named)
+        remaining = self._servers - (logged - supporters)
+        return "log" if names_others or 2 * len(supporters) > len(remaining) else None
+
+    def _explains(self, supporters: frozenset[str], node: str, held: frozenset[str]) -> bool:
+        readings = (held, held | {node}, self._servers - held)
+        return held | {node} != self._servers and any(
+            2 * len(supporters & voters) > len(voters) for voters in readings
+        )
 
     def _is_tally(self, node: str, held: frozenset[str], is_durable: bool) -> bool:
         if not is_durable and node in self._known.leaders.values():
@@ -69,16 +89,12 @@ class MembershipEvidence:
         terms = self._known.votes.values()
         return any(all(votes.get(one) == node for one in held - {node}) for votes in terms)
 
-    def _is_server_named_in_log(self) -> bool:
-        # An ordinary command may name the leader that appended it, as the server that must reply.
-        return any(
-            isinstance(part, str)
-            and part in self._servers
-            and part != self._known.leaders.get(term)
-            for entries in self._known.places.values()
-            for term, (entry, _) in entries.items()
-            for part in _walk(getattr(entry, "source", None))
-        )
+    def _servers_named_in_log(self) -> Iterator[tuple[str, int]]:
+        """Yield each server that a log entry names, with the entry's term."""
+        for entries in self._known.places.values():
+            for term, (entry, _) in entries.items():
+                parts = _walk(getattr(entry, "source", None))
+                yield from ((p, term) for p in parts if isinstance(p, str) and p in self._servers)
 
     def _server_sets(self, value: Any) -> Iterator[frozenset[str]]:
         for part in _walk(value):

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import combinations
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
+    from splitbrain.sim.check.evidence import Evidence
     from splitbrain.sim.check.result import Obligation
     from splitbrain.sim.cluster import OperationRecord
 
@@ -20,6 +22,10 @@ _NOT_COMPARED = (
     "no two servers' state machines were compared after a command had changed them: expected "
     "every server to apply committed commands to `machine`. If that field is not the state "
     "machine, declare @sb.contract(machine=None)"
+)
+_DECLARE_INDEX = (
+    "Name the integer field that counts the applied entries with @sb.contract(last_applied=…), or "
+    "declare @sb.contract(machine=None) if `machine` is not the state machine"
 )
 
 
@@ -39,9 +45,11 @@ class MachineRecord(dict[int, Applied]):
     which even servers that discard every command agree on.
     """
 
-    compared = 0
-    _initial: tuple[Any, ...] = ()
-    _has_changed = False
+    def __init__(self) -> None:
+        self.compared = 0
+        self._initial: tuple[Any, ...] = ()
+        self._has_changed = False
+        self._unindexed: dict[str, dict[int, Any]] = {}  # node → commit index → its last machine
 
     def is_sampled(self, index: int) -> bool:
         """Return whether to compare at ``index``. A short run is compared at every index."""
@@ -49,14 +57,26 @@ class MachineRecord(dict[int, Applied]):
 
     def find_conflict(self, index: int, state: Applied) -> Applied | None:
         """Record a state, and return the earlier one at the same index if it differs."""
-        self._initial = self._initial or (state.machine,)
-        is_changed = state.machine not in self._initial
-        self._has_changed |= is_changed
+        is_changed = self._record_change(state.machine)
         first = self.setdefault(index, state)
         if len(self) > _MAX_INDEXES:
             del self[next(iter(self))]
         self.compared += is_changed and first.node != state.node
         return None if (first.machine, first.sessions) == (state.machine, state.sessions) else first
+
+    def record_unindexed(self, node: str, commit: int, machine: Any) -> None:
+        """Record the state of a server without ``last_applied``, by how much it has committed."""
+        self._record_change(machine)
+        states = self._unindexed.setdefault(node, {})
+        states[commit] = machine
+        if len(states) > _MAX_INDEXES:
+            del states[min(states)]
+
+    def _record_change(self, machine: Any) -> bool:
+        self._initial = self._initial or (machine,)
+        is_changed = machine not in self._initial
+        self._has_changed |= is_changed
+        return is_changed
 
     def start_final_comparison(self) -> MachineRecord:
         """Return a record for the servers' last states, which continues this one's counts."""
@@ -64,16 +84,34 @@ class MachineRecord(dict[int, Applied]):
         vars(final).update(vars(self))
         return final
 
-    def require_if_due(
-        self, rule: Obligation, servers: int, history: Iterable[OperationRecord]
+    def report(
+        self, evidence: Evidence, rule: Obligation, servers: int, history: Iterable[OperationRecord]
     ) -> Obligation:
-        """Make ``rule`` required, unless nothing was written or there is only one server."""
+        """Count the comparisons as instances of ``rule``, and return it as it was recorded."""
+        if self._is_comparison_due(servers, history):
+            unindexed = (
+                f"no two servers were compared with changed state machines. {_DECLARE_INDEX}"
+            )
+            rule = rule._replace(if_none=unindexed if self._unindexed else _NOT_COMPARED)
+        evidence.count(rule, self.compared)
+        # Servers may apply committed entries late, so a difference proves nothing. It is least
+        # likely to be a delay at the last commit index that both have had.
+        for (a, one), (b, other) in combinations(sorted(self._unindexed.items()), 2):
+            if not (commit := max(one.keys() & other.keys(), default=0)):
+                continue
+            evidence.count(rule, int(one[commit] not in self._initial))
+            if one[commit] != other[commit]:
+                why = f"{a} and {b} have different state machines after committing index {commit}"
+                evidence.undecided(
+                    rule, f"{why}, but one may not have applied it. {_DECLARE_INDEX}"
+                )
+        return rule
+
+    def _is_comparison_due(self, servers: int, history: Iterable[OperationRecord]) -> bool:
         if self._has_changed:
-            is_due = servers > 1
-        else:
-            calls = (one.call for one in history if one.outcome and one.outcome.kind == "ok")
-            is_due = any(may_write(call, first) for call in calls for first in self._initial)
-        return rule._replace(if_none=_NOT_COMPARED) if is_due else rule
+            return servers > 1
+        calls = (one.call for one in history if one.outcome and one.outcome.kind == "ok")
+        return any(may_write(call, first) for call in calls for first in self._initial)
 
 
 def may_write(call: object, machine: Any) -> bool:

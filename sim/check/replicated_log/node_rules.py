@@ -99,13 +99,20 @@ def _check_leader_append_only(s: Step) -> str | None:
 
 @_rule("terms in a log are monotone", "§5.3", on.LOG_CHANGES, "log")
 def _check_log_terms_monotone(s: Step) -> str | None:
-    log = s.now.log
-    last = log[s.last_unchanged_index].term if log.first <= s.last_unchanged_index else 0
+    found = _find_decrease(s, "term")
+    return found and f"has log terms that decrease at {found}"
+
+
+def _find_decrease(s: Step, field: str) -> str | None:
+    """Describe where a field of the step's new log entries decreases, if it does."""
+    log, kept = s.now.log, s.last_unchanged_index
+    last = getattr(log[kept], field, 0) if log.first <= kept else 0
     for index, entry in s.new_entries():
-        if entry.term < last:
+        value = getattr(entry, field, last)
+        if value < last:
             s.index = index
-            return f"has log terms that decrease at index {index}, {last} → {entry.term}"
-        last = entry.term
+            return f"index {index}, {last} → {value}"
+        last = value
     return None
 
 
@@ -119,19 +126,8 @@ def _check_no_future_term(s: Step) -> str | None:
 
 @_rule("timestamps in a log are monotone", "diss. §6.3", on.LOG_CHANGES, "log", needs="bundled")
 def _check_log_times_monotone(s: Step) -> str | None:
-    log = s.now.log
-    last = (
-        getattr(log[s.last_unchanged_index], "time_us", 0)
-        if log.first <= s.last_unchanged_index
-        else 0
-    )
-    for index, entry in s.new_entries():
-        time_us = getattr(entry, "time_us", last)
-        if time_us < last:
-            s.index = index
-            return f"has log timestamps that decrease at index {index}, {last} → {time_us} µs"
-        last = time_us
-    return None
+    found = _find_decrease(s, "time_us")
+    return found and f"has log timestamps that decrease at {found} µs"
 
 
 @_rule("snapshots are monotone", "§7", on.SNAPSHOTS, "snapshot", needs="snapshot")

@@ -27,6 +27,7 @@ LEADER_LOG_CHANGES = Premise("log changes on leaders", LEADER | LOG)
 FOLLOWER_LOG_CHANGES = Premise("log changes on followers", NON_LEADER | LOG)
 COMMITS = Premise("commit index changes", COMMIT)
 LEADER_COMMITS = Premise("commits by leaders", LEADER | COMMIT)
+FOLLOWER_COMMITS = Premise("commits by followers", NON_LEADER | COMMIT)
 APPLIES = Premise("applied index changes", APPLY)
 MACHINES = Premise("state machines compared", APPLY)  # `MachineRecord` counts these
 SAMPLES = Premise("session samples", APPLY | _SAMPLE)

@@ -5,7 +5,7 @@ chosen per slot, a server never learns a value that was not chosen, and all appl
 
 A process is recognized by its field ``chosen``: a Log of the prefix that it knows to be chosen, a
 tuple with None for undecided slots, or a Map by slot. State machines are compared if it also has
-``last_applied`` and ``machine``.
+``machine``.
 """
 
 from __future__ import annotations
@@ -45,8 +45,12 @@ _CHOSEN = Obligation(
 )
 _ONE_VALUE = Obligation("one value per slot", "values compared")
 _FINAL = Obligation("chosen values are final", "log changes")
-_MACHINES = Obligation(EQUAL_STATES, "state machines compared")
-SLOT_OBLIGATIONS = (_CHOSEN, _ONE_VALUE, _FINAL, _MACHINES)
+MACHINES = Obligation(EQUAL_STATES, "state machines compared")
+SLOT_OBLIGATIONS = (_CHOSEN, _ONE_VALUE, _FINAL, MACHINES)
+_NOT_COMPARED = (
+    "no slot's value was ever in `chosen` on two servers, so agreement was not tested: expected "
+    "every server to record there what it learns"
+)
 _READABLE_LOG = "`chosen` as a Log, a tuple or a Map by slot"
 
 
@@ -64,19 +68,25 @@ class ChosenLogInvariants:
         self._machines = MachineRecord()
         self._applied: dict[str, tuple[int, Any]] = {}  # node → its last index and state machine
         self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
-        self._lacks_log = self._lacks_machine = False
+        self._with_machine: set[str] = set()
+        self._servers = 0
+        self._lacks_log = False
         self._raft = ReplicatedLogInvariants(cluster) if _has_raft_nodes(cluster) else None
         for node in cluster.non_byzantine_nodes.values():
             if _has_chosen_slots(node):
+                self._servers += 1
                 roles = [name if has_role(node.process, name) else "" for name in FIELDS]
                 add_after_step_callback(node, partial(self._after_step, roles))
 
     def _after_step(self, roles: list[str], node: Node) -> None:
         self.steps += 1
         p = node.process
-        before = self._seen.get(node.id, (None, None, None))
+        before = self._seen.get(node.id, (None, None))
+        progress = 2 if roles[1] else 3  # without `last_applied`, watch `machine` itself
         if self.broken is not None or (
-            before[0] is p and before[1] is p.chosen and before[2] == getattr(p, roles[1], None)
+            before[0] is p
+            and before[1] is p.chosen
+            and before[progress] == getattr(p, roles[progress - 1], None)
         ):
             return
         if not isinstance(p.chosen, _LOG_TYPES):
@@ -95,8 +105,11 @@ class ChosenLogInvariants:
         process, log, applied, machine, sessions = now
         before, self._seen[node] = self._seen.get(node, (None, None)), now
         self._check_slots(before[1], log, node, event, is_restart=before[0] is not process)
-        if type(applied) is not int or not has_machine or not is_comparable(machine):
-            self._lacks_machine = True
+        if not has_machine or not is_comparable(machine):
+            return
+        self._with_machine.add(node)
+        if type(applied) is not int:
+            self._machines.record_unindexed(node, count_chosen_slots(log), machine)
             return
         self._applied[node] = applied, machine
         if self._machines.is_sampled(applied):
@@ -122,7 +135,7 @@ class ChosenLogInvariants:
     def _compare_machines(self, record: MachineRecord, slot: int, state: Applied) -> None:
         if other := record.find_conflict(slot, state):
             why = f"has a state machine that differs from another server's at slot {slot} (§3)"
-            self._violate(_MACHINES, why, (other.node, state.node), (other.event, state.event))
+            self._violate(MACHINES, why, (other.node, state.node), (other.event, state.event))
 
     def _violate(
         self, rule: Obligation, what: str, nodes: tuple[str, ...], events: tuple[int, ...]
@@ -137,18 +150,19 @@ class ChosenLogInvariants:
         evidence, final = Evidence(), self._machines.start_final_comparison()
         for node, (slot, machine) in self._applied.items():
             self._compare_machines(final, slot, Applied(node, machine))
-        machines = final.require_if_due(_MACHINES, len(self._applied), self._cluster.history)
+        servers = self._servers
+        one_value = _ONE_VALUE._replace(if_none=_NOT_COMPARED) if servers > 1 else _ONE_VALUE
         evidence.count(_CHOSEN, len(self._chosen))
-        evidence.count(_ONE_VALUE, self._values_compared)
+        evidence.count(one_value, self._values_compared)
         evidence.count(_FINAL, self._log_changes)
-        evidence.count(machines, final.compared)
+        final.report(evidence, MACHINES, len(self._with_machine), self._cluster.history)
         if self.broken is not None:
             evidence.include(self.broken, READABLE)
         if self._lacks_log:
             why = f"cannot read the log: expected {_READABLE_LOG}"
             evidence.undecided(_ONE_VALUE, why, _READABLE_LOG)
-        if self._lacks_machine:
-            evidence.skip(_MACHINES, "the fields `last_applied` and `machine`")
+        if self._seen.keys() - self._with_machine:
+            evidence.skip(MACHINES, "the fields `last_applied` and `machine`")
         if self._raft is not None:
             why = "the Raft and Multi-Paxos logs were not compared; run each kind alone"
             evidence.undecided(READABLE, why)
@@ -159,6 +173,13 @@ class ChosenLogInvariants:
 
 def _has_chosen_slots(node: Node) -> bool:
     return isinstance(field_of(node.process, "chosen"), _LOG_TYPES)
+
+
+def count_chosen_slots(log: Any) -> int:
+    """Return how many slots a value of ``chosen`` has decided, including compacted ones."""
+    if isinstance(log, Log):
+        return log.last_index
+    return sum(value is not None for value in (log.values() if isinstance(log, Map) else log))
 
 
 def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, Any]]]:

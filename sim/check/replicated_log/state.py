@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -142,15 +142,20 @@ class Step:
     ``now`` is the new state and ``earlier`` the previous one, even across a crash. ``before`` is
     the same as ``earlier``, but None after a crash. A rule sets ``index`` if its violation concerns
     a log entry, and ``other`` to the node that it conflicts with and, if known, that node's event.
+    A majority rule sets ``supporters`` to the voters or replicas that were too few.
     """
 
-    __slots__ = ("_kept", "before", "earlier", "event", "index", "known", "node", "now", "other")
+    __slots__ = (
+        "_kept", "before", "earlier", "event", "index", "known", "node", "now", "other",
+        "supporters",
+    )  # fmt: skip
 
     def __init__(
         self, node: Node, earlier: State | None, now: State, known: ClusterRecord, event: int = -1
     ) -> None:
         self.node, self.now, self.known, self.event = node, now, known, event
         self.other: tuple[str, int] | None = None
+        self.supporters: Collection[str] = ()
         self.earlier = earlier
         self.before = earlier if earlier is not None and earlier[0] is now[0] else None
         self.index: int | None = None

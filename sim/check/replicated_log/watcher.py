@@ -5,7 +5,7 @@ Only invariants that depend on a changed field are evaluated.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from itertools import compress
 from operator import attrgetter, is_not
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -20,13 +20,21 @@ from splitbrain.sim.check.replicated_log.adapter import (
     describe_sliced_log,
     needs_adapter,
 )
-from splitbrain.sim.check.replicated_log.cluster_rules import CLUSTER_RULES
+from splitbrain.sim.check.replicated_log.cluster_rules import (
+    CLUSTER_RULES,
+    STATE_MACHINE_SAFETY,
+    compare_applied_state,
+)
 from splitbrain.sim.check.replicated_log.fast_path import passes_fast_path
 from splitbrain.sim.check.replicated_log.inference import MembershipEvidence, read_other_attributes
-from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
+from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, MachineRecord
 from splitbrain.sim.check.replicated_log.member_rules import MEMBER_RULES
 from splitbrain.sim.check.replicated_log.node_rules import NODE_RULES
-from splitbrain.sim.check.replicated_log.premises import classify_step
+from splitbrain.sim.check.replicated_log.premises import (
+    FOLLOWER_COMMITS,
+    LEADER_COMMITS,
+    classify_step,
+)
 from splitbrain.sim.check.replicated_log.state import (
     ATTRIBUTES,
     FIELDS,
@@ -54,6 +62,10 @@ COMMITTED = Obligation(
 )
 READABLE = Obligation("readable-state", "servers")
 """Left undecided if the servers' state cannot be read, so that no rule applies."""
+_NOT_REPLICATED = (
+    "no follower ever advanced its `commit_index`, and no majority was counted, so committed "
+    "entries were never compared between two servers"
+)
 
 RuleRunner = Callable[["Node", Values, tuple[Rule, ...], int], None]
 
@@ -200,6 +212,7 @@ class _Failure(NamedTuple):
     events: tuple[int, ...]
     log_index: int | None
     states: dict[str, State]
+    supporters: frozenset[str]
 
 
 class ReplicatedLogInvariants:
@@ -278,8 +291,8 @@ class ReplicatedLogInvariants:
         return first.states if (first := self._first_failure()) else self.known.latest_states
 
     def _first_failure(self) -> _Failure | None:
-        if self._doubtful is not None:
-            self._voters_field = self._voters_field or self._membership.find_field()
+        if self._doubtful is not None and self._voters_field is None:
+            self._voters_field = self._membership.find_field(self._doubtful.supporters)
         return self._failure if self._voters_field else self._doubtful or self._failure
 
     def _run_rules(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
@@ -292,6 +305,8 @@ class ReplicatedLogInvariants:
         unmet = adapter.unmet if (adapter := self._adapters.get(node.id)) else None
         if unmet and self._doubtful:
             unmet = unmet | {"members"}
+        if unmet and "last_applied" in unmet and "machine" not in unmet:
+            known.machines.record_unindexed(node.id, step.now.commit_index, step.now.machine)
         known.count_step_and_prune(classify_step(step))
         for rule in selected:
             if unmet and rule.needs and not unmet.isdisjoint(rule.needs):
@@ -312,13 +327,14 @@ class ReplicatedLogInvariants:
                 return True
         witnesses = [*filter(None, [step.other]), (node, step.event)]
         nodes, events = zip(*witnesses, strict=True)
+        nodes, supporters = tuple(dict.fromkeys(nodes)), frozenset(step.supporters)
         failure = _Failure(
-            rule, f"{node} {what}", tuple(dict.fromkeys(nodes)), now, events, step.index, states
+            rule, f"{node} {what}", nodes, now, events, step.index, states, supporters
         )
         is_declared = declaration_of(type(step.now.process)).membership is not None
         if "members" in rule.needs and node in self._adapters and not is_declared:
             self._doubtful = self._doubtful or failure
-            self._voters_field = self._membership.find_field()  # it may change back
+            self._first_failure()  # look for the voters now, since they may change back
             step.index = None  # the remaining rules share the step
             return False
         self._failure = failure
@@ -333,13 +349,8 @@ class ReplicatedLogInvariants:
             node, adapter = self.cluster.nodes[name], self._adapters.get(name)
             if self._failure or (adapter and not adapter.unmet.isdisjoint(rule.needs)):
                 continue
-            last = Applied(name, state.machine, state.sessions, node.step_cause)
-            if other := final.find_conflict(state.applied, last):
-                step = Step(node, None, state, self.known, last.event)
-                step.index, step.other = state.applied, (other.node, other.event)
-                what = (
-                    f"has a state machine that differs from another server's at index {step.index}"
-                )
+            step = Step(node, None, state, self.known, node.step_cause)
+            if what := compare_applied_state(step, final, state.applied, state):
                 self._record_failure(rule, what, step)
         return final
 
@@ -361,15 +372,17 @@ class ReplicatedLogInvariants:
         applicable = {rule for watched in self._watched for rule in watched.kind.rules}
         for rule in self.rules:
             obligation, instances = rule.obligation, rule.premise.count_in(self.known.tally)
+            if rule.name == STATE_MACHINE_SAFETY and not self._has_compared_commits(skipped):
+                obligation, instances = obligation._replace(if_none=_NOT_REPLICATED), 0
+            is_evaluated = rule.source and rule in applicable and rule not in skipped
             if rule.name == EQUAL_STATES:
                 machines = self._compare_final_states(rule)
-                instances = machines.compared
-                obligation = machines.require_if_due(
-                    obligation, len(self._watched), self.cluster.history
-                )
-            obligations[rule] = obligation
-            if rule.source and rule in applicable and rule not in skipped:
+                if is_evaluated and not self._find_obstacle():  # which explains the verdict better
+                    servers, history = len(self._watched), self.cluster.history
+                    obligation = machines.report(evidence, obligation, servers, history)
+            elif is_evaluated:
                 evidence.count(obligation, instances)
+            obligations[rule] = obligation
         if (first := self._first_failure()) is not None:
             _violate(evidence, obligations[first.rule], first)
         elif (obstacle := self._find_obstacle()) is not None:
@@ -379,13 +392,23 @@ class ReplicatedLogInvariants:
         elif self._doubtful is not None:
             why = (
                 f"{self._doubtful.detail}, but `{self._voters_field}` suggests that not all "
-                'servers vote. If so, declare @sb.contract(membership="changing"), which skips the '
-                'majority rules; otherwise declare membership="fixed"'
+                'servers vote. If they all do, declare @sb.contract(membership="fixed"), which '
+                'makes this a violation. Declaring membership="changing" switches the majority '
+                "rules off"
             )
             evidence.undecided(self._doubtful.rule.obligation, why)
         for rule, needs in skipped.items():
             evidence.skip(rule.obligation, needs)
         return evidence
+
+    def _has_compared_commits(self, skipped: Collection[Rule]) -> bool:
+        """Return whether a commit was checked against another server, or there is no other."""
+        counts_replicas = not any("members" in rule.needs for rule in skipped)
+        return (
+            len(self._watched) == 1
+            or FOLLOWER_COMMITS.count_in(self.known.tally) > 0
+            or (counts_replicas and LEADER_COMMITS.count_in(self.known.tally) > 0)
+        )
 
     def _skipped_rules(self) -> dict[Rule, str]:
         """Map each rule that some server does not support to what the rule needs."""
@@ -393,7 +416,11 @@ class ReplicatedLogInvariants:
         if self._doubtful and self._first_failure() is not self._doubtful:
             unmet.add("members")
         lacking = {rule: [need for need in rule.needs if need in unmet] for rule in self.rules}
-        return {rule: NEEDS[needs[0]] for rule, needs in lacking.items() if needs}
+        return {
+            rule: NEEDS[needs[0]]
+            for rule, needs in lacking.items()
+            if needs and (rule.name != EQUAL_STATES or "machine" in needs)  # see `MachineRecord`
+        }
 
     def _find_obstacle(self) -> tuple[str, str] | None:
         """Return why no rule could be evaluated and what they need, or None if they could."""

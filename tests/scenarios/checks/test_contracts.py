@@ -219,7 +219,7 @@ COUNTED = [*VOTED, at("n1", "Counted", tx=1, participant="n2")]
         ("agreement", accept("n1"), "violated", "no majority"),
         ("agreement", accept("n1", "n2")[1:], "unknown", "Proposed(value)"),
         ("agreement", [at("n1", "Proposed", v=1), at("n1", "Chosen", v=2)], "unknown", "`value`"),
-        ("replicated-log", [("n1", {"chosen": Map({2: "a"})})], "ok", "slots"),
+        ("replicated-log", [(n, {"chosen": Map({2: "a"})}) for n in ("n1", "n2")], "ok", "slots"),
         (
             "replicated-log",
             [(n, {"chosen": (None, n)}) for n in ("n1", "n2")],

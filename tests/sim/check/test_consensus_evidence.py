@@ -11,6 +11,7 @@ import splitbrain as sb
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check import agreement, replicated_log
+from splitbrain.sim.explore.history_properties import agreement_property
 from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.validation import FieldError
 from tests.scenarios.checks.scripted import Actor, Mixed, Raft, Script, play, value
@@ -129,7 +130,7 @@ def test_names_and_tallies_do_not_excuse_a_commit_without_a_majority() -> None:
     ("cls", "script", "field"),
     [
         (Reconfigurable, [("n1", {"group": ("n1",)}), *commit_alone()], "group"),
-        (Reconfigurable, [*commit_alone(), ("n2", {"gone": ("n3",)})], "gone"),
+        (Reconfigurable, [*commit_alone(), ("n2", {"gone": ("n2", "n3")})], "gone"),
         (
             Reconfigurable,
             [("n1", {"group": ("n1",)}), *commit_alone(), ("n1", {"group": NODES})],
@@ -151,9 +152,37 @@ def test_evidence_of_other_voters_makes_a_lacking_majority_unknown(cls, script, 
     assert dict(found.skipped).keys() >= MAJORITY_RULES
 
 
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"gone": frozenset({"n1"})},  # empty at boot, and holds only a past leader
+        {"group": ("n1", "n2")},  # n1 alone is no majority of these either
+    ],
+)
+def test_set_that_does_not_explain_a_lacking_majority_is_no_excuse(change) -> None:
+    found = check_log(Reconfigurable, [*commit_alone(), ("n2", change)])
+    assert (found.verdict, found.rule) == ("violated", "committed entries are on a majority")
+
+
+def test_leader_that_logs_its_own_removal_may_explain_a_lacking_majority() -> None:
+    script = [*commit_alone(value("Remove", server="n1")), ("n2", {"gone": ("n1",)})]
+    assert check_log(Reconfigurable, script).verdict == "unknown"
+
+
+def test_removal_of_a_past_leader_needs_no_field() -> None:
+    log = ((1, value("Remove", server="n1")),)
+    first = {"current_term": 1, "voted_for": "n1", "log": log}
+    second = {"current_term": 2, "voted_for": "n2"}
+    script = [*((node, first) for node in ("n2", "n3", "n4")), ("n1", {**first, "role": "leader"})]
+    script += [("n3", second), ("n2", {**second, "role": "leader"})]
+    found = check_log(Raft, script, nodes=4)
+    assert found.verdict == "unknown" and "`log`" in found.why
+
+
 def test_declared_membership_resolves_the_doubt() -> None:
     script = [("n1", {"group": ("n1",)}), *commit_alone()]
-    changing = check_log(Changing, script)
+    assert check_log(Changing, script).rule == "state machine safety"  # only n1 has the entry
+    changing = check_log(Changing, [*script, ("n2", {"log": ((1, "a"),), "commit_index": 1})])
     assert changing.verdict == "ok" and dict(changing.skipped).keys() >= MAJORITY_RULES
     assert MAJORITY_RULES.isdisjoint(changing.counts)
     assert check_log(Fixed, script).verdict == "violated"
@@ -301,6 +330,54 @@ def test_model_checker_needs_a_commit_if_a_client_writes() -> None:
     assert explore(Serving, script, operations={"n1": (Store(),)}).verdict == "unknown"
 
 
+def test_log_that_only_one_server_learns_is_unknown() -> None:
+    script = [("n1", {"chosen": sb.Log("a")})]
+    found = check_log(Learner, script)
+    assert (found.verdict, found.rule) == ("unknown", "one value per slot")
+    assert check_log(Learner, script, nodes=1).verdict == "ok"
+    assert "two servers learn a value" in explore(Learner, script).why
+
+
+def test_model_checker_needs_a_committed_entry_on_two_servers() -> None:
+    entry = {"current_term": 1, "log": ((1, "a"),)}
+    script = [("n1", {**entry, "role": "leader", "commit_index": 1})]
+    calls = {"n1": (Store(),)}
+    assert explore(Stateless, script, operations=calls).verdict == "unknown"
+    assert explore(Stateless, [*script, ("n2", entry)], operations=calls).verdict == "ok"
+
+
+@sb.contract(machine=None)
+class Stateless(Serving): ...
+
+
+@sb.contract(last_applied=None)
+class UnindexedRaft(Serving): ...
+
+
+@sb.contract(last_applied=None)
+class UnindexedLearner(Learner): ...
+
+
+@pytest.mark.parametrize("cls", [UnindexedRaft, UnindexedLearner])
+@pytest.mark.parametrize(("machine", "verdict"), [("a", "ok"), ("aa", "unknown")])
+def test_state_machines_without_last_applied_are_compared_by_commit(cls, machine, verdict) -> None:
+    def commit(node, commands, machine):
+        if cls is UnindexedLearner:
+            return node, {"chosen": sb.Log(commands), "machine": machine}
+        state = {"current_term": 1, "voted_for": "n1", "commit_index": len(commands)}
+        state |= {"log": tuple((1, one) for one in commands), "machine": machine}
+        return node, state | {"role": "leader" if node == "n1" else "follower"}
+
+    script = [commit("n2", "a", machine), commit("n1", "a", "a")]
+    # The two that agree must not hide that n1, which ends ahead of them, differed.
+    more = [commit("n3", "a", machine)]
+    more += [commit("n1", "ab", "ab")] if cls is UnindexedLearner else []
+    explored = explore(cls, script, operations={"n1": (Store(),)})
+    for found in (check_log(cls, [*script, *more]), explored):
+        assert found.verdict == verdict, found.why
+        assert verdict == "ok" or "@sb.contract(last_applied=…)" in found.why
+
+
 PROPOSED, CHOSEN = ("n1", value("Proposed", value="v")), ("n1", value("Chosen", value="v"))
 ACCEPTED = [(node, {"promised": 1, "accepted": (1, "v")}) for node in ("n1", "n2")]
 
@@ -340,6 +417,44 @@ class LearnsOnAccepting(Mixed):
         if self.me == "n2":
             ctx.observe(CHOSEN[1])
         super().act(ctx, cue)
+
+
+@sb.contract(promised=None)
+class NoAcceptor(Mixed): ...
+
+
+def explore_agreement(cls: type, script: Script) -> Any:
+    model = sb.Model(nodes={node: cls(me=node) for node in NODES[:2]}, timeouts=len(script))
+    required = agreement_property(model=model, servers=NODES[:2])
+    with patch.object(Actor, "script", lambda self: script):
+        return sb.explore(model.but(properties=(required,))).verdict
+
+
+class Proposer:
+    def on_start(self, ctx):
+        ctx.observe(PROPOSED[1])
+        super().on_start(ctx)
+
+
+class ProposingAcceptor(Proposer, Mixed): ...
+
+
+class OnlyProposer(Proposer, NoAcceptor): ...
+
+
+@pytest.mark.parametrize(
+    ("cls", "accepted", "verdict"),
+    [
+        (ProposingAcceptor, "v", "ok"),
+        (ProposingAcceptor, "w", "violated"),
+        (OnlyProposer, "v", "unknown"),
+    ],
+)
+def test_single_learner_is_compared_with_the_acceptors(cls, accepted, verdict) -> None:
+    script = [(node, {"promised": 1, "accepted": (1, accepted)}) for node in NODES[:2]]
+    script += [CHOSEN, CHOSEN]
+    assert play(cls, script, "agreement").verdict.verdict == verdict
+    assert explore_agreement(cls, script).verdict == verdict
 
 
 def test_acceptor_that_becomes_unreadable_is_named() -> None:

@@ -96,7 +96,11 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
     elif spec.id == "converged":
         yield from _convergence(model, scenario, spec.parameters.get("field", "data"))
     elif spec.id == "agreement":
-        yield agreement_property(emits=("Proposed",) if is_bundled(scenario) else emits)
+        # Every server of a bundled protocol reports what it learns, so its acceptors are not read.
+        if is_bundled(scenario):
+            yield agreement_property()
+        else:
+            yield agreement_property(emits=emits, model=model, servers=scenario.nodes)
     elif spec.id == "mutual-exclusion":
         if not any(has_role(process, "inside") for process in model.nodes.values()):
             raise ModelError("no node has a bool field `inside`")
