@@ -160,7 +160,7 @@ def _count_servers(model: Model, is_server: Callable[[Any], bool]) -> int:
 
 
 def _is_learned_twice(state: State) -> bool:
-    return sum(log.last_index > 0 for log in _logs_of_chosen_values(state)) > 1
+    return bool(sum(log.last_index > 0 for log in _logs_of_chosen_values(state)) > 1)
 
 
 def _is_commit_replicated(state: State) -> bool:
