@@ -109,6 +109,11 @@ class Spec:
         )
         self._handlers_fit = False
 
+    @property
+    def has_handlers(self) -> bool:
+        """Whether the process can do anything after ``on_start``."""
+        return bool(self.handlers or self.timers or self.operations or self.inner)
+
     def check_handlers(self) -> None:
         """Raise TypeError, with file and line, if a handler has the wrong signature."""
         if self._handlers_fit:

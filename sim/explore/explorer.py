@@ -28,9 +28,11 @@ from splitbrain.sim.explore.search import (
 )
 from splitbrain.sim.explore.state_space import StateSpace
 from splitbrain.sim.explore.verdicts import (
+    has_handlers,
     obligation_of,
     verdict_for_counterexample,
     verdict_for_reached_goal,
+    verdict_when_idle,
     verdict_when_nothing_found,
     verdict_when_unsupported,
 )
@@ -220,6 +222,7 @@ class _Run:
         return Exploration(
             strategy=self.strategy,
             generated=space.generated,
+            handled=space.handled,
             unique=len(search.parents),
             depth=search.depth,
             exhausted=not search.why_not,
@@ -248,7 +251,9 @@ class _Run:
         checker = self.checker
         found, count = checker.found.get(one.name), checker.counts[one.name]
         if one.kind == "eventually" and search.exhausted:
-            return self._check_liveness(one, paths)
+            result = self._check_liveness(one, paths)
+            idle = has_handlers(self.model) and not search.handled
+            return verdict_when_idle() if idle and result.verdict == "ok" else result
         if found is not None:
             path = paths[one.name] = self._reconstruct_path_to_discovery(one.name, found)
             if one.kind in ("sometimes", "witness"):
@@ -266,7 +271,7 @@ class _Run:
         if one.name in checker.endless and search.exhausted:
             endless = checker.endless[one.name]
             paths[one.name] = self._reconstruct_path_to_discovery(one.name, endless)
-        return verdict_when_nothing_found(one, count, search, checker.gaps)
+        return verdict_when_nothing_found(one, count, self.model, search, checker.gaps)
 
     def _reconstruct_path_to_discovery(self, name: str, found: Discovery) -> Path:
         if name in self.walks.trails:

@@ -192,6 +192,7 @@ class _Coordinator:
         search = Exploration(
             strategy="bfs",
             generated=sum(r.generated for r in reports),
+            handled=sum(r.handled for r in reports),
             unique=unique,
             depth=self.depth,
             exhausted=not why,
@@ -223,4 +224,4 @@ class _Coordinator:
         elif one.memory is not None:
             checked = sum(name == one.name for name, _ in self.histories)
         gaps = {gap for report in reports for gap in report.gaps}
-        return verdict_when_nothing_found(one, checked, search, gaps)
+        return verdict_when_nothing_found(one, checked, self.model, search, gaps)

@@ -183,6 +183,7 @@ class _ReducedSearch:
             after = space.apply_transition(code, move)
             assert after is not None
             space.generated += 1
+            space.handled += move[2][6]
             step = move[2][4]
             sleeping = frozenset(z for z in before if self._steps_commute(z, step))
             if after[0] not in search.parents:
@@ -322,6 +323,6 @@ class _PersistentSets:
         space = self.space
         arriving = (e for e in messages if space.outcomes.dst[e] == slot)
         for e in (-1, *arriving):
-            for after, sent, _, _, step, _ in space.delivery_outcomes(side, number, e):
+            for after, sent, _, _, step, _, _ in space.delivery_outcomes(side, number, e):
                 if space.steps[step].cost == FREE:  # no budget is left, see `find_smallest`
                     yield after, sent, step

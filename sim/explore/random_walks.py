@@ -102,6 +102,7 @@ def _run_one_walk(search: SearchState, walks: Walks, choose: Any) -> None:
             break
         step, code = choose(moves, len(trail))
         space.generated += 1
+        space.handled += space.steps[step].runs_handler
         checker.check_step_invariants(trail[-1][1], [(step, code)])
         trail.append((step, code))
         if code[0] not in search.parents:

@@ -105,6 +105,7 @@ class Exploration:
         completed: If the search is incomplete, the largest smaller bound that it did complete.
         interrupted: Whether Ctrl-C stopped the search.
         omitted: The scenario's checks that were not model-checked.
+        handled: The transitions that handled a message, a timer or an operation.
     """
 
     strategy: str
@@ -129,6 +130,7 @@ class Exploration:
     completed: CompletedBound | None = None
     interrupted: bool = False
     omitted: tuple[OmittedCheck, ...] = ()
+    handled: int = 0
 
     @property
     def verdict(self) -> Result:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
+from splitbrain._runtime.example_tally import record_simulation
 from splitbrain.protocols.step import Start
 from splitbrain.sim.explore.fault_state import Environment, EnvironmentTable
 from splitbrain.sim.explore.hashing import MASK, hash_to_int128
@@ -34,6 +35,7 @@ class StateSpace:
     """Generates a model's global states and the transitions between them."""
 
     def __init__(self, model: Model) -> None:
+        record_simulation()
         self.model = model
         self.locals = LocalStateTable(model)
         self.names = self.locals.names
@@ -43,6 +45,7 @@ class StateSpace:
         self.counts = model.network == "multiset"
         self.fifo = model.network == "fifo"
         self.generated = 0  # steps taken so far
+        self.handled = 0  # those in which a handler ran
         self.refused = 0  # steps skipped because too many messages were in flight
         self._groups: list[dict[tuple[int, ...], Group]] = [{} for _ in self.worlds.sides]
         self._queue_hashes: dict[tuple[int, ...], int] = {}
@@ -197,10 +200,10 @@ class StateSpace:
             self.counts, self.model.messages, self.worlds.id_after_step, self.worlds.hashes
         )  # fmt: skip
         following: list[EncodedState] = []
-        generated = 0
+        generated = handled = 0
         for slot, place, outcomes in self.enabled_transitions(code):
             generated += len(outcomes)
-            for number, sent, delta, consumed, step, changes in outcomes:
+            for number, sent, delta, consumed, step, changes, runs_handler in outcomes:
                 then = world
                 if changes:
                     then = after(world, step)
@@ -208,6 +211,7 @@ class StateSpace:
                         generated -= 1
                         continue
                     delta += world_hashes[then] - world_hashes[world]
+                handled += runs_handler
                 if not counts and (sent or consumed):
                     sent, change = self._network_after_step(net, place, sent, consumed)
                     delta += change
@@ -218,6 +222,7 @@ class StateSpace:
                 if max_messages is not None and len(net2) > max_messages and len(net2) > len(net):
                     self.refused += 1
                     generated -= 1
+                    handled -= runs_handler
                     continue
                 moved = numbers[:slot] + (number,) + numbers[slot + 1 :]  # noqa: RUF005 (quicker)
                 following.append((new, moved, net2, then))
@@ -228,6 +233,7 @@ class StateSpace:
                 if new not in seen:
                     following.append((new, numbers, net, then))
         self.generated += generated
+        self.handled += handled
         return following
 
     def _network_after_step(
@@ -265,7 +271,7 @@ class StateSpace:
     def apply_transition(self, code: EncodedState, move: Move) -> EncodedState | None:
         """Return the state after a transition, or None if it would exceed a bound."""
         _, numbers, net, world = code
-        slot, place, (number, sent, _, consumed, step, changes) = move
+        slot, place, (number, sent, _, consumed, step, changes, _) = move
         then = self.worlds.id_after_step(world, step) if changes else world
         if then < 0:
             return None

@@ -51,3 +51,8 @@ class Step(NamedTuple):
     side: tuple[NodeId, ...] = ()
     envelope: Envelope | None = None
     chosen: tuple[int, ...] = ()
+
+    @property
+    def runs_handler(self) -> bool:
+        """Whether the protocol handles a message, a timer or an operation in this step."""
+        return self.kind in ("deliver", "timeout", "call")

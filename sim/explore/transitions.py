@@ -13,12 +13,12 @@ from splitbrain.sim.explore.local_states import LocalState, LocalStateTable, Loc
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.steps import CRASH, DROP, DUPLICATE, FREE, Envelope, Step
 
-Outcome = tuple[int, tuple[int, ...], int, bool, int, bool]
+Outcome = tuple[int, tuple[int, ...], int, bool, int, bool, bool]
 """A memoized transition of one node.
 
 The fields are: next local state; messages sent; fingerprint delta (including messages only for a
 multiset network); whether the delivered message is consumed; step id; whether the environment
-changes.
+changes; whether a handler runs.
 """
 
 
@@ -144,7 +144,7 @@ class TransitionCache:
         return [one for one in outcomes if self._has_effect(number, one)]
 
     def _has_effect(self, number: int, outcome: Outcome) -> bool:
-        after, sent, _, goes, step, changes = outcome
+        after, sent, _, goes, step, changes, _ = outcome
         if after != number or sent:
             return True
         if self.model.keep_ignored and self.steps[step].kind == "deliver":
@@ -244,7 +244,7 @@ class TransitionCache:
         number = len(self.steps)
         self.steps.append(step._replace(before=ghosts[before], after=ghosts[after]))
         changes = step.cost != FREE or self.worlds.may_update_history(number)
-        return (after, sent, delta, goes, number, changes)
+        return (after, sent, delta, goes, number, changes, step.runs_handler)
 
 
 def _build_invocations_by_node(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Set
 
+from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.explore.counterexample_paths import counterexample_from_path
+from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.result import Exploration, Path
@@ -27,7 +29,7 @@ LIVENESS = Obligation("liveness", "states", _NOTHING)
 TRANSITIONS = Obligation(
     "transitions",
     "transitions",
-    "no step is enabled in the initial state: no timer, no message, no call; add client calls, "
+    "no step is enabled that runs a handler: no timer, no message, no call; add client calls, "
     "for example with a scenario's workload",
 )
 _BY_KIND = {
@@ -71,8 +73,18 @@ def verdict_when_unsupported(one: Property, why: str) -> Result:
     return Evidence().undecided(obligation_of(one), why)
 
 
+def has_handlers(model: Model) -> bool:
+    """Return whether any of a model's nodes can handle a message, a timer or an operation."""
+    return any(spec_of(type(process)).has_handlers for process in model.nodes.values())
+
+
+def verdict_when_idle() -> Result:
+    """Return the verdict for a property that held only because no handler ever ran."""
+    return Evidence().lacks(TRANSITIONS, TRANSITIONS.if_none)
+
+
 def verdict_when_nothing_found(
-    one: Property, asked: int, search: Exploration, gaps: Set[Gap] = frozenset()
+    one: Property, asked: int, model: Model, search: Exploration, gaps: Set[Gap] = frozenset()
 ) -> Result:
     """Return the verdict for a property when the search found no example or counterexample.
 
@@ -85,7 +97,8 @@ def verdict_when_nothing_found(
         asked = search.unique  # include the states answered from the cache
     evidence = Evidence(rule, TRANSITIONS)
     evidence.count(rule, 0 if is_goal else asked)
-    evidence.count(TRANSITIONS, search.generated)
+    # Without handlers, boot is all that a protocol does, and only faults can exercise it.
+    evidence.count(TRANSITIONS, search.handled if has_handlers(model) else search.generated)
     if not search.exhausted:
         return evidence.undecided(rule, f"the search is incomplete: {search.why_not_exhausted}")
     if one.kind == "sometimes":

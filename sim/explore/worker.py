@@ -33,6 +33,7 @@ class Report:
     fresh: int
     unique: int
     generated: int
+    handled: int
     refused: int
     bytes: int
     locals: list[int]
@@ -66,6 +67,7 @@ class ReportBuilder:
             fresh,
             self.unique,
             space.generated,
+            space.handled,
             space.refused,
             self.search.bytes_per_state() * len(self.search.parents),
             self._take_unreported_hashes(0, space.locals.hashes),
@@ -85,7 +87,7 @@ class ReportBuilder:
         The parent process reports the work done before the fork, which must not be counted twice.
         """
         space, checker = self.search.space, self.search.checker
-        self.unique = space.generated = space.refused = space.locals.runs = 0
+        self.unique = space.generated = space.handled = space.refused = space.locals.runs = 0
         checker.counts = dict.fromkeys(checker.counts, 0)
 
     def _take_unreported_hashes(self, which: int, hashes: list[int]) -> list[int]:

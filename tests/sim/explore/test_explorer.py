@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+import splitbrain as sb
+from splitbrain.sim.explore import eventually
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import always, each, sometimes, witness
@@ -35,6 +37,40 @@ def test_model_without_enabled_steps_is_unknown(workers: int) -> None:
     found = explore(model, workers=workers)
     assert (found.generated, found.verdict.verdict) == (0, "unknown")
     assert "no step is enabled" in found.results["fine"].why
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+@pytest.mark.parametrize("faults", [{"crashes": 1}, {"partitions": 1}])
+def test_faults_alone_do_not_exercise_a_protocol(faults, workers: int) -> None:
+    model = Model(nodes=NODES, properties=(each("fine", lambda process: True),), **faults)
+    found = explore(model, workers=workers)
+    assert found.generated and (found.handled, found.verdict.verdict) == (0, "unknown")
+
+
+def test_liveness_of_an_idle_protocol_is_unknown() -> None:
+    model = Model(nodes=NODES, properties=(eventually("fine", lambda state: True),), crashes=1)
+    assert explore(model).verdict.verdict == "unknown"
+
+
+@sb.process
+class CountsBoots:
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx) -> None:
+        self.boots += 1
+
+
+def test_crashes_exercise_a_protocol_without_handlers() -> None:
+    twice = each("twice", lambda process: process.boots <= 2)
+    model = Model(nodes={"a": CountsBoots()}, properties=(twice,), crashes=1, recovery=True)
+    assert explore(model).verdict.verdict == "ok"
+    assert explore(model.but(crashes=2)).verdict.verdict == "violated"
+
+
+def test_only_handled_transitions_are_counted_on_any_number_of_workers() -> None:
+    model = notes(properties=(each("fine", lambda process: True),), crashes=1)
+    one, two = (explore(model, workers=workers) for workers in (1, 2))
+    assert 0 < one.handled == two.handled < one.generated
 
 
 def test_unreachable_sometimes_is_violated_after_a_complete_search() -> None:
