@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache, partial
 from types import FunctionType
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 _BUILT_IN_METHODS = {name for cls in (dict, list, set, str, tuple) for name in dir(cls)}
 _BUILT_IN_MODULES = ("builtins", "collections", "itertools")
@@ -39,6 +39,18 @@ def diagnose_none(predicate: Callable[..., Any]) -> Doubt | None:
     if type(predicate) is not FunctionType:
         predicate = getattr(predicate, "__func__", None) or type(predicate).__call__
     return _diagnose_function(predicate)
+
+
+@lru_cache(maxsize=1024)
+def can_fail(
+    function: Callable[..., Any], harmless: frozenset[str] | None = None
+) -> Literal["yes", "maybe", "no"]:
+    """Return whether a function asserts or raises, or else calls something that might.
+
+    A call that cannot be followed might, unless its name is in ``harmless`` or that is None.
+    """
+    source = _Source.of(inspect.unwrap(function), depth=0)
+    return "maybe" if source is None else source.can_fail(harmless)
 
 
 @lru_cache(maxsize=256)
@@ -86,6 +98,27 @@ class _Source:
             fix = "it cannot fail; return False or a message for a violation, or use `assert`"
             return self._describe(None, fix, certain=self._calls_only_built_ins())
         return None
+
+    def can_fail(self, harmless: frozenset[str] | None) -> Literal["yes", "maybe", "no"]:
+        """Implement `can_fail`."""
+        nodes = [one for statement in self.body for one in ast.walk(statement)]
+        if any(isinstance(node, ast.Raise | ast.Assert) for node in nodes):
+            return "yes"
+        calls = (node for node in nodes if isinstance(node, ast.Call))
+        return "maybe" if any(self._might_fail(call, harmless) for call in calls) else "no"
+
+    def _might_fail(self, call: ast.Call, harmless: frozenset[str] | None) -> bool:
+        target = self._resolve(call.func)
+        if is_bundled(target):
+            return False  # it only validates its arguments
+        bodies = [target]
+        if isinstance(target, type):
+            bodies = [getattr(target, name, None) for name in ("__init__", "__post_init__")]
+        helpers = [one for body in bodies if (one := _Source.of(body, self.depth + 1))]
+        if helpers or isinstance(target, type):
+            return any(helper.can_fail(harmless) != "no" for helper in helpers)
+        name = getattr(call.func, "attr", None)
+        return harmless is not None and name not in harmless and self._is_opaque_call(call)
 
     def _describe(self, node: ast.expr | None, problem: str, *, certain: bool) -> Doubt:
         code = self.function.__code__
@@ -239,6 +272,11 @@ def _definitions(text: str) -> dict[tuple[str, int], list[ast.FunctionDef | ast.
         elif isinstance(node, ast.Lambda):
             found.setdefault(("<lambda>", node.lineno), []).append(node)
     return found
+
+
+def is_bundled(definition: object) -> bool:
+    """Return whether a function or class belongs to splitbrain."""
+    return str(getattr(definition, "__module__", "")).partition(".")[0] == "splitbrain"
 
 
 def _walk_own_scope(node: ast.AST) -> Iterator[ast.AST]:

@@ -26,6 +26,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError, RunHung, error_location
+from splitbrain._runtime.example_tally import record_simulation
 from splitbrain._runtime.limits import events_at_once
 from splitbrain._runtime.watchdog import Overrun, start_watchdog
 from splitbrain.protocols.client import Outcome
@@ -72,6 +73,7 @@ class Cluster:
         recorder: Recorder | None = None,
         random_ties: bool = False,
     ) -> None:
+        record_simulation()
         self.streams = Streams(seed)
         self.engine = Engine(tie_break=self.streams["tie-break"] if random_ties else None)
         self.nodes: dict[NodeId, Node] = {}

@@ -19,30 +19,37 @@ Example::
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable
-from functools import cache
+from functools import cache, wraps
 from types import FunctionType
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar, TypeVar, cast
 
 from hypothesis import currently_in_test_context, note
 from hypothesis import strategies as st
 from hypothesis.stateful import (
-    INVARIANT_MARKER,
     RuleBasedStateMachine,
     initialize,
+    invariant,
     precondition,
     rule,
 )
 
-from splitbrain._runtime.example_tally import current_tally
+from splitbrain._runtime.example_tally import Tally, current_tally
 from splitbrain.protocols.values import MS, NodeId
+from splitbrain.sim.check.none_analysis import can_fail
 from splitbrain.sim.check.predicates import failure_message_or_none
+from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.network_faults import PartitionRule
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
-from splitbrain.sim.testing.assertion_analysis import can_fail
+from splitbrain.sim.testing.hypothesis_internals import (
+    Preconditions,
+    invariant_states,
+    preconditions_of,
+)
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.units import format_duration
 
@@ -56,9 +63,15 @@ def step_invariant(method: F) -> F:
     Hypothesis's ``@invariant()`` runs only between rules, so it misses a violation that begins and
     ends while time passes. The method asserts, or returns a value as any invariant does. It may run
     in the middle of a rule, so it must not advance the cluster or rely on the rule's bookkeeping.
+    Like ``@invariant()``, it waits for all ``@initialize()`` rules and respects ``@precondition``.
     """
-    setattr(method, _STEP_INVARIANT, True)
-    return method
+
+    @wraps(method)
+    def after_rule(self: ClusterMachine) -> None:
+        self._check_step_invariant_after_rule(method)
+
+    setattr(after_rule, _STEP_INVARIANT, method)
+    return cast("F", invariant()(after_rule))
 
 
 class ClusterMachine(RuleBasedStateMachine):
@@ -82,7 +95,14 @@ class ClusterMachine(RuleBasedStateMachine):
         self.cuts: list[PartitionRule] = []
         self.__watched: set[NodeId] = set()
         self.__failure: Exception | None = None
-        self.__counted = self.__conclusive = False
+        self.__observed = self.__conclusive = False
+        self.__initialized = not currently_in_test_context()  # a caller may run the rules by hand
+        self.__tally = Tally() if self.__initialized else current_tally(type(self).__qualname__)
+        self.__tally.add(
+            f"cannot tell whether {type(self).__name__} evaluated an invariant; this version of "
+            "Hypothesis may be newer than splitbrain supports"
+        )
+        self.__tally.unobserved += 1
 
     def process(self, node: NodeId, nodes: list[NodeId]) -> Any:
         """Create the process for ``node``. Subclasses must override this."""
@@ -98,58 +118,68 @@ class ClusterMachine(RuleBasedStateMachine):
 
     def check_invariants(self, *args: Any, **kwargs: Any) -> None:
         """Evaluate all invariants. Hypothesis calls this before the first rule and after each."""
-        self.__watch_new_nodes()
-        self.__count_example()
-        if self.cluster.nodes:
-            self.__evaluate_step_invariants()
+        # The hook is undocumented. If it is never called, the example stays unobserved.
         self.__raise_failure()
+        if not self.__conclusive:
+            self.__observe_example()
         super().check_invariants(*args, **kwargs)
+
+    def __observe_example(self) -> None:
+        """Count this example as conclusive if something could fail in its current state."""
+        cls, tally, states = type(self), self.__tally, invariant_states(self)
+        if states is None:
+            return
+        if not self.__observed:
+            self.__observed = True
+            tally.unobserved -= 1
+            tally.reason = (
+                f"{cls.__name__} evaluated no invariant on a running node; add an @invariant() or "
+                "@step_invariant method, or check its preconditions"
+            )
+        # A precondition may hold only in the middle of a rule.
+        self.__initialized |= states.initialized
+        self.__watch_new_nodes()
+        others = _methods_can_fail(cls, frozenset(states.enabled))
+        if "yes" in others or any(states.enabled.values()):
+            self.__count_evaluation()
+        elif states.initialized and not tally.ambiguous:
+            tally.ambiguous = "maybe" in others or protocol_can_fail(self.cluster)
+
+    def __count_evaluation(self) -> None:
+        if not self.__conclusive and any(node.up for node in self.cluster.nodes.values()):
+            self.__conclusive = True
+            self.__tally.conclusive += 1
+
+    def _check_step_invariant_after_rule(self, method: Callable[..., Any]) -> None:
+        self.__initialized = True  # or Hypothesis would not have called an invariant
+        self.__watch_new_nodes()
+        self.__evaluate(method)
+        self.__raise_failure()
 
     def __watch_new_nodes(self) -> None:
         for name, node in self.cluster.nodes.items():
             if name not in self.__watched and _step_invariants(type(self)):
                 self.__watched.add(name)
-                add_after_step_callback(node, lambda _: self.__evaluate_step_invariants())
+                add_after_step_callback(node, self.__check_after_step)
 
-    def __evaluate_step_invariants(self) -> None:
+    def __check_after_step(self, node: object) -> None:
+        for name, method in _step_invariants(type(self)).items() if self.__initialized else ():
+            self.__evaluate(method, preconditions_of(self, name))
+
+    def __evaluate(self, method: Callable[..., Any], preconditions: Preconditions = ()) -> None:
         # A failure is raised later: an exception would leave the simulator in the middle of a step.
-        for method in _step_invariants(type(self)) if self.__failure is None else ():
-            try:
-                if (why := failure_message_or_none(method(self), method)) is not None:
+        try:
+            if self.__failure is None and all(holds(self) for holds in preconditions):
+                self.__count_evaluation()
+                if why := failure_message_or_none(method(self), inspect.unwrap(method)):
                     raise AssertionError(f"{method.__name__}: {why}")
-            except Exception as error:
-                self.tell(f"{method.__name__} fails")
-                self.__failure = error
-                return
+        except Exception as error:
+            self.tell(f"{method.__name__} fails")
+            self.__failure = error
 
     def __raise_failure(self) -> None:
         if self.__failure is not None:
             raise self.__failure
-
-    def __count_example(self) -> None:
-        """Count this example at first, and count it as conclusive once something could fail."""
-        cls = type(self)
-        tally = current_tally(cls.__qualname__)
-        if not self.__counted:
-            self.__counted = True
-            tally.add(
-                f"{cls.__name__} evaluated no invariant on a running node; add an @invariant() or "
-                "@step_invariant method, or check its preconditions"
-            )
-            tally.ambiguous |= _methods_can_fail(cls) == "maybe"
-        if self.__conclusive or not any(node.up for node in self.cluster.nodes.values()):
-            return
-        self.__conclusive = (
-            bool(_step_invariants(cls))
-            or _methods_can_fail(cls) == "yes"
-            or any(self.__is_enabled(one) for one in self.invariants)
-        )
-        tally.conclusive += self.__conclusive
-
-    def __is_enabled(self, invariant: Any) -> bool:
-        # A precondition may read what a later @initialize rule sets.
-        waits = self._initialize_rules_to_run and not invariant.check_during_init
-        return not waits and all(holds(self) for holds in invariant.preconditions)
 
     def teardown(self) -> None:
         """Stop the programs that run as nodes."""
@@ -213,17 +243,15 @@ def _own_methods(cls: type) -> dict[str, FunctionType]:
 
 
 @cache
-def _step_invariants(cls: type) -> list[FunctionType]:
-    return [one for one in _own_methods(cls).values() if hasattr(one, _STEP_INVARIANT)]
+def _step_invariants(cls: type) -> dict[str, Callable[..., Any]]:
+    marked = (one for one in _own_methods(cls).values() if hasattr(one, _STEP_INVARIANT))
+    return {one.__name__: getattr(one, _STEP_INVARIANT) for one in marked}
 
 
 @cache
-def _methods_can_fail(cls: type) -> str:
-    """Return whether a machine's rules, teardown or helpers assert: "yes", "maybe" or "no"."""
-    methods = {
-        name: one
-        for name, one in _own_methods(cls).items()
-        if name != "process" and not hasattr(one, INVARIANT_MARKER)
-    }
-    harmless = {*dir(ClusterMachine), *dir(Cluster), *methods, "cluster", "nodes"}
-    return can_fail(methods.values(), harmless)
+def _methods_can_fail(cls: type, invariants: frozenset[str]) -> set[str]:
+    """Return the answers of `can_fail` for a machine's rules, teardown and helpers."""
+    methods = _own_methods(cls)
+    harmless = frozenset({*dir(ClusterMachine), *dir(Cluster), *methods} - invariants)
+    ignored = {"process", *invariants}
+    return {can_fail(one, harmless) for name, one in methods.items() if name not in ignored}

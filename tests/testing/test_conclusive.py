@@ -9,6 +9,7 @@ import pytest
 from tests.testing.test_pytest_plugin import _pytest
 
 USER = """
+import unittest
 import pytest
 from hypothesis import given, settings, strategies as st
 from hypothesis.stateful import invariant, precondition, rule
@@ -101,6 +102,52 @@ def test_passes_on_every_seed_without_a_marker(simulate, monkeypatch):
     monkeypatch.setattr(ScenarioRunner, "require_pass", lambda self, run: seeds.append(run.seed))
     assert (simulate(case(HOLDS, seeds=[4, 7])).seed, seeds) == (4, [4, 7])
 
+def test_passes_if_the_seeds_agree(simulate, splitbrain_seed, monkeypatch):
+    from splitbrain.testing.fixtures import ScenarioRunner
+    seeds = []
+    monkeypatch.setattr(ScenarioRunner, "require_pass", lambda self, run: seeds.append(run.seed))
+    assert simulate(case(HOLDS, seeds=[4, 7])).seed == splitbrain_seed
+    assert seeds == [1, 4, 7]
+
+@pytest.fixture
+def expected_seed(splitbrain_seed):
+    return splitbrain_seed
+
+def test_passes_if_a_fixtures_seed_agrees(simulate, expected_seed):
+    assert simulate(case(HOLDS, seeds=[4])).seed == expected_seed
+
+@pytest.mark.splitbrain(case(HOLDS))
+@pytest.mark.parametrize("call", [
+    sb.run,
+    lambda scenario: sb.campaign(scenario, seeds=2, workers=2),
+    lambda scenario: sb.explore(scenario, crashes=1),
+], ids=["run", "campaign", "explore"])
+def test_passes_through_the_api(call):
+    assert call(case(HOLDS)).verdict.verdict == "ok"
+
+@pytest.mark.splitbrain(case(HOLDS))
+def test_warns_if_a_fixture_may_hold_a_run(tmp_path):
+    pass
+
+@pytest.mark.splitbrain(case(HOLDS))
+class TestSkipped(unittest.TestCase):
+    def test_skipped_without_a_warning(self):
+        self.skipTest("skipped")
+
+def require_zero(value):
+    assert value == 0
+
+@sb.process
+class SelfChecking(Idle):
+    def on_start(self, ctx):
+        require_zero(self.value)
+
+def test_warns_if_the_protocol_asserts():
+    check({**case(), "protocol": SelfChecking})
+
+def test_fails_for_a_bundled_protocol_without_checks():
+    check({**case(), "protocol": "raft", "nodes": 3})
+
 class Bare(ClusterMachine):
     def process(self, node, nodes):
         return Idle()
@@ -124,6 +171,22 @@ class AssertsInTeardown(Bare):
     def teardown(self):
         assert self.cluster.now >= 0
 
+class ProtocolAsserts(Bare):
+    def process(self, node, nodes):
+        return SelfChecking()
+
+class Oracle:
+    def __init__(self, cluster):
+        assert cluster.now >= 0
+
+class UsesAnOracle(Bare):
+    def teardown(self):
+        Oracle(self.cluster)
+
+class HookNeverCalled(Bare):
+    def check_invariants(self, *args):
+        pass
+
 def machine(cls):
     cls.TestCase.settings = FEW
     return cls.TestCase
@@ -132,6 +195,9 @@ Test_fails_bare = machine(Bare)
 Test_fails_disabled = machine(Disabled)
 Test_passes_checked = machine(Checked)
 Test_passes_teardown = machine(AssertsInTeardown)
+Test_warns_protocol = machine(ProtocolAsserts)
+Test_warns_oracle = machine(UsesAnOracle)
+Test_warns_hook = machine(HookNeverCalled)
 """
 
 
@@ -151,7 +217,7 @@ def test_each_test_has_the_outcome_in_its_name(folder):
         vacuous = "conclusive" in text or "runs nothing" in text
         outcome = ("warns" if "UserWarning" in text else "fails") if vacuous else text or "passes"
         outcomes[f"{case.get('classname')}.{case.get('name')}"] = outcome
-    assert len(outcomes) == 19, done.stdout
+    assert len(outcomes) == 31, done.stdout
     assert {name: one for name, one in outcomes.items() if f"_{one}_" not in name} == {}
     assert "test_user.test_passes_on_its_own_seeds[seed4]" in outcomes
 

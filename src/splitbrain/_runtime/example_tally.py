@@ -20,12 +20,16 @@ class Tally:
         conclusive: How many of them had a verdict, or had their result checked by the test itself.
         reason: Why the latest of the others was inconclusive.
         ambiguous: Whether the test verified part of an example, or may have done so undetected.
+        unobserved: The state machine runs for which it is unknown which invariants they evaluated.
+        simulated: Whether the test ran a simulation or a search, through any interface.
     """
 
     examples: int = 0
     conclusive: int = 0
     reason: str = ""
     ambiguous: bool = False
+    unobserved: int = 0
+    simulated: bool = False
 
     def add(self, inconclusive: str = "") -> None:
         """Count an example, with the reason if it was inconclusive."""
@@ -57,6 +61,12 @@ def current_tally(place: str) -> Tally:
     if not _UNMANAGED:
         atexit.register(_warn_about_unmanaged_tests)
     return _UNMANAGED.setdefault(place, Tally())
+
+
+def record_simulation() -> None:
+    """Record that the running test, if there is one, started a simulation or a search."""
+    if OPEN:
+        OPEN[-1].simulated = True
 
 
 def _warn_about_unmanaged_tests() -> None:

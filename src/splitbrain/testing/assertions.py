@@ -18,6 +18,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 
 __all__ = ["check", "check_regression", "run"]
 
@@ -85,7 +86,12 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
         return result
     no_checks = "the scenario has no checks; pass checks=[...], or call run() instead of check()"
     tally.add(result.verdict.why if result.checks else no_checks)
-    tally.ambiguous |= any(one.verdict == "ok" for _, one in result.checks)
+    tally.ambiguous = (
+        tally.ambiguous
+        or any(one.verdict == "ok" for _, one in result.checks)
+        or result.scenario.kinds.has_programs  # they can fail a run by exiting with an error
+        or protocol_can_fail(result.cluster)
+    )
     return _InconclusiveRun.of(result, tally)
 
 

@@ -165,7 +165,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     your own assertions instead.
 
     Unless ``seed``, the marker or an option gives seeds, one call checks all of the scenario's own
-    seeds, and returns the first run. With ``must_pass=False``, it runs only the first.
+    seeds, and returns the first run. With ``must_pass=False``, it runs only the first. If the test
+    also uses ``splitbrain_seed``, that seed comes first.
     """
     marked = _mark_arguments(request.node)
 
@@ -189,7 +190,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         seeds: tuple[int, ...] = (splitbrain_seed if seed is None else seed,)
         if seed is None and not _seeds_are_given(request.node):
             # One case for all of them: the test's own assertions may hold only for the first.
-            seeds = loaded.seeds
+            shown = seeds if _reads_the_seed(request.node) else ()
+            seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
 
         def run_seed(number: int) -> RunResult:
             result = runs.run_loaded(loaded, number, trace)
@@ -255,25 +257,36 @@ def pytest_runtest_protocol() -> Iterator[None]:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Fail a test that verified nothing. This runs after the test, unless the test raised."""
+    if getattr(item, "_excinfo", None):  # a unittest test stores its skip or failure instead
+        return
     tally = current_tally(MARK)
-    problem, ambiguous = tally.problem, tally.ambiguous
-    if not tally.examples and item.get_closest_marker(MARK) and not _uses_the_seed_itself(item):
+    problem, ambiguous = tally.problem, tally.ambiguous or tally.unobserved > 0
+    ran = tally.examples or tally.simulated
+    if not ran and item.get_closest_marker(MARK) and not _reads_the_seed(item):
         problem = (
-            f"@pytest.mark.{MARK} runs nothing by itself, and the test called neither simulate() "
-            "nor explore(); request one of these fixtures and call it, or remove the marker"
+            f"@pytest.mark.{MARK} runs nothing by itself, and the test ran no simulation or "
+            "search; request the fixture simulate or explore and call it, or remove the marker"
         )
         # A module's or class's marker also reaches the tests that were never meant to simulate.
         inherited = all(mark.name != MARK for mark in item.own_markers)
-        ambiguous = inherited and not {"simulate", "explore"} & {*_arguments_of(item)}
+        # Another fixture may provide a run that it made for an earlier test.
+        fixtures = {*_arguments_of(item)} & {*getattr(item, "fixturenames", ())}
+        fixtures -= {*getattr(getattr(item, "callspec", None), "params", ())}
+        ambiguous = (inherited or bool(fixtures)) and not {"simulate", "explore"} & fixtures
     if problem and ambiguous:
         warnings.warn(problem, stacklevel=1)
     elif problem:
         pytest.fail(problem, pytrace=False)
 
 
-def _uses_the_seed_itself(item: pytest.Item) -> bool:
+def _reads_the_seed(item: pytest.Item) -> bool:
+    """Return whether the test, or a fixture other than ``simulate``, uses ``splitbrain_seed``."""
     used = getattr(item, "fixturenames", ())
-    return _SEED in _arguments_of(item) or (_SEED in used and "simulate" not in used)
+    # pytest has no public way to list the arguments of a test's fixtures.
+    fixtures = getattr(getattr(item, "_fixtureinfo", None), "name2fixturedefs", {})
+    others = [one for name in fixtures if name != "simulate" for one in fixtures[name]]
+    requests = [_arguments_of(item), *(one.argnames for one in others)]
+    return any(_SEED in names for names in requests) or (_SEED in used and "simulate" not in used)
 
 
 def _arguments_of(item: pytest.Item) -> tuple[str, ...]:

@@ -6,8 +6,9 @@ from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
-from hypothesis.stateful import invariant, rule, run_state_machine_as_test
+from hypothesis.stateful import initialize, invariant, precondition, rule, run_state_machine_as_test
 
+from splitbrain._runtime import example_tally
 from splitbrain.protocols.api import (
     Context,
     NodeId,
@@ -21,7 +22,7 @@ from splitbrain.protocols.api import (
     timer,
 )
 from splitbrain.protocols.client import ok
-from splitbrain.sim.testing import ClusterMachine, step_invariant
+from splitbrain.sim.testing import ClusterMachine, hypothesis_internals, step_invariant
 
 SETTINGS = settings(
     max_examples=60, stateful_step_count=20, deadline=None, suppress_health_check=list(HealthCheck)
@@ -143,6 +144,60 @@ def test_a_step_invariant_that_holds_passes() -> None:
             return self.cluster.nodes["n1"].process.last >= self.cluster.nodes["n2"].process.last
 
     run_state_machine_as_test(EveryStep, settings=settings(SETTINGS, max_examples=5))
+
+
+def test_a_step_invariant_waits_for_initialization() -> None:
+    class Initialized(Blinkers):
+        @initialize()
+        def prepare(self):
+            self.pass_time(1)
+            self.size = 3
+
+        @step_invariant
+        def all_nodes_exist(self):
+            return len(self.cluster.nodes) == self.size
+
+    run_state_machine_as_test(Initialized, settings=settings(SETTINGS, max_examples=5))
+
+
+def test_a_step_invariant_respects_preconditions_in_either_order() -> None:
+    def is_whole_millisecond(machine):
+        return machine.cluster.now % 1000 == 0
+
+    class Guarded(Blinkers):
+        @precondition(is_whole_millisecond)
+        @step_invariant
+        def outer(self):
+            return self.cluster.now % 1000 == 0
+
+        @step_invariant
+        @precondition(is_whole_millisecond)
+        def inner(self):
+            return self.cluster.now % 1000 == 0
+
+    run_state_machine_as_test(Guarded, settings=settings(SETTINGS, max_examples=10))
+
+
+def test_a_precondition_may_hold_only_within_a_rule() -> None:
+    class Transient(Blinkers):
+        @precondition(lambda self: self.cluster.now == 300)
+        @step_invariant
+        def dark(self):
+            return not self.cluster.nodes["n1"].process.lit
+
+    with pytest.raises(AssertionError, match="dark"):
+        run_state_machine_as_test(Transient, settings=SETTINGS)
+
+
+def test_changed_hypothesis_internals_hide_no_violation_and_leave_a_doubt(monkeypatch) -> None:
+    monkeypatch.setattr(hypothesis_internals, "_invariants", lambda machine: machine.renamed)
+    with pytest.raises(AssertionError, match="dark"):
+        run_state_machine_as_test(ReturnsDark, settings=SETTINGS)
+    tally = example_tally.Tally()
+    with monkeypatch.context() as patch:
+        patch.setattr(example_tally, "OPEN", [tally])
+        run_state_machine_as_test(Blinkers, settings=settings(SETTINGS, max_examples=2))
+    assert tally.unobserved and "cannot tell" in tally.problem
 
 
 def test_every_rule_affects_the_cluster() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from tempfile import TemporaryDirectory
 
+from splitbrain._runtime.example_tally import record_simulation
 from splitbrain.search.campaign.crash_report import hung_at, interrupted_at
 from splitbrain.search.campaign.seed_job import hung_row, worker_died_row
 from splitbrain.search.campaign.stored_inputs import StoredInputs
@@ -41,6 +42,7 @@ def run_jobs(
         stop: Returns whether to start no more keys, given the next one.
         tick: Called periodically while no row arrives.
     """
+    record_simulation()  # the runs may all be in other processes
     with TemporaryDirectory(prefix="splitbrain-", ignore_cleanup_errors=True) as notes:
         scheduler: ChunkScheduler = ChunkScheduler(
             make_job(notes),

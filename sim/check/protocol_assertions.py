@@ -1,0 +1,43 @@
+"""Determines whether a protocol checks itself, so that a test without checks can still fail."""
+
+from __future__ import annotations
+
+import sys
+from functools import lru_cache
+from types import FunctionType
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.check.none_analysis import can_fail, is_bundled
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import Cluster
+
+
+def protocol_can_fail(cluster: Cluster) -> bool:
+    """Return whether the user's code that runs on a cluster's nodes asserts or raises."""
+    return any(_process_can_fail(node.process) for node in cluster.nodes.values())
+
+
+def _process_can_fail(process: Any) -> bool:
+    """Inspect a process and the values in its fields, such as a state machine or a callback."""
+    spec = spec_of(type(process))
+    values = [process, *(getattr(process, name) for name in spec.declared)]
+    return (
+        any(map(_function_can_fail, values))
+        or any(_class_can_fail(base) for value in values for base in type(value).__mro__)
+        or any(_process_can_fail(getattr(process, name)) for name in spec.inner)
+    )
+
+
+@lru_cache(maxsize=256)
+def _class_can_fail(cls: type) -> bool:
+    return any(map(_function_can_fail, vars(cls).values()))
+
+
+def _function_can_fail(function: object) -> bool:
+    if not isinstance(function, FunctionType) or is_bundled(function):
+        return False
+    generated = function.__code__.co_filename.startswith("<")
+    standard = str(function.__module__).partition(".")[0] in sys.stdlib_module_names
+    return not (generated or standard) and can_fail(function) != "no"
