@@ -20,6 +20,7 @@ Example::
 from __future__ import annotations
 
 import inspect
+import sys
 from collections.abc import Callable
 from functools import cache, wraps
 from types import FunctionType
@@ -35,6 +36,7 @@ from hypothesis.stateful import (
     rule,
 )
 
+from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.example_tally import Tally, current_tally
 from splitbrain.protocols.values import MS, NodeId
 from splitbrain.sim.check.none_analysis import can_fail
@@ -183,6 +185,8 @@ class ClusterMachine(RuleBasedStateMachine):
 
     def teardown(self) -> None:
         """Stop the programs that run as nodes."""
+        if isinstance(sys.exc_info()[1], RunError):
+            self.__tally.conclusive += 1  # the test either fails, or expects this
         self.cluster.close()
 
     def tell(self, text: str) -> None:
