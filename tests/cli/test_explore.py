@@ -233,7 +233,8 @@ def test_a_handler_exception_is_attributed_to_the_protocol(
 
 def test_symmetry_needs_two_uncalled_nodes(splitbrain: Splitbrain, lock: Path) -> None:
     words = ("explore", "hasty_lock:Hasty", "--invariant", "hasty_lock:always_true")
-    assert splitbrain(*words, "--symmetry", "nodes", "--crashes", "1").exit_code == 0
+    idle = splitbrain(*words, "--symmetry", "nodes", "--crashes", "1")
+    assert idle.exit_code == 4 and "no step is enabled" in idle.stdout  # accepted, but has no calls
     done = splitbrain(*words, "--symmetry", "nodes", "--nodes", "1")
     assert done.exit_code == 2 and "at least two nodes" in done.stderr
 
