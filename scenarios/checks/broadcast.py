@@ -46,10 +46,18 @@ def check_reliable_broadcast(
 
 
 def order_checker(
-    demands: Callable[[Sequence[Step]], Result],
+    demands: Callable[[Sequence[Step]], Result], *, needs_sends: bool = False
 ) -> Callable[[RunResult, Mapping[str, Any]], Result | dict[str, Result]]:
-    """Adapt a delivery-order checker (FIFO, causal or total) to run on a finished scenario."""
-    return lambda run, parameters: demands(_broadcast_events(run))
+    """Adapt a delivery-order checker (FIFO, causal or total) to run on a finished scenario.
+
+    If it ``needs_sends``, it gets no messages of Byzantine nodes, whose reports cannot be trusted.
+    """
+
+    def checker(run: RunResult, parameters: Mapping[str, Any]) -> Result:
+        exempt = run.cluster.byzantine if needs_sends else ()
+        return demands([one for one in _broadcast_events(run) if one.message.sender not in exempt])
+
+    return checker
 
 
 def _broadcast_events(run: RunResult) -> list[Step]:

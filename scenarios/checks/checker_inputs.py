@@ -7,7 +7,7 @@ by kind, so any protocol that emits them can be checked.
 from __future__ import annotations
 
 import warnings
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 from typing import TYPE_CHECKING, Any
@@ -81,6 +81,28 @@ def _detector_hosts(run: RunResult, changes: Iterable[Pair]) -> Iterator[tuple[N
     if not (len(names) == len(active) == 1 and names != active):
         yield from declared
     yield from emitted
+
+
+def describe_stray_output(run: RunResult, detector: str, checked: Container[str]) -> str:
+    """Describe an output that may be ``detector``'s, but that no ``checked`` record contains."""
+    if is_bundled(run.scenario):
+        return ""
+    changes, processes = _changes(run), (node.process for node in run.cluster.nodes.values())
+    declared = {name for one in processes for name in _detectors(one, intercepted=True)}
+    for name, monitor, _ in changes:
+        if detector in declared and name not in declared and name not in checked:
+            return (
+                f"{monitor} emitted Suspect or Trust for the undeclared detector {name!r}, which "
+                f"may be {detector!r}; use one name, or list both in the parameter `detectors`"
+            )
+    suspicions = [
+        (monitor, target)
+        for (name, monitor, target), outputs in changes.items()
+        if name == detector and any(suspected for _, _, suspected, _ in outputs)
+    ]
+    if suspicions and all(monitor == target for monitor, target in suspicions):
+        return "every Suspect names the node that emitted it; expected the suspected node as `peer`"
+    return ""
 
 
 def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord]]:

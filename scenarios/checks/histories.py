@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.machines.bank import Balance, Bank, Total, Transfer
@@ -12,6 +13,7 @@ from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.check.consistency_models import MODELS as CONSISTENCIES
+from splitbrain.sim.check.consistency_models import stronger_models
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import (
     MODELS,
@@ -24,7 +26,7 @@ from splitbrain.sim.check.linearizable import (
     guess_model,
     lookup_builtin_model,
 )
-from splitbrain.sim.check.linearizable.activity import COMPLETED, OBSERVED
+from splitbrain.sim.check.linearizable.activity import COMPLETED, OBSERVED, lacks_premise
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.from_simulation import call_to_op_key_value, history_from_records
 from splitbrain.sim.history.operations import History
@@ -69,9 +71,12 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             within = parameters.get("within_us")
             from splitbrain.sim.check.consistency import check_consistency
 
-            return check_consistency(
-                history, model, [name], budget, within=within, linearizable=known
-            )[name]
+            check = partial(check_consistency, budget=budget, within=within, linearizable=known)
+            result = check(history, model, [name])[name]
+            listed = {spec.id for spec in run.scenario.checks}
+            if lacks_premise(result) and (more := listed.intersection(stronger_models(name))):
+                return check(history, model, [*sorted(more), name])[name]
+            return result
         except ModelError as error:
             return Evidence().undecided(CONSISTENCIES[name].rule, str(error))
 

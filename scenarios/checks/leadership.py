@@ -37,6 +37,7 @@ ONE_LEADER = Obligation(
     "eventual-leader", "final periods", "the run ended before a leader was due", liveness=True
 )
 OBLIGATIONS = (ONE_LEADER,)
+_DOCUMENTED_ROLES = {"leader", "candidate", "follower"}
 
 
 class _LeaderMonitor(EventuallyAlways):
@@ -44,6 +45,14 @@ class _LeaderMonitor(EventuallyAlways):
         super().__init__(cluster, _exactly_one_leader)
         # If the leader may be Byzantine, only a surplus of correct leaders is a violation.
         self.surplus = EventuallyAlways(cluster, _at_most_one_leader) if cluster.byzantine else None
+        self.string_roles: set[str] = set()
+        for node in cluster.non_byzantine_nodes.values():
+            add_after_step_callback(node, self._note_role)
+
+    def _note_role(self, node: Node) -> None:
+        role = field_of(node.process, "role")
+        if type(role) is str and role:  # an enum shows by its members whether it has a leader
+            self.string_roles.add(role.lower())
 
 
 def watch_leaders(cluster: Cluster, parameters: Mapping[str, Any]) -> EventuallyAlways:
@@ -66,6 +75,12 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         why = "no live process has a field `role` that could identify a leader"
         return evidence.undecided(ONE_LEADER, why, needs)
     found = monitor.result(due_us)
+    roles = monitor.string_roles
+    if isinstance(found, Violated) and "leader" not in roles and roles - _DOCUMENTED_ROLES:
+        listed = ", ".join(map(repr, sorted(roles)))
+        needs = 'the role "leader" for the node that leads, or an enum with the member LEADER'
+        why = f"no node ever had the role leader, only {listed}: expected {needs}"
+        return evidence.undecided(ONE_LEADER, why, needs)
     byzantine = ", ".join(node for node in run.scenario.nodes if node in run.cluster.byzantine)
     if isinstance(found, Violated) and byzantine and monitor.surplus:
         evidence.undecided(

@@ -42,7 +42,7 @@ REGISTERS = "cas-register"
 _ALIASES = {"strong-serializable": "strict-serializable"}
 _NOT_SUPPORTED = "not-supported"
 
-_WORKLOAD = Obligation("workload", "violations")
+_WORKLOAD = Obligation("workload")
 _ECHOES = Obligation("echoes", "echoes", if_none="the run ended before an echo was due")
 _NO_ECHO = define_anomaly("no echo", liveness=True)
 _WRONG_ECHO = define_anomaly("wrong echo")

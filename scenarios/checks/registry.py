@@ -12,6 +12,7 @@ from splitbrain.scenarios.checks import convergence, leadership, maelstrom, trai
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
+    describe_stray_output,
     down_times,
     is_bundled,
     pair_records,
@@ -165,6 +166,9 @@ def _per_detector(
         if not results:
             why = f"no detector {wanted!r} in this run; available: {', '.join(records)}"
             return Evidence().undecided(rule, why)
+        for name, found in results.items():
+            if found.verdict == "ok" and (why := describe_stray_output(run, name, results)):
+                results[name] = Evidence().undecided(rule, why)
         return results if len(records) > 1 else results.popitem()[1]
 
     return checker
@@ -271,14 +275,14 @@ _BUNDLED: dict[str, Check] = {
             "fifo-order",
             "messages of one sender are delivered in the order in which it sent them",
             {},
-            order_checker(broadcast.check_fifo_order),
+            order_checker(broadcast.check_fifo_order, needs_sends=True),
             obligations=(broadcast.FIFO_ORDER,),
         ),
         Check(
             "causal-order",
             "no message is delivered before one that its sender had sent or delivered earlier",
             {},
-            order_checker(broadcast.check_causal_order),
+            order_checker(broadcast.check_causal_order, needs_sends=True),
             obligations=(broadcast.CAUSAL_ORDER,),
         ),
         Check(
@@ -436,7 +440,8 @@ _BUNDLED: dict[str, Check] = {
             "mutual-exclusion",
             "at most one node is in the critical section at a time",
             {},
-            lambda run, p: mutual_exclusion.check_mutual_exclusion(run.honest(run.stream), ()),
+            lambda run, p: run.attached["mutual-exclusion"].check(run.honest(run.stream)),
+            lambda cluster, p: mutual_exclusion.InsideMonitor(cluster),
             obligations=mutual_exclusion.OBLIGATIONS,
         ),
         Check(

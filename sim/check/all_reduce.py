@@ -22,7 +22,7 @@ CONTRIBUTIONS = Obligation(
 SUM = Obligation(
     "sum",
     "sums",
-    "no collective completed, so there is no result to check",
+    "no collective of two or more ranks completed, so there is no result to check",
     text="every rank's result is the sum of all inputs",
 )
 DEADLINE = Obligation(
@@ -54,12 +54,12 @@ def check_all_reduce_results(
             if absent := [rank for rank in ranks if rank not in given]:
                 why = f"{left} before {', '.join(absent)} contributed"
                 return evidence.violate(CONTRIBUTIONS, why, (node,), at_us, (event,))
-            evidence.count(SUM)
+            evidence.count(SUM, int(len(ranks) > 1))
             if error := _describe_wrong_result(ranks, seen.values, given):
                 return evidence.violate(SUM, f"{left} {error}", (node,), at_us, (event,))
     if bound_us:
         _check_deadlines(evidence, stream, bound_us, end_us)
-    results = evidence[SUM]
+    results = evidence[CONTRIBUTIONS]
     why = f"all {results:,} results are the sum of their inputs"
     return evidence.verdict(why, {"results": results})
 

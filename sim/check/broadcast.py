@@ -11,7 +11,7 @@ They work for any protocol that emits the observations ``Sent(number, content)``
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from itertools import combinations, pairwise
 from typing import Any, NamedTuple
 
@@ -42,12 +42,14 @@ ALL_DELIVER = Obligation(
 FIFO_ORDER = Obligation(
     "fifo-order",
     "deliveries with a predecessor",
-    "no node delivered a sender's second message, so there is no order to check",
+    "no node delivered another's second message, so there is no order to check; broadcast twice "
+    "from one node, and emit Delivered at every node",
 )
 CAUSAL_ORDER = Obligation(
     "causal-order",
     "deliveries with a predecessor",
-    "no node delivered a message that depends on another, so there is no order to check",
+    "no node delivered another's message that has a predecessor, so there is no order to check; "
+    "broadcast after a delivery, and emit Delivered at every node",
 )
 TOTAL_ORDER = Obligation(
     "total-order",
@@ -158,6 +160,12 @@ def check_all_correct_deliver(
     return evidence.verdict(f"all correct nodes delivered {count} messages", {"messages": count})
 
 
+def _unmatched_messages(steps: Sequence[Step]) -> dict[Message, None]:
+    """Return the delivered messages that no send matches, in order."""
+    sent = {step.message for step in steps if step.sent}
+    return {step.message: None for step in steps if step.message not in sent}
+
+
 def check_fifo_order(steps: Sequence[Step]) -> Result:
     """Check that each message is delivered after all earlier messages from the same sender."""
     return _check_delivery_order(steps, causal=False)
@@ -189,7 +197,7 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
             now[step.node] = len(sent[step.node])
             continue
         here = delivered.setdefault(step.node, set())
-        evidence.count(rule, int(bool(causes.get(message))))
+        evidence.count(rule, int(step.node != message.sender and bool(causes.get(message))))
         for sender, count in causes.get(message, {}).items():
             for cause in sent[sender][checked[step.node, sender] : count]:
                 if cause.message not in here:
@@ -203,10 +211,9 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
             place = causes[message].get(message.sender, 0) + 1
             now[message.sender] = max(place, now.get(message.sender, 0))
     count = sum(map(len, delivered.values()))
-    for step in steps:
-        if step.message not in causes and step.message.sender in sent:
-            why = f"no Sent matches the Delivered of {step.message} by number and content"
-            return evidence.undecided(rule, f"{why}, so the order is unknown")
+    if sent and (unmatched := _unmatched_messages(steps)):
+        why = f"no Sent matches the Delivered of {next(iter(unmatched))} by number and content"
+        return evidence.undecided(rule, f"{why}, so the order is unknown")
     predecessors = "its causal predecessors" if causal else "its sender's earlier messages"
     why = f"each message was delivered after {predecessors} ({count} deliveries)"
     return evidence.verdict(why, {"deliveries": count})
@@ -218,8 +225,10 @@ def check_total_order(steps: Sequence[Step]) -> Result:
     for step in steps:
         if not step.sent:
             orders.setdefault(step.node, {}).setdefault(step.message, step)
-    evidence = Evidence(TOTAL_ORDER)
+    evidence, unmatched = Evidence(TOTAL_ORDER), _unmatched_messages(steps)
     for one, other in combinations(orders.values(), 2):
+        if unmatched and (why := _describe_renamed_message(one, other, unmatched)):
+            evidence.undecided(TOTAL_ORDER, why)
         places = {message: place for place, message in enumerate(other)}
         common = [step for message, step in one.items() if message in places]
         evidence.count(TOTAL_ORDER, len(common[1:]))
@@ -233,3 +242,26 @@ def check_total_order(steps: Sequence[Step]) -> Result:
                 return _violate(evidence, TOTAL_ORDER, why, later, there, earlier)
     facts = {"nodes": len(orders), "deliveries": sum(map(len, orders.values()))}
     return evidence.verdict(f"{len(orders)} nodes delivered in the same order", facts)
+
+
+def _describe_renamed_message(
+    one: Mapping[Message, Step], other: Mapping[Message, Step], unmatched: Container[Message]
+) -> str:
+    """Describe deliveries at two nodes that may be of one message, and so escape the comparison.
+
+    Each is unknown to the other node, they agree in part, and the sends do not tell them apart. A
+    node that merely lags behind has no such delivery.
+    """
+    for here, there in ((one, other), (other, one)):
+        only_there = [step for message, step in there.items() if message not in here]
+        by_content = {step.message.content: step for step in only_there}
+        by_number = {step.message[:2]: step for step in only_there}
+        for message, step in here.items():
+            alike = by_content.get(message.content) or by_number.get(message[:2])
+            if alike and message in unmatched and message not in there:
+                return (
+                    f"{step.node} delivers {message}, which no Sent matches and which may be the "
+                    f"{alike.message} that {alike.node} delivers, so their orders cannot be "
+                    "compared; give Delivered the sender, number and content of the message's Sent"
+                )
+    return ""

@@ -97,6 +97,11 @@ def check_clock_condition(observations: Iterable[ObservationRecord]) -> Result:
         if not clocks:
             why = "a Stamped observation has no clock; add `lamport`, `vector` or `hybrid`"
             evidence.undecided(MESSAGES, why)
+        if (heard := now.seen.heard) and heard not in {
+            (one.node, one.seen.event) for one in before
+        }:
+            why = f"{now} heard event {heard[1]} of {heard[0]}, which no earlier Stamped reports"
+            evidence.undecided(MESSAGES, why)
         for clock in clocks:
             evidence.count(clock)
         evidence.count(MESSAGES, int(any(one.node != now.node for one in before)))

@@ -17,11 +17,12 @@ def find_inconclusive_reasons(
     observations: Iterable[ObservationRecord], found: Mapping[Any, Transaction], failure_free: bool
 ) -> Iterator[tuple[str, Skipped]]:
     """Yield the reasons why the absence of a violation does not show that a property held."""
-    every = found.values()
-    decisions = (one[2] for one in observations if kind_of(one[2]) == "Decided")
-    if any(field_of(one, "tx") not in found for one in decisions):
-        needs = "Began(tx, participants) with the same tx as in Decided"
-        yield "a transaction was decided that never began", Skipped("AC1", needs)
+    every, observations = found.values(), list(observations)
+    for kind, verb in (("Decided", "decided"), ("Voted", "voted on")):
+        emitted = (one[2] for one in observations if kind_of(one[2]) == kind)
+        if any(field_of(one, "tx") not in found for one in emitted):
+            needs = f"Began(tx, participants) with the same tx as in {kind}"
+            yield f"a transaction was {verb} that never began", Skipped("AC1", needs)
     if not any(one.participants for one in every):
         yield "no transaction had participants", Skipped("AC3", "the voters in Began.participants")
     # An abort without a no vote is legitimate only after a timeout, which Counted reveals.
@@ -31,8 +32,6 @@ def find_inconclusive_reasons(
             yield why, NO_COUNTED
         elif not any(one.outcome for one in every):
             yield why, Skipped("AC4", "a coordinator that waits long enough to count every vote")
-    shared = [one for one in every if len({one.coordinator, *one.participants}) > 1]
-    if shared and not any(
-        node != one.coordinator for one in shared for _, node, _, _ in one.decided
-    ):
-        yield "only coordinators decided", Skipped("AC1", "Decided(tx, commit) from participants")
+    if not any(len({node for _, node, _, _ in one.decided}) > 1 for one in every):
+        needs = "Decided(tx, commit) from participants and the coordinator"
+        yield "no two nodes decided the same transaction", Skipped("AC1", needs)

@@ -34,7 +34,8 @@ class Consistency:
     """A consistency model's registry entry.
 
     ``title`` is its name in messages and ``promise`` describes its guarantee. If ``shown`` is set,
-    the model is checked directly even when a stronger one holds. ``unit`` is what its rule counts.
+    the model is checked directly even when a stronger one holds. If its instances can be counted,
+    ``unit`` names them, a pass requires one, and ``workload`` says how to cause one.
     """
 
     name: str
@@ -45,12 +46,14 @@ class Consistency:
     first: tuple[str, ...] = ()
     shown: bool = False
     promise: str = ""
-    unit: str = "violations"
+    unit: str = ""
+    workload: str = ""
 
     @property
     def rule(self) -> Obligation:
         """The rule under which a violation is reported, unless it has a more specific name."""
-        return Obligation(self.name, self.unit, liveness=self.name == "eventual")
+        if_none = self.unit and f"{self.name} was not tested: no {self.unit}; {self.workload}"
+        return Obligation(self.name, self.unit, if_none, liveness=self.name == "eventual")
 
 
 def _define_isolation_level(name: str, title: str, *implies: str) -> Consistency:
@@ -97,6 +100,8 @@ MODELS: Mapping[str, Consistency] = {
             first=("linearizable",),
             promise="a client that sees a write also sees the values its writer had read",
             unit="reads that must see what a writer had read",
+            workload="let a client read a key and then write, "
+            "and another read that write and then the key",
         ),
         Consistency(
             "monotonic-reads",
@@ -105,6 +110,7 @@ MODELS: Mapping[str, Consistency] = {
             first=("linearizable",),
             promise="no client goes back to an older value than it has read",
             unit="reads after an earlier read",
+            workload="let a client read a key twice",
         ),
         Consistency(
             "monotonic-writes",
@@ -113,6 +119,8 @@ MODELS: Mapping[str, Consistency] = {
             first=("linearizable",),
             promise="a client that sees a write also sees its writer's earlier writes",
             unit="reads that must see a writer's earlier write",
+            workload="let a client write twice, "
+            "and another read the second write and then the first key",
         ),
         Consistency(
             "read-your-writes",
@@ -121,6 +129,7 @@ MODELS: Mapping[str, Consistency] = {
             first=("linearizable",),
             promise="every client sees its own writes",
             unit="reads after an own write",
+            workload="let a client read a key that it has written",
         ),
         Consistency(
             "eventual",
@@ -128,6 +137,7 @@ MODELS: Mapping[str, Consistency] = {
             f"{_HERE}.eventual:check_eventual",
             shown=True,
             unit="final reads",
+            workload="read each key twice after the last update",
         ),
         _define_isolation_level(
             "strict-serializable", "strictly serializable", "strong-session-serializable"

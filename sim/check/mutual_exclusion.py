@@ -3,20 +3,24 @@
 This is condition I in Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System",
 1978. The ``progress`` check covers condition III, that every request is granted.
 
-Nodes must emit ``Entered`` and ``Left``. The model checker reads their ``inside`` attribute
-instead.
+Nodes emit ``Entered`` and ``Left``, or have a bool ``inside``. The model checker reads only that.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.contract import has_role, kind_of
+from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import Obligation, Result
-from splitbrain.sim.check.stream import STOPS, NodeEvent, merge_by_time
+from splitbrain.sim.check.result import Obligation, Result, Unknown
+from splitbrain.sim.check.step_watchers import add_after_step_callback
+from splitbrain.sim.check.stream import NODE_EVENTS, STOPS, merge_by_time
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import Cluster
+    from splitbrain.sim.cluster.node import Node
 
 ObservationRecord = tuple[int, str, object, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
@@ -34,30 +38,101 @@ def check_mutual_exclusion(
 ) -> Result:
     """Check that no node entered the critical section while another was in it.
 
-    A crash or departure counts as an exit. Pass a run's stream as ``observations``, or else its
-    ``(time in µs, node, kind)`` events as ``lifecycle``.
+    A crash or departure counts as an exit, and a node may enter again while it is inside. Pass a
+    run's stream as ``observations``, or else its ``(time in µs, node, kind)`` events as
+    ``lifecycle``.
     """
     evidence, stream = Evidence(EXCLUSION), merge_by_time(observations, lifecycle)
-    inside: dict[str, int] = {}  # node → the event with which it entered
+    nested = _nested_exits(stream)
+    inside: dict[str, tuple[int, int]] = {}  # node → the time and event of its entry
     entries: Counter[str] = Counter()
-    for at, node, seen, event in stream:
-        if isinstance(seen, NodeEvent):
-            if seen in STOPS:
-                inside.pop(node, None)
-        elif kind_of(seen) == "Left":
-            inside.pop(node, None)
-        elif kind_of(seen) == "Entered":
+    exits: Counter[str] = Counter()
+    contested, lasted = 0, False
+    for position, (at, node, seen, event) in enumerate(stream):
+        if kind_of(seen) == "Entered":
             entries[node] += 1
-            evidence.count(EXCLUSION, int(len(entries) > 1))
-            for other, since in inside.items():
+            contested += len(entries) > 1
+            inside.setdefault(node, (at, event))
+            if len(inside) > 1:
+                other, (_, since) = next(iter(inside.items()))
                 why = f"{node} entered the critical section while {other} was inside"
                 left = any(kind_of(record[2]) == "Left" for record in stream)
                 hint = "" if left else f"{why}; no node ever emitted Left()"
                 nodes, events = (other, node), (since, event)
+                evidence.count(EXCLUSION, contested)
                 return evidence.violate(EXCLUSION, why, nodes, at, events, explanation=hint)
-            inside[node] = event
+        elif kind_of(seen) == "Left" or seen in STOPS:
+            exits[node] += seen not in STOPS
+            if exits[node] > entries[node]:
+                why = f"{node} emitted Left without Entered, so its critical section is unknown"
+                evidence.undecided(EXCLUSION, why)
+            if node in inside and position not in nested:
+                lasted |= inside.pop(node)[0] < at
+    if contested and not (lasted or inside):
+        why = "every critical section ended at the instant it began, so none could overlap"
+        return evidence.lacks(EXCLUSION, f"{why}; emit Left in a later step, such as on a timer")
+    evidence.count(EXCLUSION, contested)
     total = entries.total()
     return evidence.verdict(f"none of {total:,} critical sections overlapped", {"entries": total})
+
+
+def _nested_exits(stream: Sequence[ObservationRecord]) -> set[int]:
+    """Return the position of each ``Left`` inside another pair of ``Entered`` and ``Left``.
+
+    Only the outer ``Left`` tells a re-entrant lock from an ``Entered`` that was merely repeated.
+    """
+    nested: set[int] = set()
+    stacks: dict[str, list[list[int]]] = {}  # node → the exits since each of its open entries
+    for position, (_, node, seen, _) in enumerate(stream):
+        if seen in STOPS:
+            stacks.pop(node, None)
+        elif kind_of(seen) == "Entered":
+            stacks.setdefault(node, []).append([])
+        elif kind_of(seen) == "Left" and (stack := stacks.get(node)):
+            nested.update(stack.pop())
+            if stack:
+                stack[-1].append(position)
+    return nested
+
+
+class Entered:
+    """A node's ``inside`` became true."""
+
+
+class Left:
+    """A node's ``inside`` became false, or the node stopped."""
+
+
+class InsideMonitor:
+    """Derives critical sections from the field ``inside``, which the model checker reads too."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._inside: set[str] = set()
+        self._changes: list[ObservationRecord] = []
+        for node in cluster.non_byzantine_nodes.values():
+            add_after_step_callback(node, self._after_step)
+        cluster.lifecycle_observers.append(self._on_node_event)
+
+    def check(self, stream: Iterable[ObservationRecord]) -> Result:
+        """Check both the observations in ``stream`` and the field; a violation of either counts."""
+        emitted, derived = (check_mutual_exclusion(one, ()) for one in (stream, self._changes))
+        if derived.verdict == "violated" != emitted.verdict:
+            return derived
+        is_untested = isinstance(emitted, Unknown) and emitted.vacuous
+        return derived if is_untested and derived.verdict == "ok" else emitted
+
+    def _after_step(self, node: Node) -> None:
+        self._note(node.id, field_of(node.process, "inside") is True, node.step_cause)
+
+    def _on_node_event(self, node: str, kind: str, event: int) -> None:
+        if NODE_EVENTS.get(kind) in STOPS:
+            self._note(node, False, event)
+
+    def _note(self, node: str, inside: bool, event: int) -> None:
+        if inside != (node in self._inside):
+            self._inside ^= {node}
+            self._changes.append((self._cluster.now, node, Entered() if inside else Left(), event))
 
 
 def at_most_one_in_critical_section(state: Any) -> str | None:

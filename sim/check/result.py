@@ -26,7 +26,8 @@ class Obligation(NamedTuple):
 
     Attributes:
         id: The rule's stable name, as in JSON, ``skipped`` and an assignment's ``may_skip``.
-        unit: What one instance of the rule is, in the plural, such as ``"commits"``.
+        unit: What one instance of the rule is, in the plural, such as ``"commits"``; empty if
+            only its violations are counted.
         if_none: If not empty, a pass requires an instance, and this explains the lack of one.
         title: What precedes the colon in the message of a violation; empty for no prefix.
         kind: The name under which campaigns group this rule's violations apart from the check's
@@ -37,7 +38,7 @@ class Obligation(NamedTuple):
     """
 
     id: str
-    unit: str
+    unit: str = ""
     if_none: str = ""
     title: str = ""
     kind: str = ""

@@ -41,7 +41,7 @@ def check_snapshot_totals(
         taken.append(one)
         if len(taken) < len(nodes) or len({part[1] for part in taken}) < len(nodes):
             continue
-        evidence.count(CONSERVATION)
+        evidence.count(CONSERVATION, int(len(nodes) > 1))
         arrived = sum(part.arrived for _, _, part, _ in taken)
         found = arrived + sum(part.balance for _, _, part, _ in taken)
         in_flight += arrived > 0
@@ -55,6 +55,7 @@ def check_snapshot_totals(
     complete = evidence[CONSERVATION]
     if not complete:
         why = f"nothing to check: no snapshot was completed ({len(parts)} started)"
+        why = why if len(nodes) > 1 else "nothing to check: a snapshot needs two or more nodes"
         return evidence.lacks(CONSERVATION, why)
     facts = {"snapshots": complete, "with_something_on_its_way": in_flight}
     return evidence.verdict(f"each of {complete:,} snapshots sums to {total}", facts)

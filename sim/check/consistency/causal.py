@@ -26,7 +26,7 @@ from splitbrain.sim.check.workloads.reporting import Finding
 
 _WHY = "not causal memory ({})"
 BAD_PATTERNS = {
-    name: Obligation(name, "violations")
+    name: Obligation(name)
     for name in ("CyclicCO", "WriteCOInitRead", "WriteCORead", "WriteHBInitRead", "CyclicHB")
 }
 

@@ -9,10 +9,11 @@ from splitbrain.sim.check.consistency_models import (
     MODELS,
     Kind,
     models_for_history_kind,
+    stronger_models,
     weaker_models,
 )
 from splitbrain.sim.check.linearizable import Budget, Model, select_model
-from splitbrain.sim.check.linearizable.activity import copy_activity, is_consistent
+from splitbrain.sim.check.linearizable.activity import copy_activity, is_consistent, lacks_premise
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.transactions import TXN
 from splitbrain.sim.check.result import Result, Violated
@@ -65,6 +66,7 @@ def check_consistency(
     verdicts = _infer_non_linearizability(
         {name: analysis.check_model_or_stronger(name) for name in names}
     )
+    verdicts |= _pass_untested_models(verdicts)
 
     def downgrade_verdict_if_ambiguous(name: str, verdict: Result) -> Result:
         """Downgrade a violation to Unknown if it may stem from an ambiguous history file.
@@ -87,6 +89,20 @@ def check_consistency(
 def history_kind(model: Model) -> Kind:
     """Return whether histories of this data type consist of single operations or transactions."""
     return "transactions" if model.name == TXN.name else "operations"
+
+
+def _pass_untested_models(verdicts: dict[str, Result]) -> dict[str, Result]:
+    """Pass each model whose premise never arose, if a stronger one was asked for and decided.
+
+    The stronger model then gives the overall verdict, and the weaker ones classify the history.
+    """
+    decided, passed = {name for name, one in verdicts.items() if one.verdict != "unknown"}, {}
+    for name, result in verdicts.items():
+        if lacks_premise(result) and decided.intersection(stronger_models(name)):
+            evidence, model = copy_activity(result), MODELS[name]
+            evidence.count(model.rule._replace(if_none=""), 0)
+            passed[name] = evidence.verdict(f"{model.title}: holds trivially, with no {model.unit}")
+    return passed
 
 
 def _infer_non_linearizability(verdicts: dict[str, Result]) -> dict[str, Result]:

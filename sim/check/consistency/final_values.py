@@ -13,7 +13,7 @@ from splitbrain.sim.check.workloads.counters_and_banks import check_counter
 from splitbrain.sim.check.workloads.reporting import Finding, build_finding, format_elements
 from splitbrain.sim.check.workloads.sets_and_queues import LOST, UNEXPECTED
 
-LIST_RESULT = Obligation("list-result", "violations")
+LIST_RESULT = Obligation("list-result")
 
 
 def find_wrong_final_value(

@@ -20,7 +20,7 @@ from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.check.workloads.reporting import Finding
 
-THIN_AIR_READ = Obligation("thin-air-read", "violations")
+THIN_AIR_READ = Obligation("thin-air-read")
 
 
 @dataclass(frozen=True, slots=True)

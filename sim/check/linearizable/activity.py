@@ -12,10 +12,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from splitbrain.sim.check.consistency_models import MODELS
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.model import Call, Model
 from splitbrain.sim.check.linearizable.search_input import Task
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.history.operations import Operation
 
 COMPLETED = Obligation(
@@ -53,14 +54,21 @@ def copy_activity(result: Result) -> Evidence:
     """Start the evidence of another check of the same history with the activity in ``result``."""
     evidence = Evidence()
     for obligation, instances in result.evaluated:
-        if obligation.required:
+        if obligation.required and obligation.id not in MODELS:  # not a model's own premise
             evidence.count(obligation, instances)
     return evidence
 
 
 def is_consistent(result: Result | None) -> bool:
     """Return whether a history was shown to satisfy a model, even if no result tested the state."""
-    return result is not None and (result.verdict == "ok" or result.obligation == OBSERVED)
+    return result is not None and (
+        result.verdict == "ok" or result.obligation == OBSERVED or lacks_premise(result)
+    )
+
+
+def lacks_premise(result: Result) -> bool:
+    """Return whether a history had enough activity, but no instance of the model's own rule."""
+    return isinstance(result, Unknown) and result.vacuous and result.rule in MODELS
 
 
 def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, bool]:

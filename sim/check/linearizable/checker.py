@@ -29,8 +29,8 @@ _LONGEST_TURN = 1 << 14
 _TIMED_TURN = 1 << 11  # the longest turn when there is a time limit
 _EXPLAIN_AT_LEAST = 20_000
 
-LINEARIZABLE = Obligation("linearizable", "violations")
-REAL_TIME = Obligation("real-time-order", "violations")
+LINEARIZABLE = Obligation("linearizable")
+REAL_TIME = Obligation("real-time-order")
 NO_INVOCATIONS = (
     "the history has no invocations, so real-time order cannot be checked; "
     "use --consistency serializable or another level below strict"

@@ -33,7 +33,7 @@ _MAX_INITIAL_VALUES = 3
 """Maximum number of candidate initial values to try."""
 _OTHER = object()
 """Placeholder for an initial value that differs from every value in the history."""
-_UNAMBIGUOUS = Obligation("unambiguous-history", "violations")
+_UNAMBIGUOUS = Obligation("unambiguous-history")
 HistoryChecker: TypeAlias = Callable[[History, Model], Result]
 
 

@@ -60,8 +60,8 @@ _COMMITS = Obligation(
     "committed transactions",
     if_none="no transaction committed: there is nothing to check",
 )
-_DEPENDENCIES = Obligation("known-dependencies", "violations")
-_SESSIONS = Obligation("session-order", "violations")
+_DEPENDENCIES = Obligation("known-dependencies")
+_SESSIONS = Obligation("session-order")
 _NO_SESSIONS = (
     "session order is unknown: the history names no processes, or a client's transactions overlap"
 )
@@ -79,7 +79,7 @@ def isolation_obligations(isolation: str) -> tuple[Obligation, ...]:
 
 def _anomaly_rule(isolation: str, anomaly: str) -> Obligation:
     title = f"not {MODELS[isolation].title}"
-    return Obligation(anomaly, "violations", title=title, kind=title)
+    return Obligation(anomaly, title=title, kind=title)
 
 
 class HistoryUnderCheck(Protocol):

@@ -85,7 +85,7 @@ def check_invariant_per_key(history: History, name: str, initial: Any) -> Result
     Unlike `check_workload`, this does not try other interpretations of an ambiguous history file.
     """
     objects = _operations_by_key(history, name)
-    evidence, invariant = Evidence(COMPLETED, OBSERVED), Obligation(name, "violations")
+    evidence, invariant = Evidence(COMPLETED, OBSERVED), Obligation(name)
     for key, operations in objects.items():
         found = _CHECKERS[name](operations, initial)
         evidence.count(COMPLETED, sum(o.kind == "ok" for o in operations))

@@ -22,8 +22,8 @@ from splitbrain.sim.check.workloads.reporting import (
 )
 from splitbrain.sim.history.operations import Operation
 
-COUNTER_BOUNDS = Obligation("counter-bounds", "violations")
-_TOTAL = Obligation("constant-total", "violations")
+COUNTER_BOUNDS = Obligation("counter-bounds")
+_TOTAL = Obligation("constant-total")
 _UNEXPECTED = define_anomaly("unexpected accounts")
 _NO_BALANCE = define_anomaly("accounts without a balance")
 _NEGATIVE = define_anomaly("accounts with a negative balance")

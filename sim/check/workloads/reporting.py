@@ -56,7 +56,7 @@ class Finding(NamedTuple):
 def define_anomaly(title: str, *, liveness: bool = False) -> Obligation:
     """Define a rule whose violations have ``title`` as their prefix and their failure kind."""
     name = title.replace(" ", "-")
-    return Obligation(name, "violations", title=title, kind=title, liveness=liveness)
+    return Obligation(name, title=title, kind=title, liveness=liveness)
 
 
 def build_finding(rule: Obligation, detail: str, *operations: Operation) -> Finding:

@@ -27,7 +27,7 @@ from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
 from splitbrain.sim.programs.output import Output
 
-_BUDGET = Obligation("message-budget", "violations")
+_BUDGET = Obligation("message-budget")
 
 
 @dataclass(frozen=True, slots=True)

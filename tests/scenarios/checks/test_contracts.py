@@ -213,7 +213,7 @@ COUNTED = [*VOTED, at("n1", "Counted", tx=1, participant="n2")]
         ("atomic-commit", [*COUNTED, *decide(False, False)], "violated", "AC4"),
         ("atomic-commit", [*VOTED, *decide(True, "maybe")], "unknown", "Decided.commit"),
         ("atomic-commit", [*VOTED, *decide(True, False, tx=2)], "unknown", "never began"),
-        ("atomic-commit", [*VOTED, decide(True, True)[0]], "unknown", "only coordinators"),
+        ("atomic-commit", [*VOTED, decide(True, True)[0]], "unknown", "no two nodes"),
         ("atomic-commit", [BEGAN, *decide(True, True)], "unknown", "Voted(tx, yes)"),
         ("agreement", accept("n1", "n2"), "ok", "chosen"),
         ("agreement", accept("n1"), "violated", "no majority"),

@@ -143,10 +143,10 @@ def test_isolation_needs_a_committed_read_of_a_written_key(name, steps, rule):
     assert (result.verdict, result.rule) == ("unknown", rule)
 
 
-@pytest.mark.parametrize(("reader", "premises"), [("a", 1), ("b", 0)])
-def test_a_session_guarantee_reports_its_premises_without_requiring_one(reader, premises):
+@pytest.mark.parametrize(("reader", "premises", "verdict"), [("a", 1, "ok"), ("b", 0, "unknown")])
+def test_a_session_guarantee_requires_its_premise(reader, premises, verdict):
     result = result_of([put(1), get(1, client=reader)], "kv", "read-your-writes")
-    assert (result.verdict, result.skipped) == ("ok", ())
+    assert (result.verdict, result.skipped) == (verdict, ())
     assert result.counts["read-your-writes"] == premises
 
 
