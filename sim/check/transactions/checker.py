@@ -310,7 +310,7 @@ class IsolationChecker:
 
     @cached_property
     def _rw_sets(self) -> ReadWriteSets:
-        return ReadWriteSets(self._history, self._model)
+        return ReadWriteSets(self._history, self._model, self._tasks)
 
     @cached_property
     def _version_index(self) -> Versions:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from splitbrain.sim.check.linearizable import Call, Model
-from splitbrain.sim.check.linearizable.search_input import operations_to_linearize
+from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.transactions.anomalies import Anomaly
 from splitbrain.sim.check.transactions.formatting import format_edn
@@ -66,14 +66,15 @@ class ReadWriteSets:
     registers.
     """
 
-    def __init__(self, history: History, model: Model) -> None:
-        """Extract the read and write sets.
+    def __init__(self, history: History, model: Model, tasks: list[Task] | None = None) -> None:
+        """Extract the read and write sets. ``tasks`` are the operations to linearize, if known.
 
         Raises:
             UncheckableHistory: If a key is both written and appended to.
             ModelError: If an operation is not a transaction.
         """
-        self.transactions = list(_parse_transactions(history, model))
+        tasks = operations_to_linearize(history.operations, model) if tasks is None else tasks
+        self.transactions = list(_parse_transactions(history, tasks))
         self.lists: dict[Any, None] = {}
         self.anomalies: list[Anomaly] = []
         assert model.answer is not None
@@ -159,8 +160,8 @@ def _format_line_suffix(operation: Operation) -> str:
     return f" (line {operation.line})" if operation.line else ""
 
 
-def _parse_transactions(history: History, model: Model) -> Iterator[Transaction]:
-    tasks = {task.operation.id: task for task in operations_to_linearize(history.operations, model)}
+def _parse_transactions(history: History, applied: list[Task]) -> Iterator[Transaction]:
+    tasks = {task.operation.id: task for task in applied}
     for operation in history:
         task = tasks.get(operation.id)
         if task is None:
