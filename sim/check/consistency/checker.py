@@ -101,7 +101,10 @@ def _pass_untested_models(verdicts: dict[str, Result]) -> dict[str, Result]:
         if lacks_premise(result) and decided.intersection(stronger_models(name)):
             evidence, model = copy_activity(result), MODELS[name]
             evidence.count(model.rule._replace(if_none=""), 0)
-            passed[name] = evidence.verdict(f"{model.title}: holds trivially, with no {model.unit}")
+            holding = (one for one in stronger_models(name) if is_consistent(verdicts.get(one)))
+            reasons = (f"the history is also {MODELS[one].title}" for one in holding)
+            why = next(reasons, f"holds trivially, with no {model.unit}")
+            passed[name] = evidence.verdict(f"{model.title}: {why}")
     return passed
 
 
