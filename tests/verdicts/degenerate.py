@@ -2,6 +2,7 @@
 
 import splitbrain as sb
 from splitbrain.protocols.machines.kv import Put
+from tests.scenarios.checks.scripted import value
 
 
 @sb.timer
@@ -84,6 +85,33 @@ class AllDown(Discarding):
 class CrashingAtBoot(Silent):
     def on_start(self, ctx):
         raise KeyError("configuration")
+
+
+class Soloist(Silent):
+    """Only n1 reports anything: a flawless run of every protocol, without any other node."""
+
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        self.report(ctx, "Entered")
+
+    def tick(self, ctx, timer):
+        self.report(ctx, "Left")
+        for number in (1, 2):
+            self.report(ctx, "Sent", number=number, content="a")
+            self.report(ctx, "Delivered", sender="n1", number=number, content="a")
+            self.report(ctx, "Stamped", event=number, heard=None, lamport=number)
+        self.report(ctx, "Learned", rumor="a")
+        self.report(ctx, "Began", tx=1, participants=("n1",))
+        self.report(ctx, "Voted", tx=1, yes=True)
+        self.report(ctx, "Proposed", value="a")
+        self.report(ctx, "Decided", tx=1, commit=True, value="a")
+        self.report(ctx, "Recorded", snapshot=1, balance=20, arrived=0)
+        self.report(ctx, "Contributed", collective=1, ranks=("n1",), values=(1,))
+        self.report(ctx, "Reduced", collective=1, values=(1,))
+
+    def report(self, ctx, kind, **fields):
+        if self.me == "n1":
+            ctx.observe(value(kind, **fields))
 
 
 def nobody_stays_empty(state):

@@ -22,7 +22,7 @@ from splitbrain.scenarios.runner import run_scenario
 
 ROOT = Path(__file__).parents[2]
 MODULE = "tests.verdicts.degenerate"
-PROTOCOLS = ("Silent", "Discarding", "Misnamed", "AllDown", "CrashingAtBoot")
+PROTOCOLS = ("Silent", "Discarding", "Misnamed", "Soloist", "AllDown", "CrashingAtBoot")
 REQUIRED = {"bound_us": ("bound", "50ms"), "that": ("that", f"{MODULE}:nobody_stays_empty")}
 EVALUATED = {("progress", "Discarding")}
 """The cases whose property really holds: every operation does succeed."""
@@ -121,3 +121,12 @@ def test_pytest_plugin_passes_none(tmp_path):
 @pytest.mark.parametrize("check", CHECKS)
 def test_check_requires_a_minimum_of_activity(check):
     assert any(one.required for one in CHECKS[check].obligations)
+
+
+@pytest.mark.parametrize("check", CHECKS)
+def test_check_requires_an_instance_of_the_rule_it_is_named_after(check):
+    """A rule without a unit, such as linearizability, is about the history as a whole."""
+    own = [one for one in CHECKS[check].obligations if one.id == check and one.unit]
+    # A sole learner may be compared with the acceptors instead; Soloist has neither.
+    expected = ["agreement"] if check == "agreement" else []
+    assert [one.id for one in own if not one.required] == expected
