@@ -44,7 +44,7 @@ sb.process, sb.ok, sb.Request, sb.step
 assert loaded() == {"_compat", "protocols", "testing"}, loaded()
 from splitbrain import *
 assert {"matplotlib", "grpc", "pytest", "splitbrain.cli"}.isdisjoint(sys.modules)
-splitbrain.testing.check(sb.load("two-phase-commit").raw)
+splitbrain.testing.check(sb.load("two-phase-commit").raw, seed=1)
 """
 
 
