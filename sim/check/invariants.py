@@ -168,10 +168,7 @@ class _PredicateCheck:
         """Count the evaluations from ``from_us`` on."""
         evidence = Evidence()
         # Steps before this check was created are unknown. Without handlers, boot is all there is.
-        specs = (node.spec for node in self.present._nodes.values())
-        if self._from_boot and any(
-            s.handlers or s.timers or s.operations or s.inner for s in specs
-        ):
+        if self._from_boot and any(one.spec.has_handlers for one in self.present._nodes.values()):
             evidence.count(ACTIVITY, max(0, self._steps_after_boot))
         evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
         apps = self.cluster.get_or_create_shared_state(AppUsage)

@@ -37,8 +37,11 @@ def evaluate_predicate(predicate: Callable[..., Any], *arguments: Any) -> str | 
 
 def describe_failed_assertion(error: AssertionError) -> str:
     """Return the message of a failed assertion, or else its source line."""
+    if error.args and isinstance(error.args[0], str) and error.args[0]:
+        return str(error)
     source = traceback.extract_tb(error.__traceback__)[-1].line
-    return str(error) or (f"`{source}` failed" if source else "an assertion failed")
+    value = f": {error}" if str(error) else ""
+    return (f"`{source}` failed" if source else "an assertion failed") + value
 
 
 def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = None) -> str | None:

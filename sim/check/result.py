@@ -253,7 +253,7 @@ def _unpickle(result: Any, state: list[Any]) -> None:
 
 
 for _cls in (Ok, Violated, Unknown):
-    _cls.__setstate__ = _unpickle  # type: ignore[attr-defined]
+    _cls.__setstate__ = _unpickle  # type: ignore[union-attr]
 
 
 def build_violation(

@@ -166,7 +166,7 @@ class LocalStateTable:
             now = spec.read_parameters(part)
             first = self._derived.setdefault(id(part), now)
             for name, was, value in zip(spec.params, first, now, strict=True):
-                is_comparable = type(value).__eq__ is not object.__eq__  # type: ignore[comparison-overlap]
+                is_comparable = type(value).__eq__ is not object.__eq__
                 if was is not value and was != value and (is_comparable or value is None):
                     wrong = (
                         " is a parameter, but on_start gave it different values; add "

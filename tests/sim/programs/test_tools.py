@@ -210,7 +210,7 @@ def test_workers_share_the_hash_seed(tmp_path, variables):
 
     write_hash_order(tmp_path, loud=True)
     inline = failures("a", "--workers", "1")
-    assert "AssertionError" in inline[0]["why"]
+    assert sorted(inline[0]["why"]) == [*"abcdefghijklmnopqrstuvwxyz"]  # in hash order
     assert failures("b", "--workers", "2") == inline
     assert failures("c", "--workers", "1", "--on", "dask") == inline
 
