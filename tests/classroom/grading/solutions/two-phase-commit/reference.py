@@ -64,6 +64,7 @@ class Retry:
     tx: str
 
 
+@sb.contract(emits=("Voted", "Decided"))
 @sb.process
 class TwoPhaseCommit:
     me: sb.NodeId
