@@ -57,7 +57,8 @@ class FixResult(CheckedResult):
         seeds: The number of new seeds that were run.
         needed: The number of new seeds that must pass to reach that confidence.
         inconclusive: The number of new seeds that could not have shown the failure, because they
-            ended with an error or did not evaluate its check. They do not count towards ``needed``.
+            ended with an error, or some check did not hold. They do not count towards ``needed``.
+        inconclusive_why: What happened in the first of those.
         changed: Whether the code differs from the campaign's, or overrides were given.
         scenario_changed: Whether the scenario was edited since the campaign, or overridden in
             anything but the protocol, its parameters and the seeded bug.
@@ -80,6 +81,7 @@ class FixResult(CheckedResult):
     passes_if_halved: float
     known_seeds: tuple[int, ...] = ()
     known_seeds_run: int = 0
+    inconclusive_why: str = ""
 
     @property
     def outcome(self) -> Literal["passes", "fails", "unknown"]:
@@ -91,10 +93,8 @@ class FixResult(CheckedResult):
     def caveat(self) -> str | None:
         """The reason why passing seeds would not prove that the bug is fixed, or None."""
         if self.inconclusive and self.seeds - self.inconclusive < self.needed:
-            return (
-                f"{self.inconclusive:,} new seeds were inconclusive: they ended with an error, "
-                "did not evaluate the check, or had no effective fault"
-            )
+            why = self.inconclusive_why or "no fault of the nemesis took effect"
+            return f"{self.inconclusive:,} new seeds were inconclusive: {why}"
         if not self.changed:
             return _UNCHANGED
         if self.scenario_changed:
@@ -261,6 +261,7 @@ class FixTrial:
         reissue(folder.finish()["warnings"])
         new, conclusive = self._count_new_seeds(folder)
         failing = next(filter(self._refutes_fix, folder.rows()), None)
+        unusable = (row for row in folder.rows() if not self.known.could_show_in(row))
         return FixResult(
             kind=self.known.kind,
             confidence=self.confidence,
@@ -274,6 +275,7 @@ class FixTrial:
             passes_if_halved=self.known.passes_anyway(self.confidence, 0.5, min_seeds=self.needed),
             known_seeds=self.known.failing_seeds,
             known_seeds_run=sum(seed in folder for seed in self.known.failing_seeds),
+            inconclusive_why=next((f"seed {row['seed']}: {row['why']}" for row in unusable), ""),
         )
 
     def _refutes_fix(self, row: dict[str, Any]) -> bool:

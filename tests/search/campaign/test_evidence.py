@@ -158,14 +158,14 @@ def test_fixed_does_not_count_seeds_that_end_with_a_known_error():
     ("fields", "counts"),
     [
         ({}, True),
-        ({"undecided": [{"check": "progress", "rule": "bounded"}]}, True),
+        ({"undecided": [{"check": "progress", "rule": "bounded"}]}, False),
         ({"undecided": [{"check": "log", "rule": "commits"}]}, False),
         ({"undecided": [{"check": "", "rule": "faults-take-effect"}]}, False),
         ({"failures": [{"kind": "log: another rule", "check": "log"}]}, False),
         ({"evaluated": {"progress": {}}}, False),
     ],
 )
-def test_a_seed_is_evidence_only_if_it_evaluated_the_check(fields, counts):
+def test_a_seed_is_evidence_only_if_every_check_was_evaluated(fields, counts):
     known = KnownFailure("log: a rule", 5, 50, "", (), (), (), "", check="log")
     seed = row(1, **{"failures": [], "evaluated": {"log": {}, "progress": {}}} | fields)
     assert known.could_show_in(seed) == counts

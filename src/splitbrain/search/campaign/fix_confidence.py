@@ -50,6 +50,7 @@ class KnownFailure:
         failing_seeds: The seeds that had this failure, in ascending order.
         check: The check that failed; empty if the failure is an exception or a hang.
         inputs: The user's files that the campaign depended on, besides those in ``code``.
+        usual_kinds: The kinds that at least half of the seeds had.
     """
 
     kind: str
@@ -65,19 +66,23 @@ class KnownFailure:
     failing_seeds: tuple[int, ...] = ()
     check: str = ""
     inputs: StoredInputs | None = field(default=None, compare=False)
+    usual_kinds: Collection[str] = ()
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
 
-        It would not if it ended with an error, or if the check was missing, was inconclusive or
-        stopped at another violation. A listed fault without effect also disqualifies the seed.
+        It would not if it ended with an error, or if the check was missing or stopped at another
+        violation. Nor is it evidence if any check was inconclusive or failed: a change that stops
+        the protocol satisfies most invariants. Only the usual failures are excused.
         """
-        if row["verdict"] == "error" or not self.check:
-            return row["verdict"] in ("ok", "violated")
+        unusual = any(one["kind"] not in self.usual_kinds for one in row["failures"])
+        if row["verdict"] in ("error", "unknown") or row.get("undecided") or unusual:
+            return False
+        if not self.check:
+            return True
         # Campaigns of earlier releases did not store which of several invariants failed.
         names = [n for n in row.get("evaluated", ()) if self.check in (n, n.partition("[")[0])]
-        unfinished = (*row["failures"], *row.get("undecided", ()))
-        return bool(names) and not any(one.get("check") in ("", *names) for one in unfinished)
+        return bool(names) and not any(one.get("check") in ("", *names) for one in row["failures"])
 
     def needed(self, confidence: float) -> int:
         """Return how many new seeds must pass to show statistically that the failure rate fell."""
@@ -142,6 +147,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         tuple(sorted(rows[place - 1]["seed"] for place in places[kind])),
         "" if "traceback" in firsts[kind] else firsts[kind].get("check", kind.partition(": ")[0]),
         StoredInputs(folder),
+        tuple(name for name, seeds in places.items() if 2 * len(seeds) >= len(rows)),
     )
 
 
