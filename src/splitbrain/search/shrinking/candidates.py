@@ -16,7 +16,9 @@ from time import monotonic
 from types import NoneType
 from typing import Any
 
+from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
+from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.failure_narrative import narrate_failure
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
@@ -54,13 +56,19 @@ class Case:
 def kinds_of(raw: Mapping[str, Any], seed: int) -> tuple[dict[str, int], RunResult | None]:
     """Run a candidate scenario and return (failures, run result).
 
-    ``failures`` maps each kind of failure to its time in µs. An invalid scenario gives ({}, None).
+    ``failures`` maps each kind of failure to its time in µs. An invalid scenario gives ({}, None),
+    as does one that the user's checks cannot evaluate.
     """
     try:
         scenario = from_value(dict(raw))
     except ScenarioError:
         return {}, None
-    run = run_scenario(scenario, seed, trace=False, raises=False)
+    try:
+        run = run_scenario(scenario, seed, trace=False, raises=False)
+    except Exception as error:
+        if not (isinstance(error, ProtocolError) or error_location(error)):
+            raise
+        return {}, None  # an invariant may name a node that this candidate lacks
     return {kind: bad.counterexample.time_us for kind, bad in reversed(failures(run))}, run
 
 
