@@ -117,7 +117,9 @@ class Contract:
             for key, kind in self.shapes[name].items():
                 if not has_role(one, key):
                     if kind.required(one):
-                        return f"{self.signature(name)}, but the emitted {name} has no `{key}`"
+                        emitted, fix = type(one).__name__, f'@sb.contract({name!r}, {key}="FIELD")'
+                        lacks = f"the emitted {emitted} has no `{key}`; add it, or declare {fix}"
+                        return f"{self.signature(name)}, but {lacks}"
                 elif not kind.accepts(value := getattr(one, key), nodes):
                     given = repr(value) if isinstance(value, (str, int)) else type(value).__name__
                     return f"{name}.{key} as {kind.expected}, got {given}"
@@ -137,7 +139,8 @@ class Contract:
 
 
 _DETECTOR = Contract(
-    {name: {"detector": _TEXT.optional(), "peer": _NODE} for name in ("Suspect", "Trust")}
+    {name: {"detector": _TEXT.optional(), "peer": _NODE} for name in ("Suspect", "Trust")},
+    absences={"strong-completeness": "Suspect", "eventual-strong-accuracy": "Trust"},
 )
 _GOSSIP = Contract({"Learned": {"rumor": _ANY}}, ("Learned",))
 _BROADCAST = Contract(
@@ -250,22 +253,24 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
     if isinstance(result, Unknown):
         missing = contract.missing(run)
         return _lacking(check, result.why, contract.needs(missing), result) if missing else result
+    is_violated, is_detector = isinstance(result, Violated), contract is _DETECTOR
+    kind = contract.absences.get(result.rule) if is_violated else "Suspect" * is_detector
+    if not kind or _is_instrumented(run, kind):
+        return result
+    others = _unrecognized_observations(run)
+    if is_detector and not others:
+        return result  # a declared detector that reports nothing trusts everyone
+    why = f"no node ever emitted {kind}"
     if isinstance(result, Violated):
-        kind = contract.absences.get(result.rule)
-        if kind is None or _is_instrumented(run, kind):
-            return result
         if kind == "Left" and not _acted_after_entering(run, result.counterexample.nodes[0]):
             return result  # nothing suggests that the holder has left
-        why = f"{result.message}, but no node ever emitted {kind}"
-    else:
-        kind = "Suspect"
-        if contract is not _DETECTOR or _is_instrumented(run, kind):
-            return result
-        if not (others := _possible_suspicions(run)):
-            return result
-        why = f"no node emitted Suspect, and {', '.join(others)} may be a suspicion by another name"
-    declaration = f"@sb.contract(emits={kind!r}) on a process that does emit it"
-    return _lacking(check, why, f"{contract.needs([kind])}, or {declaration}", result)
+        why = f"{result.message}, but {why}"
+    fixes = [contract.needs([kind])]
+    fixes += [f"@sb.contract({kind!r}) on {' or '.join(others)} if that means {kind}"] * bool(
+        others
+    )
+    fixes += [f"@sb.contract(emits={kind!r}) on a process that does emit it"]
+    return _lacking(check, why, ", or ".join(fixes), result)
 
 
 def _lacking(check: str, why: str, needs: str, withdrawn: Result | None = None) -> Result:
@@ -292,7 +297,7 @@ def _acted_after_entering(run: RunResult, holder: str) -> bool:
     return any(kind_of(a) == "Entered" and not isinstance(b, NodeEvent) for a, b in pairwise(own))
 
 
-def _possible_suspicions(run: RunResult) -> list[str]:
+def _unrecognized_observations(run: RunResult) -> list[str]:
     """Name the users' own observations in a run, which no contract recognizes."""
     emitted = {type(seen): seen for _, _, seen, _ in run.observations}
     return [

@@ -62,7 +62,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     anti-entropy, the common value must also match the updates that were acknowledged to clients.
     """
     field, nodes, kinds = str(p["field"]), run.cluster.nodes, run.scenario.kinds
-    evidence = Evidence(*OBLIGATIONS)
+    evidence = Evidence(EQUAL_REPLICAS)
     with_field = [k for k in kinds if all(hasattr(nodes[name].process, field) for name in k.nodes)]
     if not with_field:
         classes = " and ".join(cls.__name__ for cls in kinds.classes)
@@ -70,6 +70,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
             dict.fromkeys(f for cls in kinds.classes for f in spec_of(cls).fields)
         )
         why = f"{classes} has no field {field!r}; available fields: {available}"
+        why += "; choose one with `converged: {field: NAME}`"
         return evidence.undecided(EQUAL_REPLICAS, f"nothing to compare: {why}")
     correct = run.cluster.non_byzantine_nodes  # includes clients
     up = [n for kind in with_field for n in kind.nodes if n in correct and correct[n].up]
@@ -80,7 +81,8 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     values = {name: getattr(nodes[name].process, field) for name in up}
     found = difference(values, field)
     problems = None if found else _value_problems(run, up, field)
-    evidence.count(ACKNOWLEDGED_UPDATES, int(problems is not None))
+    if problems is not None:  # only the bundled data types have a known final value
+        evidence.count(ACKNOWLEDGED_UPDATES)
     for problem in problems or ():
         why = f"all live nodes agree, but {problem}"
         return evidence.violate(ACKNOWLEDGED_UPDATES, why, up, run.end_us)

@@ -72,7 +72,10 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     evidence, due_us = Evidence(ONE_LEADER), stable_from(run) + parameters["bound_us"]
     if not any(map(_can_lead, monitor.present.processes)):
         needs = 'a field `role`: the string "leader", or an enum with the member LEADER'
-        why = "no live process has a field `role` that could identify a leader"
+        why = (
+            "no live process has a field `role` that could identify a leader; add one, or declare "
+            '@sb.contract(role="FIELD")'
+        )
         return evidence.undecided(ONE_LEADER, why, needs)
     found = monitor.result(due_us)
     roles = monitor.string_roles
@@ -80,6 +83,7 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         listed = ", ".join(map(repr, sorted(roles)))
         needs = 'the role "leader" for the node that leads, or an enum with the member LEADER'
         why = f"no node ever had the role leader, only {listed}: expected {needs}"
+        why += "; a property named `role` can translate the names"
         return evidence.undecided(ONE_LEADER, why, needs)
     byzantine = ", ".join(node for node in run.scenario.nodes if node in run.cluster.byzantine)
     if isinstance(found, Violated) and byzantine and monitor.surplus:

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.result import (
     Counterexample,
@@ -34,6 +34,7 @@ from splitbrain.sim.check.result import (
 )
 
 if TYPE_CHECKING:
+    from splitbrain.sim.cluster import OperationRecord
     from splitbrain.sim.history.operations import Operation
 
 _MAX_LISTED_REASONS = 3  # reasons that `combine_results` quotes in its message
@@ -70,7 +71,7 @@ class Evidence:
         time_us: int = 0,
         events: Iterable[int] = (),
         *,
-        operations: Iterable[Operation] = (),
+        operations: Iterable[Operation | OperationRecord] = (),
         explanation: str = "",
     ) -> Result:
         """Record a violation, and return the verdict. The earliest violation is the one kept.
@@ -81,11 +82,13 @@ class Evidence:
             nodes: The nodes involved.
             time_us: The simulated time at which the violation became certain.
             events: The trace events that witness it. Negative ids (no trace) are omitted.
-            operations: The client operations that witness it.
+            operations: The client operations that witness it, such as entries of ``run.history``.
             explanation: A longer description, if ``detail`` does not say everything.
         """
         why, ids = obligation.render(detail), tuple(event for event in events if event >= 0)
-        witness = Counterexample(tuple(nodes), time_us, ids, explanation or why, tuple(operations))
+        witness = Counterexample(
+            tuple(nodes), time_us, ids, explanation or why, _as_operations(operations)
+        )
         self.count(obligation, int(not self[obligation]))
         self._keep_earliest(Violated(why, witness, obligation=obligation, detail=detail))
         return self.verdict()
@@ -192,6 +195,12 @@ def combine_results(results: Iterable[Result]) -> Result:
     if isinstance(result, Unknown) and given:
         return replace(result, why=f"{share}: {_join_reasons(list(dict.fromkeys(alike)))}")
     return result
+
+
+def _as_operations(given: Iterable[Any]) -> tuple[Operation, ...]:
+    from splitbrain.sim.history.from_simulation import as_history
+
+    return tuple(as_history([one]).operations[0] if hasattr(one, "call") else one for one in given)
 
 
 def _join_reasons(reasons: list[str]) -> str:

@@ -26,6 +26,7 @@ _CONTRACT = (
     "api",
     "canonical",
     "client",
+    "contract",
     "persistent_map",
     "process_state",
     "routing",

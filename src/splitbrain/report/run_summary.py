@@ -114,7 +114,12 @@ def _verdicts(run: RunResult, first: FirstViolation | None) -> Iterator[str]:
 
 def _evaluated(run: RunResult) -> Iterator[str]:
     """Say how much each check evaluated: its required activity, and its other rules in brief."""
-    counted = [(name, found.evaluated) for name, found in run.checks if found.evaluated]
+    # A user's function that only returns True has a count of one run, which shows nothing.
+    counted = [
+        (name, found.evaluated)
+        for name, found in run.checks
+        if found.evaluated and (name.partition("[")[0] in CHECKS or found.counts.keys() != {name})
+    ]
     if counted:
         yield from ("", "evaluated")
     for name, counts in counted[:_MAX_COUNTED_CHECKS]:
