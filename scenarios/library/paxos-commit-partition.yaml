@@ -11,8 +11,7 @@ nodes: 4
 link: {latency: 10ms}
 workload:
   - {at: 500ms, node: n1, invoke: Transact, with: {write: {n2/x: 1, n3/y: 1, n4/z: 1}}}
-  - {at: 1s, node: n1, invoke: Transact, with: {add: {n2/x: 1, n3/y: 1, n4/z: 1}}}
-  - {at: 5s, node: n1, invoke: Transact, with: {read: [n2/x, n3/y, n4/z]}}
+  - {at: 1s, node: n1, invoke: Transact, with: {read: [n2/x], add: {n2/x: 1, n3/y: 1, n4/z: 1}}}
 faults:
   - {at: 1025ms, for: 3s, partition: [[n1, n2], [n3, n4]]}
 checks:
