@@ -75,6 +75,7 @@ def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, b
     """Count the results that some state rules out, and say whether any state changed."""
     initial, observed = model.initial, 0
     reached: dict[Any, list[Any]] = {}  # each object's latest states, except the initial one
+    updates: list[tuple[Call, Any, list[Any]]] = []  # that returned something
     for _, call, result, *_ in completed:
         legal, after = _step(model, initial, call, result)
         states = reached.setdefault(model.object_accessed_by(call), []) if legal else []
@@ -87,9 +88,14 @@ def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, b
             states[:] = [*states[-_EARLIER_STATES:], after]
             # Would the result differ the second time, as an increment's does?
             others = [] if result is None else [after]
+            updates += [(call, result, states)] * bool(others and not observed)
         else:  # an update may have restored this result, which is worth a search until one counts
             others = [] if observed else states[:-1]
         observed += any(not _step(model, state, call, result)[0] for state in others)
+    # An update's result may be ruled out only by later updates, as a fencing token is.
+    observed = observed or sum(
+        not _step(model, s[-1], call, result)[0] for call, result, s in updates
+    )
     return observed, any(reached.values())
 
 
