@@ -166,15 +166,20 @@ class _PredicateCheck:
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
         """Count the evaluations from ``from_us`` on."""
-        evidence = Evidence()
+        evidence, apps = Evidence(), self.cluster.get_or_create_shared_state(AppUsage)
         # Steps before this check was created are unknown. Without handlers, boot is all there is.
         if self._from_boot and any(one.spec.has_handlers for one in self.present._nodes.values()):
-            evidence.count(ACTIVITY, max(0, self._steps_after_boot))
+            evidence.count(ACTIVITY, max(0, self._steps_after_boot - apps.delayed_boots))
         evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
-        apps = self.cluster.get_or_create_shared_state(AppUsage)
         if apps.read and not apps.assigned:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
             evidence.undecided(rule, why)
+        nodes = self.present._nodes
+        with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
+        unseen = apps.read - apps.assigned
+        if blind := [name for name in nodes if name in unseen and nodes[name].spec in with_app]:
+            text = f"an invariant reads `app`, but {', '.join(blind)} never assigned `node.app`"
+            warnings.warn(text, stacklevel=1)
         return evidence
 
 

@@ -97,11 +97,14 @@ class _Source:
         if all(_is_constant(answer, None, True) for answer in self.answers) and not self._raises():
             fix = "it cannot fail; return False or a message for a violation, or use `assert`"
             return self._describe(None, fix, certain=self._calls_only_built_ins())
+        match self.body[-1]:
+            case ast.If(test, [*_, ast.Return(ast.Constant(True))], []):
+                return self._describe(test, "add `return False` after this test", certain=False)
         return None
 
     def can_fail(self, harmless: frozenset[str] | None) -> Literal["yes", "maybe", "no"]:
         """Implement `can_fail`."""
-        nodes = [one for statement in self.body for one in ast.walk(statement)]
+        nodes = self._reachable_nodes()
         if any(isinstance(node, ast.Raise | ast.Assert) for node in nodes):
             return "yes"
         calls = (node for node in nodes if isinstance(node, ast.Call))
@@ -120,6 +123,15 @@ class _Source:
         name = getattr(call.func, "attr", None)
         return harmless is not None and name not in harmless and self._is_opaque_call(call)
 
+    def _reachable_nodes(self) -> list[ast.AST]:
+        """Return the nodes of the body, without those of inner functions that are never used."""
+        nodes = [one for statement in self.body for one in ast.walk(statement)]
+        used = {one.id for one in nodes if isinstance(one, ast.Name)}
+        inner = (one for one in nodes if isinstance(one, ast.FunctionDef))
+        unused = (one for one in inner if one.name not in used and not one.decorator_list)
+        dead = {id(node) for one in unused for node in ast.walk(one)}
+        return [one for one in nodes if id(one) not in dead]
+
     def _describe(self, node: ast.expr | None, problem: str, *, certain: bool) -> Doubt:
         code = self.function.__code__
         place = f"{code.co_filename}:{code.co_firstlineno if node is None else node.lineno}"
@@ -133,7 +145,7 @@ class _Source:
         can_fail = self._raises() or not all(_is_constant(one, None, True) for one in self.answers)
         for node in self.nodes:
             match node:
-                case ast.Expr(value):
+                case ast.Expr(value) | ast.Assert(ast.Tuple() as value):  # a tuple is always true
                     yield value
                 case ast.Assign([ast.Name(name)], value) if not (can_fail or name in read):
                     if name in self.function.__code__.co_varnames:
@@ -147,6 +159,8 @@ class _Source:
                 return [ast.Constant(None)]
             case ast.IfExp(_, then, otherwise):
                 parts = [then, otherwise]
+            case ast.Call(ast.Name("next"), [ast.GeneratorExp(element), default]):
+                parts = [element, default]
             case ast.BoolOp(ast.Or(), [*_, last]) if _is_and_chain(last):
                 parts = [last]
             case ast.Name(name) if depth < _MAX_DEPTH:
@@ -168,7 +182,7 @@ class _Source:
             return answers and not helper._raises() and helper._calls_only_built_ins()
         if isinstance(node, ast.Call):
             return any(self._resolve(node.func) is test for test in _TESTS) and not self._raises()
-        return isinstance(node, ast.Compare | ast.UnaryOp)
+        return isinstance(node, ast.Compare | ast.UnaryOp | ast.JoinedStr)
 
     def _is_message(self, node: ast.expr) -> bool:
         """Return whether an expression can be a failure message, so that its None is a pass."""
@@ -191,7 +205,7 @@ class _Source:
 
     def _raises(self) -> bool:
         """Return whether the function, or one that it calls, may raise an error on purpose."""
-        for node in (one for statement in self.body for one in ast.walk(statement)):
+        for node in self._reachable_nodes():
             if isinstance(node, ast.Raise | ast.With):
                 return True
             if isinstance(node, ast.Assert) and not isinstance(node.test, ast.Tuple):

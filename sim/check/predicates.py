@@ -15,7 +15,7 @@ from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.client import Outcome
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.none_analysis import diagnose_none
-from splitbrain.sim.check.result import Ok, Unknown, Violated
+from splitbrain.sim.check.result import Result
 
 _FALSE = "the predicate is false"
 
@@ -63,12 +63,6 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
             return None
         case Outcome():
             return None if answer.kind == "ok" else str(answer.value or _FALSE)
-        case Evidence():
-            return failure_message_or_none(answer.verdict(), predicate)
-        case Ok():
-            return None
-        case Violated():
-            return answer.why or _FALSE
         case (True, str() | None):
             return None
         case tuple((False, why)):
@@ -103,8 +97,8 @@ def _fix_for_meaningless(answer: object) -> str | None:
         isinstance(answer, type) and issubclass(answer, BaseException)
     ):
         return "return a message instead, or use assert"
-    if isinstance(answer, Unknown):
-        return "return True in states to which the invariant does not apply"
+    if isinstance(answer, Evidence | Result):
+        return "that is for a check function, which judges a whole run"
     return "call it, by adding ()" if callable(answer) else None
 
 

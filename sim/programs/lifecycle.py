@@ -41,10 +41,18 @@ class AsyncioNode(ProgramNode):
 
 
 class AppUsage:
-    """Whether any node of a run assigned ``node.app``, and whether any invariant read it."""
+    """What a run's programs did that bears on its invariants.
+
+    Attributes:
+        assigned: The nodes that assigned ``node.app``.
+        read: The nodes whose ``app`` an invariant read.
+        delayed_boots: The steps that started a program after its boot delay, unless it has ended.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
-        self.assigned = self.read = False
+        self.assigned: set[str] = set()
+        self.read: set[str] = set()
+        self.delayed_boots = 0
 
 
 def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:

@@ -86,7 +86,8 @@ class NodeHandle:
     @app.setter
     def app(self, value: Any) -> None:
         self._host.app = value
-        self._host.machine.app_usage.assigned |= value is not None
+        if value is not None:
+            self._host.machine.app_usage.assigned.add(self._host.machine.node.id)
 
     def ip(self, name: str | None = None) -> str:
         """Return the IPv4 address of the node ``name``, by default of this one."""

@@ -73,7 +73,7 @@ class AsyncioProcess(_HostSlot):
         """The object that the program has assigned to ``node.app``, or None."""
         if not hasattr(self, "_host"):
             return None
-        self._host.machine.app_usage.read = True
+        self._host.machine.app_usage.read.add(self._host.machine.node.id)
         return self._host.app if self._host.alive else None
 
     def read(self, function: Callable[[Any], T]) -> T | None:
@@ -93,8 +93,12 @@ class AsyncioProcess(_HostSlot):
         host.run_event_step(ctx, host.spawn_supervised_task, self._run_main_after_boot_delay(host))
 
     async def _run_main_after_boot_delay(self, host: Host) -> None:
-        await asyncio.sleep(int(host.rng.random() * self.boot_us) / 1e6)
+        delay_us = int(host.rng.random() * self.boot_us)
+        await asyncio.sleep(delay_us / 1e6)
+        host.machine.app_usage.delayed_boots += delay_us > 0
         await self.main(host.get_or_create_component(NodeHandle))
+        if not host.net.bound and len(host.loop.tasks) <= 1:  # this was all of its behaviour
+            host.machine.app_usage.delayed_boots -= delay_us > 0
 
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:

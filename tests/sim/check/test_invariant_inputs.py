@@ -1,5 +1,6 @@
 """Invariants and protocols as newcomers write them: slips must not pass, and idioms must."""
 
+import asyncio
 import logging
 from dataclasses import dataclass
 from functools import partial
@@ -107,6 +108,26 @@ def never_reads_its_result(state):
     holds = all(process.is_valid() for process in state.processes)  # noqa: F841
 
 
+def drops_its_message(state):
+    if not state.processes:
+        return "no node is up"
+    if len(leaders(state)) > 1:
+        f"{leaders(state)} lead"
+
+
+def never_calls_its_inner_function(state):
+    def check():
+        assert at_most_one(state)
+
+
+def returns_true_or_none(state):
+    return next((True for process in state.processes if process.leads), None)
+
+
+def returns_evidence(state):
+    return sb.Evidence()
+
+
 def returns_an_exception(state):
     return len(leaders(state)) <= 1 or ValueError("two leaders")
 
@@ -126,7 +147,8 @@ def returns_a_method_in_a_pair(state):
         *(delegates_to_an_and_chain, only_prints, forgets_to_raise, forgets_to_return_false),
         *(discards_a_helpers_answer, returns_an_exception, returns_a_method),
         *(returns_a_method_in_a_pair, returns_an_and_chain_in_a_variable),
-        *(asserts_but_discards_a_helpers_test, never_reads_its_result),
+        *(asserts_but_discards_a_helpers_test, never_reads_its_result, returns_evidence),
+        *(drops_its_message, never_calls_its_inner_function, returns_true_or_none),
     ],
 )
 def test_meaningless_answer_is_an_error_that_names_the_line(that):
@@ -170,14 +192,6 @@ def returns_an_outcome(state):
     return sb.ok() if at_most_one(state) else sb.fail("two leaders")
 
 
-def returns_evidence(state):
-    evidence, rule = sb.Evidence(), sb.Obligation("one-leader", "states")
-    evidence.count(rule)
-    if not at_most_one(state):
-        evidence.violate(rule, "two leaders")
-    return evidence
-
-
 def asserts(state):
     assert len(leaders(state)) <= 1
 
@@ -202,7 +216,7 @@ def uses_numpy(state):
     [
         *(returns_a_message, chains_to_a_message, asserts, delegates_to_an_assertion),
         *(iterates_twice, uses_numpy, chains_to_a_message_or_none, chains_to_an_assertion),
-        *(keeps_the_message_in_a_variable, returns_an_outcome, returns_evidence),
+        *(keeps_the_message_in_a_variable, returns_an_outcome),
         chains_to_a_pair,
     ],
 )
@@ -225,10 +239,16 @@ def test_ambiguous_none_passes_with_a_warning():
             return None
         return value and value > 1
 
+    def falls_through(value):
+        if value < 0:
+            return False
+        if value > 1:
+            return True
+
     def logs(value):
         LOG.debug(value)
 
-    for predicate in (probe, logs, early_exit, partial(probe)):
+    for predicate in (probe, logs, falls_through, early_exit, partial(probe)):
         with pytest.warns(UserWarning, match="returned None, which counts as a pass"):
             assert evaluate_predicate(predicate, 0) is None
 
@@ -272,6 +292,29 @@ class Idle(Usurper):
 def test_booting_again_is_no_activity(faults):
     verdict = run(at_most_one, protocol=Idle, faults=faults).verdict
     assert (verdict.verdict, verdict.rule) == ("unknown", "activity")
+
+
+async def only_starts(node):
+    node.app = node.name
+    await asyncio.Event().wait()
+
+
+async def assigns_its_app_on_n1(node):
+    node.app = node.name if node.name == "n1" else None
+    await asyncio.sleep(1)
+
+
+def apps_are_names(state):
+    return all(process.app in (None, name) for name, process in state.items())
+
+
+def test_program_that_only_starts_is_no_activity():
+    assert run(apps_are_names, protocol=only_starts).verdict.rule == "activity"
+
+
+def test_warning_names_the_nodes_whose_app_an_invariant_never_saw():
+    with pytest.warns(UserWarning, match="n2 never assigned"):
+        assert run(apps_are_names, protocol=assigns_its_app_on_n1).passed
 
 
 def test_next_still_works_on_items():
