@@ -103,9 +103,25 @@ def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> l
     return found
 
 
+def _has_ambiguous_sends(evidence: Evidence, rule: Obligation, steps: Sequence[Step]) -> bool:
+    """Leave ``rule`` undecided if a sender reused a number; return whether the content repeats too.
+
+    Equal messages cannot be told apart, so even an apparent violation then proves nothing.
+    """
+    sent = [step.message for step in steps if step.sent]
+    for (sender, number), count in Counter(message[:2] for message in sent).items():
+        if count > 1:
+            why = f"{sender} emitted Sent with number {number} more than once"
+            fix = "emit it once per message, and number messages with a durable counter"
+            evidence.undecided(rule, f"{why}, so the number does not identify a message; {fix}")
+    return len(set(sent)) < len(sent)
+
+
 def check_integrity(steps: Sequence[Step], *, evidence: Evidence | None = None) -> Result:
     """Check that every delivered message was sent, and that no node delivers it twice."""
     evidence = evidence or Evidence(NO_CREATION, NO_DUPLICATION)
+    if _has_ambiguous_sends(evidence, NO_DUPLICATION, steps):
+        return evidence.verdict()
     sent: set[Message] = set()
     delivered: dict[tuple[str, Message], Step] = {}
     for step in steps:
@@ -139,6 +155,8 @@ def check_all_correct_deliver(
     send, ``stable_us`` and its own last recovery. ``downs`` gives each node's downtimes.
     """
     evidence = evidence or Evidence(ALL_DELIVER)
+    if _has_ambiguous_sends(evidence, ALL_DELIVER, steps):
+        return evidence.verdict()
     correct = {node for node in nodes if not any(to > end_us for _, to in downs.get(node, ()))}
     sent_at: dict[Message, int] = {}
     deliveries: dict[Message, dict[str, int]] = {}
@@ -182,6 +200,8 @@ def check_causal_order(steps: Sequence[Step]) -> Result:
 def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
     rule = CAUSAL_ORDER if causal else FIFO_ORDER
     evidence = Evidence(rule)
+    if _has_ambiguous_sends(evidence, rule, steps):
+        return evidence.verdict()
     sent: dict[str, list[Step]] = {}
     # Vector clocks of each message (causes) and each node (known). A count per sender suffices: a
     # predecessor of a message also precedes its sender's later messages.
@@ -226,6 +246,8 @@ def check_total_order(steps: Sequence[Step]) -> Result:
         if not step.sent:
             orders.setdefault(step.node, {}).setdefault(step.message, step)
     evidence, unmatched = Evidence(TOTAL_ORDER), _unmatched_messages(steps)
+    if _has_ambiguous_sends(evidence, TOTAL_ORDER, steps):
+        return evidence.verdict()
     for one, other in combinations(orders.values(), 2):
         if unmatched and (why := _describe_renamed_message(one, other, unmatched)):
             evidence.undecided(TOTAL_ORDER, why)
