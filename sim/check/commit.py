@@ -190,7 +190,8 @@ def check_commit_properties(
     decided = [one for one in found.values() if one.decided]
     evidence.count(DECISIONS, len(decided))
     for one in decided:
-        refused = one.refused if crashes_known or failure_free else {}
+        stands = crashes_known or failure_free
+        refused = {p: vote for p, vote in one.refused.items() if stands or p not in one.yes}
         for rule, why, at, nodes, events in _safety_violations(
             evidence, one, refused, failure_free
         ):
@@ -243,7 +244,7 @@ def _safety_violations(
         if without := [p for p in one.participants if one.yes.get(p, first_us + 1) > first_us]:
             why = f"{first} decided commit, but {', '.join(without)} had not voted yes"
             yield AC3, why, first_us, (first, *without), (first_event,)
-        if against := [p for p in one.participants if p in refused]:
+        if against := sorted(refused):  # even if Began does not list them
             why = f"{first} decided commit, but {', '.join(against)} had voted no"
             votes = (refused[p][1] for p in against)
             yield AC3, why, first_us, (first, *against), (*votes, first_event)
