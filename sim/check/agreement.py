@@ -52,7 +52,9 @@ _MAJORITY = Obligation(
     text="a value is learned only after a majority of the acceptors accepted it in one ballot",
 )
 _PROMISES = Obligation(
-    "promises-are-monotone", "promise changes", text="an acceptor never goes back on a promise"
+    "promises-are-monotone",
+    "promise changes",
+    text="an acceptor never goes back on a promise, or forgets what it accepted",
 )
 _ONE_VALUE = Obligation(
     "one-value-accepted",
@@ -75,7 +77,7 @@ _ACCEPTORS = (
 class AcceptorMonitor:
     """Monitors Paxos acceptors, recording the value that each accepts in each ballot.
 
-    It also checks that an acceptor's promised ballot never decreases.
+    It also checks that an acceptor's promised ballot never decreases, and that it keeps its value.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -92,7 +94,7 @@ class AcceptorMonitor:
         self._collects: dict[type, bool] = {}  # class → whether `promised` is not a ballot
         # (server, field) → (ballot, accepted); ballots read from different fields do not compare
         self._last: dict[tuple[str, str], tuple[Any, Any]] = {}
-        self._promisers: dict[str, Any] = {}  # server → its process, while it holds a promise
+        self._holders: dict[tuple[str, str], Any] = {}  # (server, field) → process, unless None
         # A Byzantine node may have accepted anything, so majorities cannot be determined.
         for node in () if cluster.byzantine else cluster.nodes.values():
             if is_acceptor(node.process):
@@ -121,26 +123,25 @@ class AcceptorMonitor:
         field = self._promised_ballot_field_name(process)
         ballot, accepted = getattr(process, field, None), process.accepted
         decided = field_of(process, "is_decided", False)
-        if ballot is not None:
-            self._promisers[node.id] = process
-        elif (crashed := self._promisers.pop(node.id, process)) is not process and not decided:
-            self._check_promise_after_restart(node, event, field, crashed)
+        erased = [name for name in (field, "accepted") if self._was_erased_by_crash(node, name)]
         node.when_durable(
             lambda: self._check_promise_and_acceptance(
-                node, event, field, ballot, accepted, decided
+                node, event, field, ballot, accepted, decided, erased
             )
         )
 
-    def _check_promise_after_restart(
-        self, node: Node, event: int, field: str, crashed: Any
-    ) -> None:
-        """Report a volatile promise that a crash erased, even if the node had learned the value."""
+    def _was_erased_by_crash(self, node: Node, field: str) -> bool:
+        """Track a field, and return whether it has just become None because it is volatile."""
+        if getattr(node.process, field, None) is not None:
+            self._holders[node.id, field] = node.process
+            return False
+        crashed = self._holders.pop((node.id, field), node.process)
+        if crashed is node.process:
+            return False
         recovered = copy(crashed)  # `field` may be a property, so its declaration does not tell
         for name in node.spec.volatile:
             setattr(recovered, name, node.spec.defaults[name])
-        lost = self._last.get((node.id, field), (None,))[0]
-        if self.servers and getattr(recovered, field, None) is None and lost not in (None, ()):
-            self._violate(_PROMISES, node, event, f"went back from ballot {lost} to None")
+        return getattr(recovered, field, None) is None
 
     def _promised_ballot_field_name(self, process: Any) -> str:
         """Name the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
@@ -154,14 +155,25 @@ class AcceptorMonitor:
         return "ballot" if self._collects.get(cls) else "promised"
 
     def _check_promise_and_acceptance(
-        self, node: Node, event: int, field: str, ballot: Any, accepted: Any, decided: bool
+        self,
+        node: Node,
+        event: int,
+        field: str,
+        ballot: Any,
+        accepted: Any,
+        decided: bool,
+        erased: Container[str],
     ) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""
         before = self._last.get((node.id, field))
+
+        def must_keep(name: str) -> bool:
+            # An acceptor that knows the result may retire, but a crash is no retirement.
+            return not decided and (name in erased or node.id not in self._learners)
+
         if ballot is None and before is not None and before[0] not in (None, ()):
             ballot = before[0]  # the promise still binds the node
-            # An acceptor that knows the result may retire.
-            if self.servers and not decided and node.id not in self._learners:
+            if self.servers and must_keep(field):
                 self._violate(_PROMISES, node, event, f"went back from ballot {ballot} to None")
         if self.servers and not _is_acceptor_state(ballot, accepted):
             self.servers = 0  # majorities cannot be counted without this acceptor
@@ -174,6 +186,9 @@ class AcceptorMonitor:
             if _has_ballot_decreased(before[0], ballot):
                 what = f"went back from ballot {before[0]} to {ballot}"
                 self._violate(_PROMISES, node, event, what)
+        if accepted is None and before and before[1] is not None and must_keep("accepted"):
+            what = f"forgot the value that it accepted in ballot {before[1][0]}"
+            self._violate(_PROMISES, node, event, what)
         if accepted is not None and (before is None or accepted is not before[1]):
             self._record_acceptance(node, event, *accepted)
         self._record_first_learning()
