@@ -23,7 +23,7 @@ from splitbrain.sim.check.consistency.registers import (
     build_register_history,
     operations_by_client,
 )
-from splitbrain.sim.check.consistency.visibility import VISIBILITY_RULES
+from splitbrain.sim.check.consistency.visibility import VISIBILITY_RULES, count_reads_after_own
 from splitbrain.sim.check.consistency_models import MODELS, stronger_models, weaker_models
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget, Model
@@ -135,7 +135,12 @@ class ConsistencyAnalysis:
             if known is None
             else copy_activity(known)
         )
-        if (rule := VISIBILITY_RULES.get(name)) is not None:
+        if name in ("read-your-writes", "monotonic-reads") and (register := self.model.register):
+            with suppress(UncheckableHistory):
+                programs, write = self.operations_in_program_order, name == "read-your-writes"
+                count = count_reads_after_own(programs, register, write=write)
+                evidence.count(MODELS[name].rule, count)
+        elif (rule := VISIBILITY_RULES.get(name)) is not None:
             with suppress(UncheckableHistory):
                 registers = self._history_as_registers
                 clients = operations_by_client(registers, lost=True).values()

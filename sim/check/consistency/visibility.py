@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
+from splitbrain.sim.check.consistency.program_order import Programs
 from splitbrain.sim.check.consistency.registers import Registers
 
 
@@ -74,6 +75,23 @@ def _dependencies_of_observed_writes(
             earlier = registers.previous[earlier]
         for one in known.get(registers.objects[number], {}).values():
             yield one._replace(read=number)
+
+
+def count_reads_after_own(programs: Programs, register: tuple[str, str], *, write: bool) -> int:
+    """Count the reads that follow their client's own ``write``, or else read, of the same object.
+
+    This needs no unique values. ``register`` names the read and the write; any other operation,
+    such as a compare-and-set, may be both.
+    """
+    accessed: set[tuple[str, int]] = set()
+    count = 0
+    for task, which in zip(programs.tasks, programs.objects, strict=True):
+        if task.end is not None:
+            reads, writes = task.call.op != register[1], task.call.op != register[0]
+            count += reads and (task.operation.client, which) in accessed
+            if writes if write else reads:
+                accessed.add((task.operation.client, which))
+    return count
 
 
 VISIBILITY_RULES: Mapping[str, VisibilityRule] = {
