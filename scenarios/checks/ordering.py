@@ -9,7 +9,7 @@ from splitbrain.protocols.contract import kind_of
 from splitbrain.sim.check.clocks import clock_metrics
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result
-from splitbrain.sim.check.snapshots import CONSERVATION, check_snapshot_totals
+from splitbrain.sim.check.snapshots import CONSERVATION, NEEDS_BALANCE, check_snapshot_totals
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -18,9 +18,9 @@ if TYPE_CHECKING:
 def check_snapshots(run: RunResult) -> Result:
     """Check that each snapshot adds up to the sum of the balances before the nodes booted."""
     total = run.attached["snapshots"]
-    if not total:
-        needs = "a numeric field `balance` whose default is the node's initial amount"
-        return Evidence().undecided(CONSERVATION, f"nothing to check: expected {needs}", needs)
+    if total is None:
+        why = f"nothing to check: expected {NEEDS_BALANCE}"
+        return Evidence().undecided(CONSERVATION, why, NEEDS_BALANCE)
     return check_snapshot_totals(run.honest(run.settled), run.scenario.nodes, total)
 
 

@@ -449,7 +449,7 @@ _BUNDLED: dict[str, Check] = {
             "each snapshot accounts for all the money, in node balances or in flight",
             {},
             lambda run, p: check_snapshots(run),
-            lambda cluster, p: snapshots.total_balance(
+            lambda cluster, p: snapshots.expected_total(
                 node.process for node in cluster.nodes.values()
             ),
             obligations=snapshots.OBLIGATIONS,

@@ -16,7 +16,7 @@ from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.check.step_watchers import add_after_step_callback
-from splitbrain.sim.check.stream import NODE_EVENTS, STOPS, merge_by_time
+from splitbrain.sim.check.stream import NODE_EVENTS, STOPS, NodeEvent, merge_by_time
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -68,12 +68,46 @@ def check_mutual_exclusion(
                 evidence.undecided(EXCLUSION, why)
             if node in inside and position not in nested:
                 lasted |= inside.pop(node)[0] < at
+    if resumed := _find_resumed_holder(stream):
+        evidence.undecided(
+            EXCLUSION,
+            f"{resumed} emitted Left for an entry from before its crash, and another node was "
+            "inside since it recovered; in on_start, emit Entered if it resumes, or else Left",
+        )
     if contested and not (lasted or inside):
         why = "every critical section ended at the instant it began, so none could overlap"
         return evidence.lacks(EXCLUSION, f"{why}; emit Left in a later step, such as on a timer")
     evidence.count(EXCLUSION, contested)
     total = entries.total()
     return evidence.verdict(f"none of {total:,} critical sections overlapped", {"entries": total})
+
+
+def _find_resumed_holder(stream: Sequence[ObservationRecord]) -> str | None:
+    """Return a node that may have been inside again after a recovery, while another node was.
+
+    Its ``Left`` matches no entry of the same incarnation, and is later than the recovery.
+    """
+    depth: Counter[str] = Counter()  # open entries of each node's current incarnation
+    inside: set[str] = set()
+    recovered_us: dict[str, int] = {}
+    left_us: dict[str, int] = {}
+    for at, node, seen, _ in stream:
+        if seen is NodeEvent.RECOVER:
+            recovered_us[node] = at
+        elif kind_of(seen) == "Entered":
+            depth[node] += 1
+            inside.add(node)
+        elif kind_of(seen) == "Left" and not depth[node]:
+            if (since := recovered_us.get(node, at)) < at:
+                if inside or any(to > since for other, to in left_us.items() if other != node):
+                    return node
+                left_us[node] = at
+        elif kind_of(seen) == "Left" or seen in STOPS:
+            if node in inside or seen not in STOPS:
+                left_us[node] = at
+            depth[node] = 0 if seen in STOPS else depth[node] - 1
+            inside.discard(node)
+    return None
 
 
 def _nested_exits(stream: Sequence[ObservationRecord]) -> set[int]:
@@ -137,14 +171,15 @@ class InsideMonitor:
 
 def at_most_one_in_critical_section(state: Any) -> str | None:
     """Check that at most one live node is in the critical section."""
-    inside = [node for node, process in state.items() if _is_inside(process)]
+    inside = [node for node, process in state.items() if is_inside(process)]
     return f"{' and '.join(inside)} are in the critical section" if len(inside) > 1 else None
 
 
 def any_in_critical_section(state: Any) -> bool:
     """Return whether any node is in the critical section."""
-    return any(_is_inside(process) for _, process in state.items())
+    return any(is_inside(process) for _, process in state.items())
 
 
-def _is_inside(process: Any) -> bool:
+def is_inside(process: Any) -> bool:
+    """Return whether a process is in the critical section."""
     return has_role(process, "inside") and bool(process.inside)

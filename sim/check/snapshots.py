@@ -22,6 +22,7 @@ ObservationRecord = tuple[int, str, Any, int]
 
 CONSERVATION = Obligation("snapshots", "complete snapshots", "no snapshot was completed")
 OBLIGATIONS = (CONSERVATION,)
+NEEDS_BALANCE = "a numeric field `balance` whose default is the node's initial amount"
 
 
 def check_snapshot_totals(
@@ -61,11 +62,16 @@ def check_snapshot_totals(
     return evidence.verdict(f"each of {complete:,} snapshots sums to {total}", facts)
 
 
-def total_balance(processes: Iterable[Any]) -> int:
-    """Sum the account balances of the processes.
+def expected_total(processes: Iterable[Any]) -> int | None:
+    """Return the total that snapshots of these new processes must have, or None if it is unknown.
 
-    Called before the run starts, this gives the total that every snapshot must add up to.
+    Defaults that sum to zero say nothing, because the nodes may set their balances on booting.
     """
+    return total_balance(processes) or None
+
+
+def total_balance(processes: Iterable[Any]) -> int:
+    """Sum the account balances of the processes."""
     balances: list[Any] = [field_of(process, "balance", 0) for process in processes]
     return sum(balance for balance in balances if is_numeric_amount(balance))
 

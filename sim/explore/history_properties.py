@@ -27,6 +27,7 @@ from splitbrain.sim.check.commit import (
 )
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, find_inconclusive_reasons
 from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.mutual_exclusion import is_inside
 from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.check.snapshots import check_snapshot_totals
 from splitbrain.sim.explore.history_variables import Entries, Entry, HistoryVariable, step_entries
@@ -293,6 +294,18 @@ def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
         _observation_reader("Recorded"), lambda a, b: False, is_complete, missing
     )
     return _history_property("snapshots", memory, check_snapshot_consistency)
+
+
+def contention_property() -> Property:
+    """Return a property that is Unknown unless two nodes enter the critical section in one run."""
+
+    def read_entry(step: Step) -> Iterator[Entry]:
+        if is_inside(step.before) or is_inside(step.after):
+            yield Entry("observation", step.node, "inside")  # a history keeps one per node
+
+    missing = "no execution had two different nodes enter their critical section"
+    memory = HistoryVariable(read_entry, lambda a, b: False, lambda nodes: len(nodes) > 1, missing)
+    return always("two nodes enter", lambda entries: True, stable=True, memory=memory)
 
 
 def _observation_reader(*kinds: str) -> Read:

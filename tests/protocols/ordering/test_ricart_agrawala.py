@@ -84,6 +84,7 @@ def test_mutual_exclusion_holds_in_every_interleaving() -> None:
     assert {name: one.verdict for name, one in found.results.items()} == {
         "mutual-exclusion": "ok",
         "somebody is inside": "ok",
+        "two nodes enter": "ok",
     }
     assert found.unique == 6_445
 

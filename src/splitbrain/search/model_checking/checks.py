@@ -21,11 +21,12 @@ from splitbrain.sim.check.mutual_exclusion import (
     any_in_critical_section,
     at_most_one_in_critical_section,
 )
-from splitbrain.sim.check.snapshots import is_numeric_amount, total_balance
+from splitbrain.sim.check.snapshots import NEEDS_BALANCE, expected_total
 from splitbrain.sim.explore.history_properties import (
     agreement_property,
     atomic_commit_property,
     consistent,
+    contention_property,
     linearizable,
     snapshot_property,
 )
@@ -106,11 +107,11 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             raise ModelError("no node has a bool field `inside`")
         yield always(spec.id, at_most_one_in_critical_section)
         yield witness("somebody is inside", any_in_critical_section)
+        yield contention_property()
     elif spec.id == "snapshots":
-        processes = [model.nodes[node] for node in scenario.nodes]
-        if not any(is_numeric_amount(getattr(process, "balance", None)) for process in processes):
-            raise ModelError("no node has a numeric field `balance`")
-        yield snapshot_property(scenario.nodes, total_balance(processes))
+        if (total := expected_total(model.nodes[node] for node in scenario.nodes)) is None:
+            raise ModelError(f"no node has {NEEDS_BALANCE}")
+        yield snapshot_property(scenario.nodes, total)
     elif spec.id == "atomic-commit":
         failure_free = not (model.crashes or model.drops or model.partitions)
         yield atomic_commit_property(
