@@ -73,7 +73,12 @@ def test_seeded_bug_is_caught_where_the_correct_protocol_passes(
 @pytest.mark.long
 @pytest.mark.parametrize("name", sorted({name for _, name in SHOWN}))
 def test_correct_protocol_passes_several_seeds(name: str) -> None:
-    assert [seed for seed in range(1, 11) if not right_passes(name, seed)] == []
+    # In these seeds, no transaction that reads a written key commits.
+    untested = {"two-phase-commit": [5, 7], "hunt-three-phase": [2, 6]}.get(name, [])
+    assert [seed for seed in range(1, 11) if not right_passes(name, seed)] == untested
+    for seed in untested:
+        verdict = run_scenario(load(name), seed, trace=False).verdict
+        assert (verdict.verdict, verdict.rule) == ("unknown", "observed-state")
 
 
 # -- fuzzing scenarios ----------------------------------------------------------------------------
