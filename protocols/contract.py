@@ -171,7 +171,10 @@ def has_role(instance: Any, role: str) -> bool:
 
 def field_of(instance: Any, role: str, default: Any = None) -> Any:
     """Return the value of the field that plays an optional role, or ``default`` if none does."""
-    return getattr(instance, role) if has_role(instance, role) else default
+    declared: Declaration = getattr(instance, "__contract__", _UNDECLARED)
+    if declared is not _UNDECLARED and declared.fields.get(role, role) is None:
+        return default
+    return getattr(instance, role, default)
 
 
 class _Kinds(dict[type, str]):

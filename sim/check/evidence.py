@@ -160,7 +160,8 @@ class Evidence:
         elif not any(self._counts.values()):
             result = Unknown("nothing was checked", vacuous=True)
         else:
-            result = Ok(summary or ", ".join(str(one) for one in counts if one.instances), facts)
+            why = summary or ", ".join(str(one) for one in counts if one.instances)
+            return Ok(why, facts, evaluated=counts, skipped=skipped)
         return replace(result, evaluated=counts, skipped=skipped)
 
     def _keep_earliest(self, found: Violated) -> None:

@@ -32,7 +32,9 @@ def evaluate_predicate(predicate: Callable[..., Any], *arguments: Any) -> str | 
         answer = predicate(*arguments)
     except AssertionError as error:
         return describe_failed_assertion(error)
-    return None if answer is True else failure_message_or_none(answer, predicate)
+    if answer is True or (answer is None and diagnose_none(predicate) is None):
+        return None
+    return failure_message_or_none(answer, predicate)
 
 
 def describe_failed_assertion(error: AssertionError) -> str:
