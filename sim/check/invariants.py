@@ -19,7 +19,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from splitbrain._runtime.error_attribution import describe_error, error_location
+from splitbrain._runtime.error_attribution import definition, describe_error, error_location
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
@@ -115,6 +115,7 @@ class _PredicateCheck:
         self._from_boot = not any(node.up for node in nodes.values())
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
         self._steps_after_boot = 0
+        self._has_read = False
         for node in nodes.values():
             add_after_step_callback(node, self._on_step)
         cluster.lifecycle_observers.append(self._on_node_event)
@@ -158,6 +159,7 @@ class _PredicateCheck:
         state = self.present
         state._missed = state._received = False
         why = evaluate_predicate(self.predicate, state)
+        self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)
         elif why is not None and not any(node.up for node in state._nodes.values()):
@@ -174,6 +176,10 @@ class _PredicateCheck:
         if apps.read and not apps.assigned:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
             evidence.undecided(rule, why)
+        code = getattr(self.predicate, "__code__", None)
+        if self._evaluations and not self._has_read and code and code.co_names:  # not a constant
+            text = f"the invariant never read the state ({definition(self.predicate)})"
+            warnings.warn(text, stacklevel=1)
         nodes = self.present._nodes
         with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
         unseen = apps.read - apps.assigned

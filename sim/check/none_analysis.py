@@ -84,9 +84,14 @@ class _Source:
 
     def doubt(self) -> Doubt | None:
         """Return the reason to doubt a None from this function, if any."""
-        for value in filter(self._is_test, self._discarded_values()):
-            fix = "the result of this test is discarded; put `return` or `assert` before it"
-            return self._describe(value, fix, certain=True)
+        for value in self._discarded_values():
+            if isinstance(value, ast.Name):
+                return self._describe(
+                    value, "this name is neither called nor returned", certain=True
+                )
+            if self._is_test(value):
+                fix = "the result of this test is discarded; put `return` or `assert` before it"
+                return self._describe(value, fix, certain=True)
         deliberate = any(_is_constant(answer, None) for answer in self.answers)
         for answer in self.answers:
             if _is_and_chain(answer) and not self._is_message(answer):
@@ -254,7 +259,10 @@ class _Source:
     def _callee(self, node: ast.AST) -> _Source | None:
         if not isinstance(node, ast.Call):
             return None
-        return _Source.of(self._resolve(node.func), self.depth + 1)
+        target = self._resolve(node.func)
+        if getattr(target, "__module__", "") == "logging":
+            return None
+        return _Source.of(target, self.depth + 1)
 
     def _resolve(self, node: ast.expr) -> object:
         """Return the object that a name, or a name in a module, refers to; None if unknown."""

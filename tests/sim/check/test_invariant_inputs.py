@@ -120,6 +120,13 @@ def never_calls_its_inner_function(state):
         assert at_most_one(state)
 
 
+def forgets_the_parentheses(state):
+    def check():
+        assert at_most_one(state)
+
+    check  # noqa: B018
+
+
 def returns_true_or_none(state):
     return next((True for process in state.processes if process.leads), None)
 
@@ -149,6 +156,7 @@ def returns_a_method_in_a_pair(state):
         *(returns_a_method_in_a_pair, returns_an_and_chain_in_a_variable),
         *(asserts_but_discards_a_helpers_test, never_reads_its_result, returns_evidence),
         *(drops_its_message, never_calls_its_inner_function, returns_true_or_none),
+        forgets_the_parentheses,
     ],
 )
 def test_meaningless_answer_is_an_error_that_names_the_line(that):
@@ -247,6 +255,8 @@ def test_ambiguous_none_passes_with_a_warning():
 
     def logs(value):
         LOG.debug(value)
+        if value:
+            logging.error(value)
 
     for predicate in (probe, logs, falls_through, early_exit, partial(probe)):
         with pytest.warns(UserWarning, match="returned None, which counts as a pass"):
@@ -315,6 +325,15 @@ def test_program_that_only_starts_is_no_activity():
 def test_warning_names_the_nodes_whose_app_an_invariant_never_saw():
     with pytest.warns(UserWarning, match="n2 never assigned"):
         assert run(apps_are_names, protocol=assigns_its_app_on_n1).passed
+
+
+def reads_only_a_global(state):
+    return not LOG.handlers
+
+
+def test_invariant_that_ignores_the_state_warns():
+    with pytest.warns(UserWarning, match="never read the state"):
+        assert run(reads_only_a_global).passed
 
 
 def test_next_still_works_on_items():
