@@ -24,7 +24,8 @@ OBLIGATIONS = (GOODPUT,)
 
 def check_all_reduce(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check the result and duration of every collective."""
-    return check_all_reduce_results(run.stream, (), p["bound_us"], run.end_us)
+    single = len(run.scenario.nodes) == 1
+    return check_all_reduce_results(run.stream, (), p["bound_us"], run.end_us, single_node=single)
 
 
 def check_training_goodput(run: RunResult, p: Mapping[str, Any]) -> Result:

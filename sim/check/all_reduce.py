@@ -35,9 +35,17 @@ OBLIGATIONS = (SUM, CONTRIBUTIONS, DEADLINE)
 
 
 def check_all_reduce_results(
-    records: Sequence[Record], lifecycle: Iterable[tuple[int, str, str]], bound_us: int, end_us: int
+    records: Sequence[Record],
+    lifecycle: Iterable[tuple[int, str, str]],
+    bound_us: int,
+    end_us: int,
+    *,
+    single_node: bool = False,
 ) -> Result:
-    """Check every result, and unless ``bound_us`` is 0, that no live rank waits longer for one."""
+    """Check every result, and unless ``bound_us`` is 0, that no live rank waits longer for one.
+
+    The sum of a single rank tests nothing, unless the cluster has only a ``single_node``.
+    """
     evidence = Evidence(*OBLIGATIONS)
     stream: list[Record] = merge_by_time(records, lifecycle)
     inputs: dict[Any, dict[str, Any]] = {}
@@ -54,7 +62,7 @@ def check_all_reduce_results(
             if absent := [rank for rank in ranks if rank not in given]:
                 why = f"{left} before {', '.join(absent)} contributed"
                 return evidence.violate(CONTRIBUTIONS, why, (node,), at_us, (event,))
-            evidence.count(SUM, int(len(ranks) > 1))
+            evidence.count(SUM, int(len(ranks) > 1 or single_node))
             if error := _describe_wrong_result(ranks, seen.values, given):
                 return evidence.violate(SUM, f"{left} {error}", (node,), at_us, (event,))
     if bound_us:
