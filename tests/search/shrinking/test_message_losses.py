@@ -26,12 +26,12 @@ LOSSY = {
 }
 
 
-def _case() -> tuple[Case, str]:
+def _case(max_lost: int = 100) -> tuple[Case, str]:
     for seed in range(1, 200):
         run = run_scenario(from_value(LOSSY), seed, trace=False)
         lost = run.cluster.network.drop_counts_by_reason().get("loss", 0)
         for kind, bad in failures(run):
-            if lost:
+            if 0 < lost <= max_lost:
                 raw = explicit_scenario(run, kind.split(":")[0])
                 return Case(raw, seed, bad.counterexample.time_us), kind
     raise AssertionError("no seed of 200 loses a rumor")
@@ -59,7 +59,7 @@ def test_an_exhausted_budget_reverts_unreduced_drop_faults() -> None:
 
 
 def test_shrinking_leaves_no_randomness_in_the_network() -> None:
-    case, kind = _case()
+    case, kind = _case(max_lost=3)  # more drops are kept as a loss rate
     best = Shrinker(case, CandidateRunner(kind)).run()
     scenario = from_value(best.raw)
     assert "loss" not in best.raw["link"]
