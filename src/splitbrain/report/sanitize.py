@@ -24,6 +24,11 @@ def printable(text: str) -> str:
     return _CONTROL.sub(_escape, text)
 
 
+def one_line(text: str) -> str:
+    """Escape all control characters in ``text``, and replace newlines and tabs with spaces."""
+    return printable(re.sub(r"\s*[\r\n\t]\s*", " ", text))
+
+
 def printable_json(text: str) -> str:
     r"""Escape control characters in JSON text (as ``\u009b``) without changing its value."""
     return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)

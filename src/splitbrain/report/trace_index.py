@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Any, overload
 
@@ -15,10 +15,13 @@ _decode = msgspec.json.Decoder().decode
 
 
 class LazyEvents(Sequence[Event]):
-    """A recorder's trace events as a sequence, decoded from JSON on access."""
+    """The events of a recorder or of a trace's lines, decoded from JSON on access."""
 
-    def __init__(self, recorder: Recorder) -> None:
-        self._lines = list(islice(recorder.lines(), 1, None))
+    def __init__(self, recorder: Recorder | Iterable[bytes] | None) -> None:
+        lines = recorder.lines() if isinstance(recorder, Recorder) else recorder or ()
+        self._lines = list(islice(lines, 1, None))
+        if self._lines and self._lines[-1].startswith(b'{"end":'):
+            self._lines.pop()
 
     def __len__(self) -> int:
         return len(self._lines)

@@ -1,0 +1,198 @@
+"""The explanation of a failure as data. Every front end renders it, and ``result.json`` stores it.
+
+All text in it may come from users' code, so a renderer must escape it for its medium.
+"""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterator, Mapping
+from typing import Any, Literal
+
+import msgspec
+from msgspec import Struct
+
+from splitbrain.report.number_format import NOTHING, format_timestamp
+from splitbrain.report.sanitize import one_line
+from splitbrain.report.table import columns
+from splitbrain.sim.cluster.recorder import encode_json
+
+MAX_STEPS = 12
+_WIDTH = 98
+
+
+class Location(Struct, frozen=True):
+    """A line of source code. ``file`` is relative to the root from which it was imported."""
+
+    file: str
+    line: int
+    function: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}"
+
+
+class WitnessOperation(Struct, frozen=True, kw_only=True):
+    """A client operation that is part of a violation.
+
+    Attributes:
+        id: The operation's id in the trace.
+        client: The node that invoked it.
+        request: The call, such as ``put(k1, c1.72)``.
+        outcome: ``ok``, ``fail``, or ``info`` if it may or may not have taken effect.
+        result: What it returned, as text.
+        start_us: The time of the invocation.
+        end_us: The time of the response; None if there was none.
+        offending: Whether this is the operation whose result is wrong.
+        note: Its part in the violation, such as ``expected c1.72``.
+        invoked: The trace event of the invocation, if known.
+        completed: The trace event of the response, if known.
+    """
+
+    id: int
+    client: str
+    request: str
+    outcome: Literal["ok", "fail", "info"]
+    result: str
+    start_us: int
+    end_us: int | None
+    offending: bool = False
+    note: str = ""
+    invoked: int | None = None
+    completed: int | None = None
+
+
+class Step(Struct, frozen=True, kw_only=True):
+    """One trace event of an explanation.
+
+    Attributes:
+        event: The event's id in the trace.
+        time_us: Its time.
+        kind: Its kind in the trace, such as ``message``, ``timer``, ``drop``, ``crash``, ``fault``.
+        nodes: Where it happened: empty for a fault, and several if a message was dropped on its
+            way to each of them. The first is the event's own node.
+        action: What happened, such as ``receives Vote(yes=False) from n2``.
+        label: The payload alone, for a diagram, such as ``Vote(yes=False)``.
+        sender: The node that sent the message, if the event concerns one.
+        sent_us: When that message was sent.
+        effects: What followed: state changes, observations, messages sent, state lost in a crash.
+        witness: Whether the check itself named this event.
+        location: The handler that ran, for a step of a Python node.
+    """
+
+    event: int
+    time_us: int
+    kind: str
+    nodes: tuple[str, ...]
+    action: str
+    label: str
+    sender: str | None = None
+    sent_us: int | None = None
+    effects: tuple[str, ...] = ()
+    witness: bool = False
+    location: Location | None = None
+
+    @property
+    def text(self) -> str:
+        """The action and its effects, on one line."""
+        return f"{self.action}: {'; '.join(self.effects)}" if self.effects else self.action
+
+
+class Explanation(Struct, frozen=True, kw_only=True):
+    """Why a run failed: the property, the witness operations and the steps that broke it.
+
+    ``str()`` gives the text that the terminal shows.
+
+    Attributes:
+        check: The check that failed, as in ``RunResult.checks``.
+        kind: The failure kind, by which campaigns group failures.
+        property: What should have held, as a sentence without a final period.
+        happened: What happened instead, likewise.
+        time_us: When the violation became certain.
+        nodes: The nodes that the check named.
+        operations: The client operations that conflict, in order of invocation.
+        steps: At most twelve events that led to the violation, in time order.
+        faults: The faults that affected those steps.
+        state: The offending state at the violation, as (nodes, values) pairs.
+        frames: For an exception, the stack from the user's code to the frame that raised it.
+        notes: Further sentences, such as that the cause is not known.
+    """
+
+    check: str
+    kind: str
+    property: str
+    happened: str
+    time_us: int
+    nodes: tuple[str, ...] = ()
+    operations: tuple[WitnessOperation, ...] = ()
+    steps: tuple[Step, ...] = ()
+    faults: tuple[str, ...] = ()
+    state: tuple[tuple[str, str], ...] = ()
+    frames: tuple[Location, ...] = ()
+    notes: tuple[str, ...] = ()
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the explanation as a JSON-serializable dict."""
+        data: dict[str, Any] = msgspec.json.decode(encode_json(self))
+        return data
+
+    @classmethod
+    def from_json(cls, data: Mapping[str, Any]) -> Explanation:
+        """Read the result of `to_json`. Raises ``msgspec.ValidationError`` for other data."""
+        return msgspec.convert(data, cls)
+
+    def lines(self) -> Iterator[str]:
+        """Yield the explanation as plain text, with one event per line."""
+        yield from _sentences(f"Property: {self.property}")
+        yield from _sentences(f"Violated at {format_timestamp(self.time_us)}: {self.happened}")
+        yield from _sentences(*(f"Fault: {fault}" for fault in self.faults))
+        yield from _section("operations", _operation_rows(self.operations), right=(0, 1))
+        yield from _section("steps", _step_rows(self.steps), right=(1,))
+        yield from _section("state at the violation", [[*pair] for pair in self.state])
+        yield from _section("stack", [[str(one), one.function] for one in self.frames])
+        if self.notes:
+            yield ""
+            yield from _sentences(*self.notes)
+
+    def __str__(self) -> str:
+        return "\n".join(self.lines())
+
+
+def _sentences(*sentences: str) -> Iterator[str]:
+    for text in sentences:
+        yield from textwrap.wrap(
+            f"{one_line(text).rstrip('.')}.",
+            _WIDTH,
+            subsequent_indent="  ",
+            break_on_hyphens=False,
+        )
+
+
+def _section(title: str, rows: list[list[str]], right: tuple[int, ...] = ()) -> Iterator[str]:
+    if rows:
+        yield from ("", title)
+        yield from columns([[*map(one_line, row)] for row in rows], right=right)
+
+
+def _operation_rows(operations: tuple[WitnessOperation, ...]) -> list[list[str]]:
+    return [
+        [
+            format_timestamp(one.start_us),
+            NOTHING if one.end_us is None else format_timestamp(one.end_us),
+            one.client,
+            f"{one.request} → {one.result}{f'  ({one.note})' if one.note else ''}",
+        ]
+        for one in operations
+    ]
+
+
+def _step_rows(steps: tuple[Step, ...]) -> list[list[str]]:
+    return [
+        [
+            f"#{step.event}",
+            format_timestamp(step.time_us),
+            ", ".join(step.nodes[:1]),
+            f"{step.text}{f'  [{step.location}]' if step.location else ''}",
+        ]
+        for step in steps
+    ]
