@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.protocols.values import SECOND
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.loader import load
 from splitbrain.sim.units import parse_duration
 from tests.cli.conftest import Splitbrain
@@ -64,7 +65,7 @@ def test_a_run_that_raises_is_shrunk_too(
     assert raw["nodes"] == 2 and "faults" not in raw
     assert parse_duration(raw["duration"]) <= 2 * SECOND  # it sends after a second
     story = (folder / "small" / "story.txt").read_text()
-    assert "the run ends in an error: ValueError: a mistake" in " ".join(story.split())
+    assert "ValueError" in story and "a mistake" in story
 
 
 def test_the_minimal_scenario_keeps_the_seeded_bug(splitbrain: Splitbrain, folder: Path) -> None:
@@ -105,11 +106,17 @@ def test_shrink_writes_a_minimal_scenario_that_fails(splitbrain: Splitbrain) -> 
     found = json.loads(splitbrain("shrink", "run", "--json").stdout)
     assert found["schema"] == "splitbrain.shrink/1" and found["complete"]
     assert found["after"] == {"faults": 1, "calls": 0, "nodes": 2, "messages": 66}
-    assert "n2 pauses" in found["story"]
+    stored = json.loads(Path("run/minimal/explanation.json").read_text())
+    story = str(Explanation.from_json(stored))
+    assert found["explanation"] == stored and stored["kind"] == found["kind"]
+    assert found["story"] == story and Path("run/minimal/story.txt").read_text() == story + "\n"
+    assert story in splitbrain("shrink", "run").stdout
     assert splitbrain("run", "run/minimal/minimal.yaml", "--quiet").exit_code == 1
 
 
-@pytest.mark.parametrize("name", ["minimal.yaml", "test_minimal.py", "story.txt", "tries.jsonl"])
+@pytest.mark.parametrize(
+    "name", ["minimal.yaml", "test_minimal.py", "story.txt", "explanation.json", "tries.jsonl"]
+)
 def test_unrelated_files_are_not_overwritten(
     splitbrain: Splitbrain, folder: Path, name: str
 ) -> None:

@@ -14,6 +14,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.failing_runs import RunInputs, find_failure, guarded_imports, select_run
 from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import dotted
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.result import RunResult
@@ -25,7 +26,14 @@ from splitbrain.search.shrinking.candidates import (
     fails_without_seeded_bug,
     kinds_of,
 )
-from splitbrain.search.shrinking.output import TEST, check_minimal, minimal_raw, write_minimal
+from splitbrain.search.shrinking.output import (
+    STORY,
+    TEST,
+    check_minimal,
+    render_minimal,
+    write_minimal,
+    write_output,
+)
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario, size_of
 from splitbrain.sim.notebook_html import render_key_value_table, render_preformatted, render_table
 
@@ -40,7 +48,7 @@ class ShrinkResult:
     Attributes:
         kind: The failure kind that was preserved, such as ``"always: one_holder"``.
         seed: The seed with which the minimized scenario fails.
-        story: A paragraph that describes the events leading to the failure.
+        story: The text of ``explanation``, with one event per line.
         raw: The minimized scenario as a dict.
         sizes: The numbers of faults, calls, nodes and messages, each as (before, after).
         stopped_by: The budget that ended the search early, or None.
@@ -48,6 +56,8 @@ class ShrinkResult:
         candidates: The number of candidates considered, including cached ones.
         files: The paths of the files written to ``out``, by file name.
         test_source: The source code of the pytest file that `save_test` writes.
+        explanation: Why the minimized scenario fails; None if the failure does not recur in a
+            recorded run.
     """
 
     kind: str
@@ -60,6 +70,7 @@ class ShrinkResult:
     candidates: int = 0
     files: Mapping[str, str] = field(default_factory=dict[str, str])
     test_source: str = ""
+    explanation: Explanation | None = None
 
     @property
     def complete(self) -> bool:
@@ -110,7 +121,8 @@ class ShrinkResult:
         sizes = render_table(("", "before", "after"), rows)
         scenario = {name: value for name, value in self.raw.items() if name != "text"}
         return (
-            render_key_value_table({self.kind: self.story})
+            render_key_value_table({"failure": self.kind, "seed": self.seed})
+            + render_preformatted(self.story)
             + sizes
             + render_preformatted(yaml_text(scenario))
         )
@@ -143,8 +155,8 @@ def shrink(
         seed: The seed to use with a scenario or campaign. Defaults to the first that fails.
         kind: The failure kind to preserve. Defaults to the run's earliest failure.
         other_seeds: The number of other seeds to try when a change shifts the random draws.
-        out: A folder for ``minimal.yaml``, ``test_minimal.py`` and ``story.txt``. Repeating the
-            call resumes a search that was stopped.
+        out: A folder for ``minimal.yaml``, ``test_minimal.py``, ``story.txt`` and
+            ``explanation.json``. Repeating the call resumes a search that was stopped.
         fresh: Ignore the progress stored in ``out``.
         trust: Allow importing Python modules from the stored run's own folder.
         **changes: Scenario overrides, as for `load`. Not allowed with a finished run.
@@ -202,20 +214,21 @@ def minimize(
                 f"{folder / CACHE} has cached results that do not reproduce; start over with "
                 "--fresh (in Python, fresh=True)"
             )
-        story, files = write_minimal(best, kind, folder)
-        test_source = (folder / TEST).read_text(encoding="utf-8")
+        output = render_minimal(best, kind)
+        files = {} if out is None else write_output(output, folder)
     before, after = asdict(size_of(case)), asdict(size_of(best))
     return ShrinkResult(
         kind,
         best.seed,
-        story,
-        minimal_raw(best, kind, story),
+        output.texts[STORY].rstrip("\n"),
+        output.raw,
         {name: (before[name], after[name]) for name in before},
         stopped_by=shrinker.stopped or None,
         runs=tries.made,
         candidates=tries.asked,
-        files={} if out is None else files,
-        test_source=test_source,
+        files=files,
+        test_source=output.texts[TEST],
+        explanation=output.explanation,
     )
 
 

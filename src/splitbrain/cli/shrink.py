@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -90,8 +89,8 @@ def command(
 ) -> None:
     """Minimize a failing run: remove the faults, operations and nodes it does not need to fail.
 
-    Writes minimal.yaml, test_minimal.py and story.txt. Repeat the command to resume a stopped
-    search.
+    Writes minimal.yaml, test_minimal.py, story.txt and explanation.json. Repeat the command to
+    resume a stopped search.
 
     Exits with 0 if the run was shrunk, with 2 if it does not fail.
     """
@@ -124,6 +123,7 @@ def command(
         "runs": result.runs,
         "questions": result.candidates,
         "story": result.story,
+        "explanation": result.explanation and result.explanation.to_json(),
         "files": result.files,
     }
     print_result(as_json, data, _lines(data))
@@ -166,8 +166,8 @@ def _lines(result: dict[str, Any]) -> Iterator[str]:
     yield ""
     rows = [[name, f"{before[name]:,}", f"{after[name]:,}"] for name in before]
     yield from table(("", "before", "after"), rows, right=(1, 2))
-    yield from ("", textwrap.fill(result["story"], 98), "")
+    yield from ("", *result["story"].split("\n"), "")
     yield from (f"file:   {path}" for path in files)
-    minimal, test, _ = files
+    minimal, test, *_ = files
     yield f"run:    splitbrain run {shell.quote(str(minimal))}"
     yield f"test:   python -m pytest {shell.quote(str(test))}"

@@ -203,7 +203,7 @@ def test_shrinking_and_its_story_keep_a_check_named_by_path() -> None:
         nodes=1,
         checks=["replicated-log", "acme:unique"],
     )
-    assert "acme:unique is violated" in sb.shrink(sb.run(raw)).story
+    assert sb.shrink(sb.run(raw)).explanation.check == "acme:unique"
 
 
 def test_viewer_imports_no_extension() -> None:

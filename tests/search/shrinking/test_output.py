@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import ast
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.loader import load
 from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.output import write_minimal
@@ -29,6 +31,26 @@ def test_the_generated_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None
         )
     )
     assert _pytest(file) == 0
+
+
+def never(nodes):
+    assert not nodes["n1"].peers, (
+        'say """hi""" \\N{x} \x00 \x1b[2J <b>\nSEED = 3 ' + "long " * 40 + "end\\"
+    )
+
+
+def test_the_generated_files_keep_a_users_text_as_text(tmp_path: Path) -> None:
+    scenario = {"protocol": "heartbeat", "nodes": 2, "duration": "1s"}
+    run = sb.run({**scenario, "checks": [{"always": {"that": never}}]})
+    minimal = sb.shrink(run, runs=1, out=tmp_path)
+    assert minimal.story == str(minimal.explanation) and '"""hi"""' in minimal.story
+    assert minimal.story in (ast.get_docstring(ast.parse(minimal.test_source), clean=False) or "")
+    assert '"""hi"""' in load(tmp_path / "minimal.yaml").raw["text"]
+    assert "&lt;b&gt;" in minimal._repr_html_() and "<b>" not in minimal._repr_html_()
+    pytest.importorskip("ruff")
+    ruff = [sys.executable, "-m", "ruff", "check", "--isolated", "--select", "E,F,W,PLE,RUF100"]
+    linted = subprocess.run([*ruff, tmp_path], capture_output=True, text=True, cwd=tmp_path)
+    assert linted.returncode == 0, linted.stdout
 
 
 def _pytest(file: Path) -> int:

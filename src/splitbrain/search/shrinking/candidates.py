@@ -19,7 +19,8 @@ from typing import Any
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.report.failure_narrative import narrate_failure
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -31,6 +32,8 @@ from splitbrain.sim.check.evidence import combine_results
 from splitbrain.sim.check.result import Verdict
 
 Raw = dict[str, Any]
+
+NOT_REPEATED = "The failure did not recur when the run was repeated with a trace."
 
 _BEST_FIRST = ("ok", "unknown", "violated")
 _LINK_FAULTS = ("loss", "burst", "duplicate", "reorder", "corrupt", "recording")
@@ -104,11 +107,14 @@ def _is_liveness_failure(case: Case, kind: str) -> bool:
     )
 
 
+def explain_case(case: Case, kind: str) -> Explanation | None:
+    """Rerun a failing case with a trace and explain its failure; None if it does not recur."""
+    return explain(run_scenario(from_value(case.raw), case.seed, trace=True, raises=False), kind)
+
+
 def describe_case(case: Case, kind: str) -> str:
-    """Rerun a failing case and describe its failure in one paragraph."""
-    return narrate_failure(
-        run_scenario(from_value(case.raw), case.seed, trace=True, raises=False), kind
-    )
+    """Rerun a failing case and return its explanation as text."""
+    return str(explain_case(case, kind) or NOT_REPEATED)
 
 
 class CandidateRunner:

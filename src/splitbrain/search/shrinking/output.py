@@ -1,12 +1,16 @@
-"""Write the results of shrinking: the minimal scenario, a regression test and a description."""
+"""Write the results of shrinking: the minimal scenario, a regression test and the explanation."""
 
 from __future__ import annotations
 
+import json
 import textwrap
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
+from unicodedata import east_asian_width
 
 from splitbrain._compat.old_names import is_ours
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.sanitize import one_line
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
@@ -18,16 +22,15 @@ from splitbrain.scenarios.runs.manifest import (
     known_files,
     write_files,
 )
-from splitbrain.search.shrinking.candidates import Case, describe_case
+from splitbrain.search.shrinking.candidates import NOT_REPEATED, Case, explain_case
 
 MINIMAL, TEST, STORY = "minimal.yaml", "test_minimal.py", "story.txt"
+EXPLANATION = "explanation.json"
 
-_TEST = '''"""{title}
+_MAX_LINE_LENGTH = 88  # the default of ruff and black
 
-{story}
-
-This test fails until the bug is fixed.{hint}
-"""
+_TEST = '''"""{docstring}
+"""{noqa}
 
 from splitbrain.testing import check_regression
 
@@ -46,6 +49,14 @@ _BODY_OF_0_1 = """\
 """
 
 
+class MinimalOutput(NamedTuple):
+    """The results of shrinking: the scenario as data, its explanation, and each file's text."""
+
+    raw: dict[str, Any]
+    explanation: Explanation | None
+    texts: dict[str, str]
+
+
 def minimal_raw(case: Case, kind: str, story: str) -> dict[str, Any]:
     """Build the content of ``minimal.yaml``, the minimized scenario.
 
@@ -59,29 +70,42 @@ def minimal_raw(case: Case, kind: str, story: str) -> dict[str, Any]:
     return {**head, "text": textwrap.fill(story, 92) + "\n", **body}
 
 
-def write_minimal(case: Case, kind: str, folder: Path) -> tuple[str, dict[str, str]]:
-    """Write the scenario, test and description files. Return the description and the paths.
-
-    Raises:
-        FieldError: If this would overwrite files that a user created or modified.
-    """
-    story = describe_case(case, kind)
-    raw = minimal_raw(case, kind, story)
+def render_minimal(case: Case, kind: str) -> MinimalOutput:
+    """Explain a minimized case, and render the files that describe it."""
+    why = explain_case(case, kind)
+    summary = f"Property: {why.property}. Violated: {why.happened}." if why else NOT_REPEATED
+    raw, story = minimal_raw(case, kind, one_line(summary)), str(why or NOT_REPEATED)
     from_value(raw)  # validate before writing
     texts = {
         MINIMAL: yaml_text(raw),
         TEST: _test_source(raw, case.seed, story),
-        STORY: textwrap.fill(story, 98) + "\n",
+        STORY: story + "\n",
+        EXPLANATION: json.dumps(why and why.to_json(), indent=2) + "\n",
     }
-    contents = {name: text.encode() for name, text in texts.items()}
+    return MinimalOutput(raw, why, texts)
+
+
+def write_output(output: MinimalOutput, folder: Path) -> dict[str, str]:
+    """Write the results of shrinking into ``folder``, and return the paths by file name.
+
+    Raises:
+        FieldError: If this would overwrite files that a user created or modified.
+    """
+    contents = {name: text.encode(errors="backslashreplace") for name, text in output.texts.items()}
     write_files(folder, contents, _files_of(folder))
-    return story, {name: str(folder / name) for name in texts}
+    return {name: str(folder / name) for name in contents}
+
+
+def write_minimal(case: Case, kind: str, folder: Path) -> tuple[str, dict[str, str]]:
+    """Render and write the results of shrinking. Return the explanation's text and the paths."""
+    output = render_minimal(case, kind)
+    return output.texts[STORY].rstrip("\n"), write_output(output, folder)
 
 
 def check_minimal(folder: Path) -> None:
     """Raise FieldError if writing the shrinking results would overwrite a user's files."""
     known = _files_of(folder)
-    for name in (MINIMAL, TEST, STORY):
+    for name in (MINIMAL, TEST, STORY, EXPLANATION):
         check_destination(folder, name, known)
 
 
@@ -121,14 +145,21 @@ def _test_source(raw: dict[str, Any], seed: int, story: str) -> str:
     for module in dict.fromkeys(one for one, colon, _ in named if colon and not is_ours(one)):
         hint += f" The module {module} must be importable."
     without_text = {key: value for key, value in raw.items() if key != "text"}
+    title = one_line(str(raw["title"])).rstrip(".")
+    docstring = _escape(f"{title}.\n\n{story}\n\nThis test fails until the bug is fixed.{hint}")
+    lines = [line.rstrip() for line in docstring.split("\n")]
+    is_wide = max(map(_width, lines)) > _MAX_LINE_LENGTH  # an event stays on one line
     return _TEST.format(
-        title=_escape(str(raw["title"])).rstrip(".") + ".",
-        story=_escape(textwrap.fill(story, 98)),
-        hint=_escape(hint),
+        docstring="\n".join(lines),
+        noqa="  # noqa: E501" if is_wide else "",
         seed=seed,
         body=_BODY,
         scenario=_escape(yaml_text(without_text)),
     )
+
+
+def _width(line: str) -> int:
+    return sum(2 if east_asian_width(character) in "WF" else 1 for character in line)
 
 
 def _escape(text: str) -> str:
