@@ -17,10 +17,11 @@ Tools that judge several checks, seeds or states use the same class with obligat
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.canonical import to_json_data, to_json_key
 from splitbrain.sim.check.result import (
     Counterexample,
     Evaluated,
@@ -73,21 +74,42 @@ class Evidence:
         *,
         operations: Iterable[Operation | OperationRecord] = (),
         explanation: str = "",
+        roles: Iterable[str] = (),
+        fields: Iterable[str] = (),
+        keys: Iterable[object] = (),
+        values: Iterable[object] = (),
     ) -> Result:
         """Record a violation, and return the verdict. The earliest violation is the one kept.
+
+        The explanation of a failure shows the steps that concern the given events, operations,
+        fields, keys and values, so name both sides of a conflict.
 
         Args:
             obligation: The rule that was violated.
             detail: What happened, without the rule's title.
             nodes: The nodes involved.
             time_us: The simulated time at which the violation became certain.
-            events: The trace events that witness it. Negative ids (no trace) are omitted.
-            operations: The client operations that witness it, such as entries of ``run.history``.
+            events: The trace events that witness it, the decisive one last. Negative ids (no
+                trace) are omitted.
+            operations: The client operations that witness it, such as entries of ``run.history``,
+                the offending one last.
             explanation: A longer description, if ``detail`` does not say everything.
+            roles: A few words on each operation's part, such as ``"added 3"``.
+            fields: The names of the state fields whose values are wrong.
+            keys: The keys, transactions, log indexes or ballots concerned.
+            values: The values that were lost, duplicated or disputed.
         """
         why, ids = obligation.render(detail), tuple(event for event in events if event >= 0)
         witness = Counterexample(
-            tuple(nodes), time_us, ids, explanation or why, _as_operations(operations)
+            tuple(nodes),
+            time_us,
+            ids,
+            explanation or why,
+            _as_operations(operations),
+            tuple(roles),
+            tuple(fields),
+            tuple(map(to_trace_form, keys)),
+            tuple(map(to_trace_form, values)),
         )
         self.count(obligation, int(not self[obligation]))
         self._keep_earliest(Violated(why, witness, obligation=obligation, detail=detail))
@@ -196,6 +218,18 @@ def combine_results(results: Iterable[Result]) -> Result:
     if isinstance(result, Unknown) and given:
         return replace(result, why=f"{share}: {_join_reasons(list(dict.fromkeys(alike)))}")
     return result
+
+
+def to_trace_form(value: object) -> Any:
+    """Convert any value to JSON data as in a trace. One that no trace can hold becomes its type."""
+    if isinstance(value, list | tuple):
+        return [*map(to_trace_form, value)]
+    if isinstance(value, Mapping):
+        return {to_json_key(key): to_trace_form(one) for key, one in value.items()}
+    try:
+        return to_json_data(frozenset(value) if isinstance(value, set) else value)
+    except TypeError:  # a repr may contain an address, which differs between runs
+        return f"<{type(value).__name__}>"
 
 
 def _as_operations(given: Iterable[Any]) -> tuple[Operation, ...]:

@@ -136,6 +136,10 @@ class Counterexample:
         event_ids: The trace events that show it; empty if the checked data had none.
         explanation: A one-sentence description.
         operations: The client operations that show it, if a history was checked.
+        roles: The part that each of those operations plays, such as ``"added 3"``; may be shorter.
+        fields: The names of the state fields whose values are wrong.
+        keys: The keys, transactions, log indexes or ballots concerned, as JSON data.
+        values: The values that were lost, duplicated or disputed, as JSON data.
     """
 
     nodes: tuple[str, ...]
@@ -143,6 +147,10 @@ class Counterexample:
     event_ids: tuple[int, ...] = ()
     explanation: str = ""
     operations: tuple[Operation, ...] = field(default=(), repr=False, compare=False)
+    roles: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    fields: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    keys: tuple[Any, ...] = field(default=(), repr=False, compare=False)
+    values: tuple[Any, ...] = field(default=(), repr=False, compare=False)
 
     def to_json(self) -> dict[str, object]:
         """Return the counterexample as a JSON-serializable dict."""
@@ -254,6 +262,8 @@ def _unpickle(result: Any, state: list[Any]) -> None:
 
 for _cls in (Ok, Violated, Unknown):
     _cls.__setstate__ = _unpickle  # type: ignore[union-attr]
+# Earlier releases pickled fewer fields, so the others need their defaults.
+Counterexample.__setstate__ = lambda self, state: self.__init__(*state)  # type: ignore[attr-defined]
 
 
 def build_violation(

@@ -135,6 +135,7 @@ class Node:
     service: Callable[[], int] | None = None  # draws the duration of a step, in µs
     slowdown: int = 1
     step_cause: int = -1  # trace event id of the current step
+    failure: tuple[str, Event | None] | None = None  # what ended the run, and in which step
     delivered: int = 0  # messages handled
     fired: int = 0  # timers handled on the fast path
     ready: bool = False
@@ -494,7 +495,7 @@ class Node:
         where = f"node {self.id}, t = {c.engine.now} µs, seed {c.streams.seed}"
         where += "" if event is None else f", at {event!r}"
         error = kind(f"{what.removesuffix(': ')} ({where}; {type(self.process).__name__})")
-        error.place = place
+        error.place, error.node, self.failure = place, self.id, (what.removesuffix(": "), event)
         error.add_note(f"at {place}")
         return error
 

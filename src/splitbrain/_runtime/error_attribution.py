@@ -51,6 +51,7 @@ class RunError(Exception):
     """
 
     place: str = ""
+    node: str = ""
 
 
 class RunHung(RunError):

@@ -1,0 +1,54 @@
+"""What a check verifies: its property as a sentence, and the fields that an invariant reads."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Collection, Mapping
+from contextlib import suppress
+from types import CodeType
+from typing import Any
+
+from splitbrain.protocols.step import field_names
+from splitbrain.scenarios.checks.registry import CHECKS, CUSTOM_INVARIANT, RAFT_CLAUSE
+from splitbrain.scenarios.process.class_loading import without_user_imports
+from splitbrain.sim.validation import FieldError
+
+CHECK_PROPERTIES = {
+    **{check.id: check.text for check in CHECKS.values()},
+    "runs-unchanged": "a node behaves identically when its recorded inputs are replayed",
+}
+"""The property that each check verifies, including the replay check that real runs add."""
+
+
+def describe_property(name: str, monitor: Any = None) -> str:
+    """Return what the check ``name`` verifies, without importing a user's code."""
+    check, _, about = name.partition("[")
+    text = CHECK_PROPERTIES.get(check, check)
+    if check not in CHECK_PROPERTIES:
+        with suppress(FieldError), without_user_imports():
+            text = CHECKS[check].text
+    if not hasattr(monitor, "states"):  # only Raft's monitor has them
+        text = text.removesuffix(RAFT_CLAUSE)
+    predicate = getattr(monitor, "predicate", None)
+    docstring = inspect.getdoc(predicate) or "" if inspect.isfunction(predicate) else ""
+    sentence = re.split(r"[.;] |[.]$", " ".join(docstring.partition("\n\n")[0].split()))[0]
+    function = about.rstrip("]").rpartition(":")[2]
+    return text.replace(CUSTOM_INVARIANT, f'"{sentence}"' if sentence else function)
+
+
+def fields_read(predicate: Callable[..., Any], processes: Collection[Any]) -> tuple[str, ...]:
+    """Return the state fields named in an invariant or, transitively, in the code that it calls."""
+    classes = dict.fromkeys(base for one in processes for base in type(one).__mro__)
+    namespaces: list[Mapping[str, Any]] = [*map(vars, classes)]
+    namespaces.append(getattr(predicate, "__globals__", {}))
+    codes = [code] if (code := getattr(predicate, "__code__", None)) else []
+    for code in codes:  # a worklist: the loop appends to it
+        called = [place.get(name) for name in code.co_names for place in namespaces]
+        inner = [getattr(getattr(one, "fget", one), "__code__", None) for one in called]
+        for one in (*inner, *code.co_consts):
+            if isinstance(one, CodeType) and one not in codes:
+                codes.append(one)
+    names = [name for code in codes for name in (*code.co_names, *code.co_consts)]  # for getattr
+    fields = (field.partition(".")[0] for one in processes for field in field_names(one))
+    return tuple(dict.fromkeys(field for field in fields if field in names))
