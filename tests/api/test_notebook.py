@@ -10,6 +10,8 @@ from html.parser import HTMLParser
 import pytest
 
 from splitbrain import campaign, plot, run, shrink, sweep
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.model import Explanation, Location, Step, WitnessOperation
 from splitbrain.sim import notebook_html as html
 from splitbrain.sim.check.result import Counterexample, Ok, Violated
 from splitbrain.views import notebook as summaries
@@ -67,10 +69,34 @@ def test_the_repr_of_a_run_is_one_line() -> None:
     assert repr(made) == f"<RunResult two-phase-participant-crash seed 1: ok, digest {digest}>"
 
 
-def test_a_failing_run_shows_its_counterexample() -> None:
-    words = Reader(run("mistake-never-trusts-again")._repr_html_()).words
-    assert "✗ violated" in words
-    assert "counterexample to eventual-strong-accuracy at 38s" in words
+def test_a_failing_run_shows_its_explanation_before_any_check_that_holds() -> None:
+    failed = run("two-phase-commit", mistake="decides-before-all-votes")
+    found = explain(failed)
+    before_passing_checks = Reader(failed._repr_html_()).words.partition("✓ ok")[0]
+    assert found.steps
+    for text in (found.check, found.property, found.happened, *(s.text for s in found.steps)):
+        assert text in before_passing_checks
+
+
+def test_every_text_of_an_explanation_is_shown_and_escaped() -> None:
+    texts = [f"{HOSTILE}{letter}" for letter in "abcdefghijklmnopq"]
+    text = iter(texts).__next__
+    operation = WitnessOperation(
+        id=0, client=text(), request=text(), outcome="info", result=text(), note=text(),
+        start_us=1, end_us=None, offending=True,
+    )  # fmt: skip
+    step = Step(
+        event=1, time_us=2, kind="timer", nodes=(text(),), action=text(), label="",
+        effects=(text(),), location=Location(text(), 3),
+    )  # fmt: skip
+    found = Explanation(
+        check=text(), kind="", property=text(), happened=text(), time_us=2, notes=(text(),),
+        operations=(operation,), steps=(step,), faults=(text(),), state=((text(), text()),),
+        frames=(Location(text(), 4, text()),),
+    )  # fmt: skip
+    shown = Reader(found._repr_html_())
+    assert not {"img", "script"} & set(shown.tags)
+    assert [one for one in texts if one not in shown.words] == []
 
 
 def test_an_oversized_viewer_is_not_embedded(monkeypatch: pytest.MonkeyPatch) -> None:

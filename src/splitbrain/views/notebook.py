@@ -6,11 +6,9 @@ from collections.abc import Mapping, Sequence
 from html import escape
 from typing import Any
 
-import click
-
-from splitbrain.report.counterexample import counterexample
-from splitbrain.report.number_format import label_with_unit, unit_of
-from splitbrain.report.violation_summary import earliest_violation, summarize_violation
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.number_format import NOTHING, format_timestamp, label_with_unit, unit_of
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.campaign.sweep_table import Point
@@ -28,7 +26,7 @@ _MAX_ITEMS = 12
 
 
 def run_html(run: RunResult) -> str:
-    """Render a run as HTML: verdicts, the first counterexample and the embedded viewer."""
+    """Render a run as HTML: the explanation of its failure, its verdicts and the viewer."""
     scenario = run.scenario
     bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""
     about = (
@@ -37,24 +35,50 @@ def run_html(run: RunResult) -> str:
     )
     if scenario.drawn:
         about += f"; drawn: {format_settings(scenario.drawn)}"
-    rows = [[name, html.format_verdict(found.verdict), found.why] for name, found in run.checks]
+    checks = sorted(run.checks, key=lambda check: check[1].verdict != "violated")
+    rows = [[name, html.format_verdict(found.verdict), found.why] for name, found in checks]
+    explanation = explain(run)
     return "".join(
         (
             f"<p><b>{escape(scenario.title)}</b><br>{escape(about)}</p>",
+            "" if explanation is None else explanation_html(explanation),
             html.render_table(("check", "verdict", "reason"), rows) if rows else "",
-            _counterexample(run),
             frame(run),
         )
     )
 
 
-def _counterexample(run: RunResult) -> str:
-    """Render the CLI's report of the first violation as preformatted HTML."""
-    if run.error is not None or (first := earliest_violation(run)) is None:
-        return ""
-    lines = (*summarize_violation(run), *counterexample(run, first.check, first.found, "RUN"))
-    kept = (line for line in lines if not line.lstrip().startswith("see more:"))
-    return html.render_preformatted(click.unstyle("\n".join(kept)).strip("\n"))
+def explanation_html(found: Explanation) -> str:
+    """Render an explanation as HTML tables: the violation, its operations and its steps."""
+    facts = {
+        html.format_verdict("violated"): found.check,
+        "property": found.property,
+        f"at {format_timestamp(found.time_us)}": found.happened,
+        "fault": "; ".join(found.faults),
+        "note": " ".join(f"{note.rstrip('.')}." for note in found.notes),
+    }
+    tables = {
+        ("invoked", "completed", "client", "operation", "result", "note"): [
+            [
+                format_timestamp(one.start_us),
+                NOTHING if one.end_us is None else format_timestamp(one.end_us),
+                *(one.client, one.request, one.result),
+                f"{html.MARKS['violated']} {one.note}" if one.offending else one.note,
+            ]
+            for one in found.operations
+        ],
+        ("event", "time", "node", "step", "handler"): [
+            [
+                *(f"#{step.event}", format_timestamp(step.time_us), ", ".join(step.nodes[:1])),
+                *(step.text, str(step.location or "")),
+            ]
+            for step in found.steps
+        ],
+        ("nodes", "state at the violation"): [[*pair] for pair in found.state],
+        ("stack", "function"): [[str(one), one.function] for one in found.frames],
+    }
+    shown = (html.render_table(header, rows) for header, rows in tables.items() if rows)
+    return html.render_key_value_table(facts) + "".join(shown)
 
 
 def frame(run: RunResult) -> str:

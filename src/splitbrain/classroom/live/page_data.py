@@ -10,7 +10,7 @@ from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.guide import Finding, Guide
 from splitbrain.views.viewer.page_data import PageData, page_data
-from splitbrain.views.viewer.run_loading import Source, first_failure_summary
+from splitbrain.views.viewer.run_loading import Source, explained_result
 
 GuideFactory = Callable[[Branch, RunResult], tuple[Guide, Finding]]
 """Callback that builds the guide and the outcome summary for a branch's completed run."""
@@ -55,5 +55,5 @@ class RunSnapshot(NamedTuple):
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
-        page = page_data(Source(trace, result.to_json(), first_failure_summary(result)))
+        page = page_data(Source(trace, explained_result(result)))
         return LivePayload(version, run, page, guide, finding)

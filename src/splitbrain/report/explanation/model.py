@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Mapping
+from importlib import import_module
 from typing import Any, Literal
 
 import msgspec
@@ -156,6 +157,12 @@ class Explanation(Struct, frozen=True, kw_only=True):
 
     def __str__(self) -> str:
         return "\n".join(self.lines())
+
+    def _repr_html_(self) -> str:
+        """Render the explanation as HTML for Jupyter notebooks."""
+        # Imported lazily because the views package depends on this one.
+        page: str = import_module("splitbrain.views.notebook").explanation_html(self)
+        return page
 
 
 def _sentences(*sentences: str) -> Iterator[str]:

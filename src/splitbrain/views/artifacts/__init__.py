@@ -140,10 +140,9 @@ def _files_of(folder: Path) -> FileManifest:
 
 
 def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> dict[str, Any]:
-    from splitbrain.report.explanation import explain
     from splitbrain.sim.faults.plan import serialize_plan
     from splitbrain.views.viewer.initial_state import build_initial_states
-    from splitbrain.views.viewer.run_loading import first_failure_summary
+    from splitbrain.views.viewer.run_loading import explained_result, first_failure_summary
 
     recorder = run.cluster.recorder
     if recorder is not None:
@@ -170,10 +169,8 @@ def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> di
     }
     if artifacts["source"] is not None:  # tells this run from a copy; see code_trust
         artifacts["location"] = str(final.resolve())
-    how = first_failure_summary(run)
-    why = explain(run)
-    failure = {} if why is None else {"story": how, "explanation": why.to_json()}
-    result = {**run.to_json(), **failure, "artifacts": artifacts}
+    story = first_failure_summary(run)
+    result = explained_result(run) | ({"story": story} if story else {}) | {"artifacts": artifacts}
     write_bytes_atomically(at / RESULT, _result_file(result))
     return result
 

@@ -15,6 +15,7 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.report.explanation import explain_stored
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.read import iter_events
 from splitbrain.sim.trace.validate import TraceError, check_header
@@ -30,7 +31,7 @@ from splitbrain.views.viewer.operations_and_faults import OperationAndFaultColle
 from splitbrain.views.viewer.run_loading import AnyRun, Source, source_of
 from splitbrain.views.viewer.subject import subject_data
 from splitbrain.views.viewer.trace_lines import TraceLines
-from splitbrain.views.viewer.trace_window import TraceWindow, end_of, select_window
+from splitbrain.views.viewer.trace_window import end_of, select_window
 
 _LEVEL = 6
 
@@ -118,8 +119,7 @@ def _build_page_data(
     at: Mapping[str, int] | None,
 ) -> PageData:
     _check_in_run(end_of(source.trace), window, at or {})
-    part = select_window(source.trace, window, at or _violation(source.result))
-    reading = _TraceScan(source, part)
+    reading = _TraceScan(source, window, at)
     level = 1 if quick else _LEVEL
     about = reading.about(check_history=not quick)
     kinds, packed = reading.columns.packed()
@@ -145,22 +145,20 @@ def _check_in_run(
         raise FieldError(at["event"], f"an event id from 0 to {end['events'] - 1}", path=("at",))
 
 
-def _violation(result: Mapping[str, Any] | None) -> dict[str, int]:
-    """Return ``{"us": time}`` for the first violation, or {} if there is none."""
-    checks = (result or {}).get("checks", ())
-    found = [one["counterexample"]["time_us"] for one in checks if one["verdict"] == "violated"]
-    return {"us": min(found)} if found else {}
-
-
 class _TraceScan:
     """Collects all viewer data in one pass over a trace, up to the end of the selected window."""
 
-    def __init__(self, source: Source, part: TraceWindow) -> None:
-        self.source, self.part = source, part
+    def __init__(
+        self, source: Source, window: tuple[int, int] | None, at: Mapping[str, int] | None
+    ) -> None:
+        self.source = source
         self._text = TraceLines.of(source.trace)
         self.header = check_header(source.header())
         self.end = end_of(source.trace)
         self.initial_states = source.beginnings or build_initial_states(self.header)
+        self.explanation = explain_stored(source.result or {}, self._text, self.initial_states)
+        violation = {"us": self.explanation.time_us} if self.explanation else {}
+        self.part = select_window(source.trace, window, at or violation)
         self.columns = Columns([*self.header.get("nodes", ()), *self.initial_states])
         self._leaders = LeaderTracker(self.initial_states)
         self._collector = OperationAndFaultCollector(self.header.get("plan"), source.result)
@@ -225,7 +223,8 @@ class _TraceScan:
         return {
             "header": self.header,
             "result": self.source.result,
-            "story": self.source.story,
+            "explanation": self.explanation and self.explanation.to_json(),
+            "story": "" if self.explanation else self.source.story,
             "nodes": columns.nodes.listed,
             "kinds": columns.kinds.listed,
             "types": columns.types.listed,

@@ -16,8 +16,7 @@ from typing import TYPE_CHECKING, Any, NotRequired, TypeAlias, TypedDict, Union
 
 import msgspec
 
-from splitbrain.report.failure_narrative import narrate_failure
-from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.report.explanation import explain
 from splitbrain.scenarios.runs.result import header
 from splitbrain.scenarios.runs.run_directory import RESULT, StoredRun, read_result, trace_file
 from splitbrain.sim.cluster.recorder import Recorder
@@ -74,7 +73,7 @@ class Source:
     Attributes:
         trace: The decompressed trace. It has no events if the run was not recorded.
         result: The contents of ``result.json`` without artifact paths, if available.
-        story: A prose explanation of the failure.
+        story: A description of the failure, shown only if there is no explanation.
         packed: The gzipped trace, if already available.
         beginnings: Stored initial node states (:mod:`splitbrain.views.viewer.initial_state`).
         file: The path of the trace, for error messages.
@@ -165,10 +164,15 @@ def _from_memory(run: RunResult) -> Source:
     if recorder is None:
         recorder = Recorder(header(run.scenario, run.seed, run.plan))
     trace = TraceLines.joined(recorder.iter_trace_chunks(run.end_us))
-    return Source(trace, run.to_json(), first_failure_summary(run))
+    return Source(trace, explained_result(run))
+
+
+def explained_result(run: RunResult) -> dict[str, Any]:
+    """Return the run's result as JSON data, with its explanation if it failed."""
+    found = explain(run)
+    return run.to_json() | ({} if found is None else {"explanation": found.to_json()})
 
 
 def first_failure_summary(run: RunResult) -> str:
-    """Describe the run's first failure in prose, or return "" if it did not fail."""
-    found = failures(run)
-    return narrate_failure(run, found[0][0]) if found else ""
+    """Describe the run's first failure as text, or return "" if it did not fail."""
+    return str(explain(run) or "")
