@@ -26,6 +26,7 @@ from splitbrain.classroom.grading.imports import forbidden_import
 from splitbrain.classroom.grading.reports import write_reports
 from splitbrain.classroom.grading.results import Grade
 from splitbrain.classroom.grading.submissions import find_submissions, read_submission
+from splitbrain.report.explanation import Explanation
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.reading.errors import ScenarioError
 from tests.classroom.grading.patches import BUGS, patched
@@ -146,6 +147,34 @@ def test_counterexample_is_shrunk_repeatable_and_replays():
     path = first.stdout.partition("splitbrain run ")[2].splitlines()[0]
     assert len(read_raw(path)["faults"]) < 3
     assert cli("run", path).returncode == 1
+
+
+@pytest.mark.slow
+def test_every_output_shows_the_explanation_with_one_event_per_line():
+    write_assignment(loss={"visibility": "hidden"})
+    Path("mine.py").write_text(patched("gossip", *BUGS["gossip"]["floods-once"][1:]))
+    terminal = cli("grade", "task", "mine.py").stdout
+    outcome = json.loads(cli("grade", "task", "mine.py", "--json").stdout)["grades"][0]["stages"][1]
+    explanation = Explanation.from_json(outcome["outcome"]["explanation"])
+    assert outcome["outcome"]["counterexample"] == str(explanation)
+    feedback = Path("grades/gossip/feedback/mine")
+    gradescope = json.loads((feedback / "results.json").read_text())["tests"][1]["output"]
+    junit = ElementTree.parse("grades/gossip/junit.xml").findtext(".//failure")
+    for text in (terminal, gradescope, junit):
+        assert {*map(str.strip, explanation.lines())} <= {*map(str.strip, text.splitlines())}
+    assert "Property" not in (feedback / "report.txt").read_text()  # the stage is hidden
+
+
+@linux
+@pytest.mark.slow
+def test_a_hang_while_explaining_keeps_the_verdict():
+    write_assignment(limits={"seconds": 2, "shrink_runs": 0})
+    hang = "while type(ctx).__name__ == 'InstrumentedContext': pass"  # only with a trace
+    Path("mine.py").write_text(on_publish(f"{hang}\n        assert len(self.peers) != 4"))
+    stages = json.loads(cli("grade", "task", "mine.py", "--json").stdout)["grades"][0]["stages"]
+    assert [one["score"] for one in stages] == [0, 15]
+    assert stages[0]["outcome"]["property"] == "error: AssertionError"
+    assert stages[0]["outcome"]["explanation"] is None
 
 
 @pytest.mark.slow

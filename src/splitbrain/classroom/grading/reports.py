@@ -30,7 +30,7 @@ def report_lines(stages: Sequence[StageGrade], folder: Path) -> Iterator[str]:
     for stage in stages:
         yield f"{stage.outcome.status:<8} {format_score(stage):>6}  {stage.name}"
         if stage.outcome != previous:
-            yield from (f"    {line}" for line in _feedback(stage, folder))
+            yield from (f"    {line}".rstrip() for line in _feedback(stage, folder))
         previous = stage.outcome
 
 
@@ -40,9 +40,13 @@ def _feedback(stage: StageGrade, folder: Path) -> Iterator[str]:
         yield "The grader or the assignment failed. Send this to the teacher:"
         yield from outcome.reason.splitlines()
         return
-    for label in ("property", "reason", "counterexample", "evaluated"):
+    for label in ("property", "reason", "evaluated"):
         if text := getattr(outcome, label):
             yield from textwrap.wrap(f"{label}: {text}", 94, subsequent_indent="  ")
+    if outcome.counterexample:
+        yield "counterexample:"
+        yield from textwrap.indent(outcome.counterexample, "  ").split("\n")
+        yield ""
     if outcome.scenario:
         command = shell.join(["splitbrain", "run", str(folder / f"{stage.name}.yaml")])
         yield "replay: " + shell.with_variable("PYTHONHASHSEED", HASH_SEED, command)

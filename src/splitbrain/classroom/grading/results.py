@@ -7,6 +7,7 @@ from typing import Literal
 from msgspec import Struct
 
 from splitbrain.classroom.grading.assignment import Visibility
+from splitbrain.report.explanation.model import Explanation
 
 
 class Outcome(Struct, frozen=True):
@@ -19,9 +20,10 @@ class Outcome(Struct, frozen=True):
     status: Literal["passed", "failed", "rejected", "error", "running"]
     property: str = ""
     reason: str = ""
-    counterexample: str = ""
+    counterexample: str = ""  # the explanation as text
     scenario: str = ""  # YAML that reproduces the failure
     evaluated: str = ""  # for a pass: how many runs, and how many instances of each rule
+    explanation: Explanation | None = None
 
 
 class StageGrade(Struct, frozen=True):

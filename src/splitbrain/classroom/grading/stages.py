@@ -15,6 +15,7 @@ from splitbrain.classroom.grading.assignment import Limits, Spec, Stage
 from splitbrain.classroom.grading.results import Outcome
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.machines import is_read_only
+from splitbrain.report.explanation import explain
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
@@ -22,7 +23,7 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw, describe_case
+from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.activity import OBSERVED
@@ -68,8 +69,9 @@ def run_stage(spec: Spec, stage: Stage) -> Iterator[Outcome]:
                 continue
             yield replace(outcome, scenario=text)
             if outcome.status == "failed" and failures(run) and not isinstance(run.error, RunHung):
-                with suppress(Exception):  # the verdict and the full scenario are already reported
-                    yield _shrink(run, outcome, spec.limits)
+                # The verdict is already reported, so it stands even if the worker dies from now on.
+                with suppress(Exception):
+                    yield from _shrink_and_explain(run, outcome, spec.limits)
             return
     verdict = passed.verdict()
     if verdict.verdict == "ok":
@@ -78,7 +80,7 @@ def run_stage(spec: Spec, stage: Stage) -> Iterator[Outcome]:
         yield Outcome("error", "assignment", verdict.why)
 
 
-def _run(scenario: Scenario, seed: int, limits: Limits) -> RunResult:
+def _run(scenario: Scenario, seed: int, limits: Limits, *, trace: bool = False) -> RunResult:
     exceeded = _EventBudgetExceeded(
         f"the run took more than {limits.events:,} events; look for messages that trigger each "
         "other forever, and for very short timers"
@@ -94,7 +96,7 @@ def _run(scenario: Scenario, seed: int, limits: Limits) -> RunResult:
 
         engine.look = poll
 
-    run = run_scenario(scenario, seed, trace=False, raises=False, prepare=limit_events)
+    run = run_scenario(scenario, seed, trace=trace, raises=False, prepare=limit_events)
     if run.error is None and run.cluster.engine.events_processed > limits.events:
         run.error = exceeded  # since the last poll
     return run
@@ -161,16 +163,14 @@ def _raised_by_submission(error: RunError, spec: Spec) -> bool:
     )
 
 
-def _shrink(run: RunResult, outcome: Outcome, limits: Limits) -> Outcome:
+def _shrink_and_explain(run: RunResult, outcome: Outcome, limits: Limits) -> Iterator[Outcome]:
     kind, violation = failures(run)[0]
     raw: Raw = explicit_scenario(run, kind.split(": ")[0])
     candidates = CandidateRunner(kind, seeds=0, runs=limits.shrink_runs)
     case = Case(raw, run.seed, violation.counterexample.time_us)
     case = _ScheduleShrinker(case, candidates).run()
-    shrunk = dict(reversed(failures(_run(from_value(case.raw), case.seed, limits))))[kind]
-    return replace(
-        outcome,
-        reason=outcome.reason if run.error else shrunk.why,
-        counterexample=describe_case(case, kind),
-        scenario=yaml_text(case.raw),
-    )
+    shrunk = _run(from_value(case.raw), case.seed, limits, trace=True)
+    reason = outcome.reason if run.error else dict(reversed(failures(shrunk)))[kind].why
+    outcome = replace(outcome, reason=reason, scenario=yaml_text(case.raw))
+    yield outcome  # restarts the time limit
+    yield replace(outcome, explanation=explain(shrunk, kind))

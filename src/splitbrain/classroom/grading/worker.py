@@ -13,8 +13,10 @@ from collections.abc import Iterator
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 import msgspec
+from msgspec.structs import asdict, replace
 
 from splitbrain._runtime.error_attribution import describe_error, error_location
 from splitbrain.classroom.grading.assignment import Spec
@@ -22,7 +24,6 @@ from splitbrain.classroom.grading.imports import forbidden_import
 from splitbrain.classroom.grading.results import Outcome
 from splitbrain.classroom.grading.stages import run_stage
 
-_TEXTS = ("property", "reason", "counterexample", "evaluated")
 _MAX_TEXT = 3000
 
 
@@ -35,10 +36,7 @@ def main() -> None:
     _limit_memory(spec.limits.memory_mb)
     with open("outcomes.jsonl", "ab", buffering=0) as log:
         for stage, outcome in _outcomes(spec):
-            texts = {k: _clean(getattr(outcome, k), folder) for k in _TEXTS}
-            log.write(
-                msgspec.json.encode((stage, msgspec.structs.replace(outcome, **texts))) + b"\n"
-            )
+            log.write(msgspec.json.encode((stage, _for_report(outcome, folder))) + b"\n")
             if outcome.status == "rejected":
                 return
             if sys.platform != "win32":
@@ -54,9 +52,22 @@ def _limit_memory(megabytes: int) -> None:
             resource.setrlimit(resource.RLIMIT_DATA, (megabytes << 20, megabytes << 20))
 
 
-def _clean(text: str, folder: str) -> str:
+def _for_report(outcome: Outcome, folder: str) -> Outcome:
+    """Clean an outcome's texts, and render its explanation."""
+    clean: Outcome = _clean(outcome, folder)
+    text = "" if clean.explanation is None else str(clean.explanation)
+    return replace(clean, counterexample=text, scenario=outcome.scenario)
+
+
+def _clean(value: Any, folder: str) -> Any:
     """Remove temporary paths and addresses, which would differ from grading to grading."""
-    text = re.sub(r" at 0x[0-9a-fA-F]+", "", text.replace(folder + os.sep, ""))
+    if isinstance(value, msgspec.Struct):
+        return replace(value, **{k: _clean(one, folder) for k, one in asdict(value).items()})
+    if isinstance(value, tuple):
+        return tuple(_clean(one, folder) for one in value)
+    if not isinstance(value, str):
+        return value
+    text = re.sub(r" at 0x[0-9a-fA-F]+", "", value.replace(folder + os.sep, ""))
     text = text.replace(f"{__package__}.checks:", "")
     if len(text) > _MAX_TEXT:
         text = f"{text[: _MAX_TEXT // 2]} … {text[-_MAX_TEXT // 2 :]}"
