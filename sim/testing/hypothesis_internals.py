@@ -1,4 +1,4 @@
-"""Reads what Hypothesis has no public interface for: when a state machine's invariants apply.
+"""Reads what Hypothesis has no public interface for: when invariants apply, and the final example.
 
 Any release may change these attributes, so each function has an answer for that case.
 """
@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
+
+from hypothesis import control
 
 Preconditions = Sequence[Callable[[Any], object]]
 
@@ -44,3 +46,11 @@ def preconditions_of(machine: Any, name: str) -> Preconditions:
 def _invariants(machine: Any) -> Any:
     found = machine.invariants
     return found() if callable(found) else found  # a method in older releases
+
+
+def is_final_example() -> bool:
+    """Return whether Hypothesis will report the running example if it fails; true if unknown."""
+    try:
+        return bool(control.current_build_context().is_final)
+    except AttributeError:
+        return True

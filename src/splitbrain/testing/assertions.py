@@ -10,7 +10,6 @@ from typing import Any
 
 from splitbrain._api.loading import load
 from splitbrain._runtime.example_tally import Tally, current_tally
-from splitbrain.report.failure_narrative import narrate_failure
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_bytes
@@ -19,6 +18,12 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
+from splitbrain.testing.messages import (
+    explained_error,
+    is_reported,
+    under_hypothesis,
+    violation_message,
+)
 
 __all__ = ["check", "check_regression", "run"]
 
@@ -40,13 +45,17 @@ def run(scenario: Mapping[str, Any], seed: int = 0) -> RunResult:
         ScenarioError: If the scenario is invalid.
         RunError: If the protocol raises an exception.
     """
-    return run_scenario(load(scenario), seed, trace=False)
+    result = run_scenario(load(scenario), seed, trace=False, raises=False)
+    if result.error is not None:
+        raise explained_error(result)
+    return result
 
 
 def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = None) -> RunResult:
     """Run a generated scenario and assert that no check is violated.
 
-    Under Hypothesis, a failure's description and the scenario as YAML are added to the report.
+    A failure's message is its explanation. Under Hypothesis, only the minimal example is explained,
+    and its scenario is added to the report as YAML.
     One inconclusive run does not fail the test, since generated faults may have no effect;
     ``--hypothesis-show-statistics`` shows how often that happened. If no check holds in any of
     a test's runs, the pytest plugin fails it, unless the test reads their verdicts itself.
@@ -72,6 +81,7 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
             def test_raft_is_safe(scenario):
                 check(scenario)
     """
+    __tracebackhide__ = True
     if target not in (None, "divergence", "latency"):
         raise ValueError(f'unknown target {target!r}; expected "divergence" or "latency"')
     caller = sys._getframe(1)
@@ -115,16 +125,20 @@ class _InconclusiveRun(RunResult):
 
 
 def _run_and_assert(scenario: Mapping[str, Any], seed: int, target: str | None) -> RunResult:
+    __tracebackhide__ = True
     result = run_scenario(load(scenario), seed, trace=False, raises=False)
-    failed = failures(result)
-    hypothesis = sys.modules.get("hypothesis")
-    if hypothesis is not None and hypothesis.currently_in_test_context():
-        _report_to_hypothesis(result, failed[0][0] if failed else "", target)
-    if result.error is not None:
-        raise result.error
-    if failed:
-        raise AssertionError("; ".join(f"{kind}: {bad.why}" for kind, bad in failed))
+    if under_hypothesis():
+        _report_to_hypothesis(result, target)
+    _assert_no_failure(result)
     return result
+
+
+def _assert_no_failure(result: RunResult, preface: str = "") -> None:
+    __tracebackhide__ = True
+    if result.error is not None:
+        raise explained_error(result)
+    if failures(result):
+        raise AssertionError(preface + violation_message(result))
 
 
 def check_regression(scenario: str, seed: int, *, more_seeds: int = 0) -> RunResult:
@@ -148,15 +162,13 @@ def check_regression(scenario: str, seed: int, *, more_seeds: int = 0) -> RunRes
         AssertionError: If a check is violated.
         RunError: If the protocol raises an exception.
     """
+    __tracebackhide__ = True
     current_tally("check_regression").add()  # an inconclusive run only warns, below
     result = _run_and_assert(from_bytes(scenario.encode()).raw, seed, None)
     safety = _with_safety_checks(result.scenario)
     for other in range(seed + 1, seed + 1 + more_seeds):
-        if failed := failures(run_scenario(safety, other, trace=False)):
-            kind, violation = failed[0]
-            raise AssertionError(
-                f"seed {seed} passes, but seed {other} fails: {kind}: {violation.why}"
-            )
+        further = run_scenario(safety, other, trace=False, raises=False)
+        _assert_no_failure(further, f"seed {seed} passes, but seed {other} fails: ")
     for name, verdict in result.checks:
         if verdict.verdict == "unknown":
             warnings.warn(
@@ -179,12 +191,11 @@ def _with_safety_checks(scenario: Scenario) -> Scenario:
     return replace(scenario, checks=checks, metrics=())
 
 
-def _report_to_hypothesis(result: RunResult, kind: str, target: str | None) -> None:
-    """Report a run's verdict and failure description to Hypothesis, with the score to maximize."""
+def _report_to_hypothesis(result: RunResult, target: str | None) -> None:
+    """Report a run's verdict to Hypothesis, with the score to maximize and a way to repeat it."""
     import hypothesis
 
-    if kind:
-        hypothesis.note(narrate_failure(result, kind))
+    if failures(result) and is_reported():
         text = yaml_text(dict(result.scenario.raw))
         again = f"splitbrain run drawn.yaml --seed {result.seed}"
         hypothesis.note(f"to run it again, save this as drawn.yaml: {again}\n\n{text}")

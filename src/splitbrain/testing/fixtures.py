@@ -12,8 +12,7 @@ import pytest
 
 from splitbrain._api.loading import load_with
 from splitbrain._runtime import shell
-from splitbrain.report.failure_narrative import narrate_failure
-from splitbrain.report.program_activity import program_activity
+from splitbrain.report.sanitize import printable
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.model import Scenario
@@ -32,6 +31,7 @@ from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.result import Exploration
 from splitbrain.sim.validation import FieldError
+from splitbrain.testing.messages import explained_error, explained_violation, is_reported
 from splitbrain.views.artifacts import free_folder, write_run
 
 
@@ -39,7 +39,12 @@ class ScenarioRunner:
     """Runs and checks the scenarios of one test, and stores the failing runs.
 
     If ``decides`` is true, a failure report includes a root-cause analysis.
+
+    Attributes:
+        only_seed: The seed in the id of a test's only case, which may run other seeds too.
     """
+
+    only_seed: int | None = None
 
     def __init__(self, item: pytest.Item, artifacts: Path, *, decides: bool = False) -> None:
         self.item, self.artifacts, self.decides = item, artifacts, decides
@@ -53,16 +58,13 @@ class ScenarioRunner:
     def run_loaded(self, scenario: Scenario, seed: int, trace: bool) -> RunResult:
         """Run a loaded scenario. Re-raises an exception of the protocol."""
         run = run_scenario(scenario, seed, trace=trace, raises=False)
-        if run.error is not None:
-            lines = [narrate_failure(run, failures(run)[0][0]), *_program_lines(run)]
-            if run.scenario.kinds.has_programs:
-                lines.append(self._store(run))
-            _report(self.item, *lines)
-            if run.error.__cause__ is not None:
-                # The cause has the user's frames; this traceback has only the simulator's.
-                raise run.error.with_traceback(None)
-            raise run.error
-        return run
+        if run.error is None:
+            return run
+        error = explained_error(run)
+        if run.scenario.kinds.has_programs and is_reported():
+            error.add_note("\n".join(["", *_rerun_lines(run), self._store(run)]))
+        # A cause has the user's frames; this traceback has only the simulator's.
+        raise error if error.__cause__ is None else error.with_traceback(None)
 
     def scenario(self, wanted: object, changes: Mapping[str, object]) -> Scenario:
         """Load a scenario given by name, file or dict, and apply the overrides."""
@@ -102,21 +104,25 @@ class ScenarioRunner:
 
     def require_pass(self, run: RunResult) -> None:
         """Fail the test unless all checks hold. An inconclusive verdict also fails it."""
+        __tracebackhide__ = True
         verdict = run.verdict
         if verdict.verdict == "ok":
             return
-        failed = failures(run)
-        story = narrate_failure(run, failed[0][0]) if failed else ""
-        decided = _root_cause_lines(run) if failed and self.decides else ()
-        story = story or f"seed {run.seed}: {verdict.why}"
-        _report(self.item, story, *_program_lines(run), *decided, self._store(run))
-        what = f"{run.scenario.name}, seed {run.seed}: {verdict.verdict}: {verdict.why}"
+        lines = [f"{run.scenario.name}, seed {run.seed}: {verdict.verdict}: {verdict.why}"]
         if run.scenario.drawn:
-            what += f"\ndrawn: {format_settings(run.scenario.drawn)}"
-        pytest.fail(what, pytrace=False)
+            lines.append(f"drawn:   {format_settings(run.scenario.drawn)}")
+        if is_reported():
+            if failures(run):
+                lines[0] = f"seed {run.seed}: {explained_violation(run)}\n\nverdict: {lines[0]}"
+                lines += _root_cause_lines(run) if self.decides else ()
+            lines += [*_rerun_lines(run), self._store(run)]
+        pytest.fail(printable("\n".join(lines)), pytrace=False)
 
     def _store(self, run: RunResult) -> str:
-        safe = re.sub(r"[^A-Za-z0-9_.-]+", "-", self.item.nodeid).strip("-")[-120:]
+        name = self.item.nodeid
+        if self.only_seed is not None:
+            name = re.sub(rf"(?<=[\[-])seed{self.only_seed}(?=[\]-])", f"seed{run.seed}", name)
+        safe = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-")[-120:]
         folder = free_folder(self.artifacts / safe)
         kept = write_run(run, folder, view=True)
         again = "run " + shell.quote(str(folder / "scenario.yaml")) + f" --seed {run.seed}"
@@ -127,9 +133,8 @@ class ScenarioRunner:
         )
 
 
-def _program_lines(run: RunResult) -> Iterator[str]:
-    """Yield a failed program's last messages, and the result of rerunning it."""
-    yield from program_activity(run)
+def _rerun_lines(run: RunResult) -> Iterator[str]:
+    """Rerun a failed program, and yield the result."""
     if finding := confirm_failure(run, new_process=True):
         yield f"NOT REPLAYABLE: {finding.message}"
     elif run.replayable:
@@ -142,11 +147,6 @@ def _root_cause_lines(run: RunResult) -> Iterator[str]:
         yield from ("", *root_cause_lines(decide(failing_run(run), runs=MAX_CONTINUATIONS), {}), "")
     except NotReproducibleError as error:
         yield f"not repeatable: {error}"
-
-
-def _report(item: pytest.Item, *texts: str) -> None:
-    """Attach text that the plugin adds to the test's failure report."""
-    item._splitbrain_report = texts  # type: ignore[attr-defined]
 
 
 # -- the explore fixture --------------------------------------------------------------------------
@@ -190,16 +190,13 @@ def _model(
 
 def assert_holds(item: pytest.Item, search: Exploration) -> Exploration:
     """Fail the test unless all properties hold. An inconclusive verdict also fails it."""
+    __tracebackhide__ = True
     if search.verdict.verdict == "ok":
         search.warn_if_pass_is_partial(stacklevel=3)
         return search
     broken = [name for name, result in search.results.items() if result.verdict == "violated"]
-    _report(
-        item,
-        *(
-            f"counterexample: {name}\n{search.paths[name]}"
-            for name in broken
-            if name in search.paths
-        ),
-    )
-    pytest.fail(f"{search.verdict.verdict}: {search.verdict.why}", pytrace=False)
+    paths = [
+        f"counterexample: {name}\n{search.paths[name]}" for name in broken if name in search.paths
+    ]
+    headline = f"{search.verdict.verdict}: {search.verdict.why}"
+    pytest.fail(printable("\n\n".join([headline, *paths])), pytrace=False)

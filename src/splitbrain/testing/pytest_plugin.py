@@ -11,6 +11,7 @@ simulator until a test uses a fixture.
 from __future__ import annotations
 
 import inspect
+import sys
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -180,6 +181,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     ) -> RunResult:
         from splitbrain.testing.fixtures import ScenarioRunner
 
+        __tracebackhide__ = True
         current_tally(MARK).add()
         wanted = marked.get("scenario") if scenario is None else scenario
         option = request.config.getoption
@@ -192,8 +194,10 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             # One case for all of them: the test's own assertions may hold only for the first.
             shown = seeds if _reads_the_seed(request.node) else ()
             seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
+            runs.only_seed = splitbrain_seed
 
         def run_seed(number: int) -> RunResult:
+            __tracebackhide__ = True
             result = runs.run_loaded(loaded, number, trace)
             if number == seeds[0] or not result.passed:
                 # Like the record_property fixture, which warns under the default junit_family.
@@ -228,6 +232,7 @@ def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
     ) -> Exploration:
         from splitbrain.testing.fixtures import assert_holds, run_exploration
 
+        __tracebackhide__ = True
         current_tally(MARK).add()
         wanted = marked.get("scenario") if what is None else what
         mistake = marked.get("mistake")
@@ -294,11 +299,10 @@ def _arguments_of(item: pytest.Item) -> tuple[str, ...]:
     return () if function is None else tuple(inspect.signature(function).parameters)
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Iterator[None]:
-    """Add the failure description and replay commands to a failed test's report."""
-    outcome: Any = yield
-    lines = getattr(item, "_splitbrain_report", None)
-    report = outcome.get_result()
-    if lines and report.when == "call" and report.failed:
-        report.sections.append(("splitbrain", "\n".join(lines)))
+def pytest_runtest_makereport(call: pytest.CallInfo[None]) -> None:
+    """Explain a failure and hide splitbrain's frames, before pytest formats the exception."""
+    # Not a wrapper, which would run before pytest has collected a unittest test's exception.
+    if call.excinfo is not None and "splitbrain._runtime.error_attribution" in sys.modules:
+        from splitbrain.testing.tracebacks import prepare_for_report
+
+        prepare_for_report(call.excinfo.value)

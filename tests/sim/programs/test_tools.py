@@ -196,7 +196,7 @@ def test_pytest_reports_a_dependence_on_the_hash_seed(tmp_path):
     write_hash_order(tmp_path)
     (tmp_path / "test_order.py").write_text("def test(simulate): simulate('order.yaml')")
     report = python(tmp_path, "pytest")
-    assert "NOT REPLAYABLE" in report and "n1 stdout: " in report
+    assert "NOT REPLAYABLE" in report and "Property: " in report
 
 
 @pytest.mark.slow

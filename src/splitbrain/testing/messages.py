@@ -1,0 +1,60 @@
+"""The message of a failed test: a headline, the explanation, and the checks' verdict."""
+
+from __future__ import annotations
+
+import sys
+
+from splitbrain.report.explanation import Explanation, explain
+from splitbrain.report.sanitize import one_line, printable
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.runs.result import RunResult
+
+
+def under_hypothesis() -> bool:
+    """Return whether Hypothesis is running the current test."""
+    hypothesis = sys.modules.get("hypothesis")
+    return hypothesis is not None and hypothesis.currently_in_test_context()
+
+
+def is_reported() -> bool:
+    """Return whether a failure would reach the user, rather than guide Hypothesis's search."""
+    if not under_hypothesis():
+        return True
+    from splitbrain.sim.testing.hypothesis_internals import is_final_example
+
+    return is_final_example()
+
+
+def violation_message(run: RunResult) -> str:
+    """Describe a run that violates a check. The first line stands alone in pytest's summary."""
+    verdicts = [(kind, found.why) for kind, found in failures(run)]
+    if not is_reported():
+        return "; ".join(f"{kind}: {why}" for kind, why in verdicts)
+    # Tests match the checks' own words, so the message keeps those that the explanation rephrases.
+    words = "; ".join(why if why == f"not {kind}" else f"{kind}: {why}" for kind, why in verdicts)
+    text = explained_violation(run)
+    return text if words in text else f"{text}\n\nverdict: {printable(words)}"
+
+
+def explained_violation(run: RunResult) -> str:
+    """Return a headline and the explanation of a run's earliest violation."""
+    kind, found = failures(run)[0]
+    explanation = _explain(run)
+    happened = explanation.happened if isinstance(explanation, Explanation) else found.why
+    headline = found.why if happened in found.why else happened
+    return f"{one_line(f'{kind}: {headline}')}\n\n{explanation}"
+
+
+def explained_error(run: RunResult) -> BaseException:
+    """Return the exception that ended a run, with the explanation as a note."""
+    assert run.error is not None
+    if is_reported():
+        run.error.add_note(f"\n{_explain(run)}")
+    return run.error
+
+
+def _explain(run: RunResult) -> Explanation | str:
+    try:
+        return explain(run) or ""
+    except Exception as error:  # it must not replace the failure, which the test may expect
+        return f"The failure could not be explained: {error!r}"

@@ -1,0 +1,212 @@
+"""What a failed test shows: the explanation, once, and none of splitbrain's frames."""
+
+import re
+from xml.etree import ElementTree
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import splitbrain as sb
+from splitbrain.report import explanation
+from splitbrain.testing import check, messages
+from tests.testing.test_assertions import RAW
+from tests.testing.test_pytest_plugin import _pytest
+
+PROTOCOLS = """
+import asyncio
+import json
+
+import splitbrain as sb
+
+
+async def forgetful(node):
+    await node.record("put", "x", "mine", call=asyncio.sleep(0.1))
+    await node.record("get", "x", call=asyncio.sleep(0.1))
+
+
+async def unparsable():
+    json.loads("{")
+
+
+@sb.process
+class Divider:
+    def on_start(self, ctx):
+        return 1 / 0
+
+
+@sb.operation
+class Add:
+    pass
+
+
+@sb.process
+class Counter:
+    count: int = sb.volatile(0)
+
+    @sb.on_operation(Add)
+    def add(self, ctx, operation, call):
+        self.count += 1
+        ctx.reply(operation, sb.ok())
+
+
+def spares_seed_5(run):
+    return run.seed != 5 or "five is unlucky"
+"""
+TESTS = """
+import pytest
+from hypothesis import given, strategies as st
+
+import splitbrain as sb
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.testing import check, check_regression
+
+BASE = {"name": "mine", "title": "Mine", "nodes": 1, "duration": "1s"}
+STALE = {**BASE, "protocol": "mine:forgetful", "checks": ["read-your-writes"]}
+DIVIDES = {**BASE, "protocol": "mine:Divider"}
+
+
+def test_fixture(simulate):
+    simulate(STALE)
+
+
+def test_check():
+    check(STALE)
+
+
+def test_generated():
+    check_regression(__import__("json").dumps(STALE), 1, more_seeds=3)
+
+
+def test_minimal():
+    run = sb.run(STALE, trace=False)
+    found = [f"{kind}: {bad.why}" for kind, bad in failures(run)]
+    assert not found, "\\n".join(found)
+
+
+def test_own_assertion():
+    result = sb.run(STALE, trace=False)
+    assert result.passed
+
+
+@given(st.integers(1, 3))
+def test_hypothesis(seconds):
+    check({**STALE, "duration": f"{seconds}s"})
+
+
+def test_handler_in_fixture(simulate):
+    simulate(DIVIDES)
+
+
+def test_handler_in_check():
+    check(DIVIDES)
+
+
+def test_program(simulate):
+    simulate({**BASE, "protocol": "mine:unparsable"})
+
+
+def test_invalid_scenario():
+    check({**BASE, "protocol": "missing:Class"})
+
+
+def test_later_seed(simulate):
+    simulate({**BASE, "protocol": "mine:Counter"}, seeds=[1, 5], checks=["mine:spares_seed_5"])
+"""
+VIOLATIONS = ("fixture", "check", "generated", "minimal", "hypothesis")
+ERRORS = ("handler_in_fixture", "handler_in_check", "program")
+OUR_FRAME = re.compile(r"^\S*(splitbrain|sim|scenarios)/\S+\.py:\d+: ", re.MULTILINE)
+
+
+def failures_of(folder, *options):
+    """Run the tests above, and return the message and text of each from the JUnit report."""
+    (folder / "mine.py").write_text(PROTOCOLS)
+    (folder / "test_mine.py").write_text(TESTS)
+    done = _pytest(folder, "-q", "--junitxml=report.xml", *options)
+    assert done.returncode == 1, done.stdout
+    return {
+        re.sub(r"test_|\[.*", "", case.attrib["name"]): (one.attrib["message"], one.text)
+        for case in ElementTree.parse(folder / "report.xml").iter("testcase")
+        for one in case.iter("failure")
+    }
+
+
+@pytest.fixture(
+    scope="module", params=[(), pytest.param(("--tb=short", "-n2"), marks=pytest.mark.long)]
+)
+def reports(request, tmp_path_factory):
+    return failures_of(tmp_path_factory.mktemp("user"), *request.param)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", VIOLATIONS)
+def test_first_line_names_the_kind_and_the_operations(reports, name):
+    headline = reports[name][0].splitlines()[0]
+    assert "read-your-writes: " in headline
+    assert "not read-your-writes" in reports[name][1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [*VIOLATIONS, *ERRORS, "own_assertion"])
+def test_explanation_is_shown_once_without_our_frames(reports, name):
+    text = reports[name][1]
+    assert text.count("Property: ") == 1
+    assert not OUR_FRAME.search(text), text
+
+
+@pytest.mark.slow
+def test_exception_keeps_the_frames_of_the_user_and_the_library(reports):
+    assert all("return 1 / 0" in reports[name][1] for name in ERRORS[:2])
+    assert 'json.loads("{")' in reports["program"][1] and "decoder.py" in reports["program"][1]
+    assert not OUR_FRAME.search(reports["invalid_scenario"][1])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["fixture", "program"])
+def test_commands_follow_the_explanation(reports, name):
+    assert re.search(r"(?s)Property: .*splitbrain replay .*splitbrain shrink ", reports[name][1])
+
+
+@pytest.mark.slow
+def test_message_and_folder_name_the_seed_that_failed(reports):
+    message, text = reports["later_seed"]
+    assert message.startswith("Failed: seed 5: ") and "five is unlucky" in message.splitlines()[0]
+    assert re.search(r"splitbrain replay \S+test_later_seed-seed5\n", text)
+
+
+@pytest.mark.slow
+def test_full_trace_shows_our_frames(tmp_path):
+    found = failures_of(tmp_path, "--full-trace", "-k", "test_check")
+    assert "assertions.py" in found["check"][1]
+
+
+def cut_off(until_ms=4999):
+    faults = [{"at": "500ms", "until": f"{until_ms}ms", "partition": [["n1"], ["n2"]]}]
+    return {**RAW, "faults": faults}
+
+
+def test_message_contains_the_explanation_of_the_run():
+    with pytest.raises(AssertionError) as caught:
+        check(cut_off())
+    assert str(explanation.explain(sb.run(cut_off(), 0))) in str(caught.value)
+
+
+def test_only_the_minimal_example_is_explained(monkeypatch):
+    explained, tried = [], []
+    monkeypatch.setattr(messages, "explain", lambda run: explained.append(run) or "the steps")
+
+    @settings(database=None, deadline=None, max_examples=5)
+    @given(st.integers(4996, 4999))
+    def test(until_ms):
+        tried.append(until_ms)
+        check(cut_off(until_ms))
+
+    with pytest.raises(AssertionError, match=r"(?s)the steps.*drawn\.yaml"):
+        test()
+    assert len(tried) > len(explained) == 1
+
+
+def test_a_failure_of_the_explanation_does_not_replace_the_violation(monkeypatch):
+    monkeypatch.setattr(messages, "explain", lambda run: 1 / 0)
+    with pytest.raises(AssertionError, match=r"(?s)^converged: .*ZeroDivisionError"):
+        check(cut_off())
