@@ -21,6 +21,7 @@ from splitbrain.protocols.canonical import (
     to_json_list,
 )
 from splitbrain.protocols.values import Log, Map
+from splitbrain.sim.trace.replay import apply_delta_in_place, copy_value, sort_patched_maps
 
 
 def has_changed(old: object, new: object) -> bool:
@@ -127,22 +128,7 @@ DIFFERS = PerType(_diff_function_for, {Map: _diff_maps, Log: _diff_logs})
 
 
 def apply_delta(old: Any, change: Any) -> Any:
-    """Apply a delta to a JSON-compatible value and return the result."""
-    if not isinstance(change, dict):
-        return change
-    if "~fields" in change:
-        return {**old, **{k: apply_delta(old[k], c) for k, c in change["~fields"].items()}}
-    if "~set" in change:
-        return _apply_map_delta(old, change)
-    if "~from" in change:
-        first, start = change["~first"], change["~from"]
-        kept = old["entries"][max(0, first - old["first"]) : max(0, start - old["first"])]
-        return {"first": first, "entries": [*kept, *change["~entries"]]}
-    return change
-
-
-def _apply_map_delta(old: Any, change: Any) -> Any:
-    result = {k: v for k, v in old.items() if k not in change.get("~del", ())}
-    for key, part in change["~set"].items():
-        result[key] = part["="] if "=" in part else apply_delta(old[key], part["~"])
-    return dict(sorted(result.items()))
+    """Apply a delta to a copy of a JSON-compatible value and return the result."""
+    new = apply_delta_in_place(copy_value(old), change)
+    sort_patched_maps(new, change)
+    return new

@@ -105,6 +105,19 @@ def apply_delta_in_place(old: Any, change: Any) -> Any:
     return old
 
 
+def sort_patched_maps(value: Any, change: Any) -> None:
+    """Sort the keys of the maps in ``value`` that ``change`` patched, since new keys come last."""
+    if not isinstance(change, dict):
+        return
+    for name, part in change.get("~fields", {}).items():
+        sort_patched_maps(value[name], part)
+    if "~set" in change:
+        for key in sorted(value):
+            value[key] = value.pop(key)
+        for key, part in change["~set"].items():
+            sort_patched_maps(value[key], part.get("~"))
+
+
 @dataclass(slots=True)
 class TraceOperation:
     """A client operation as a trace records it. The last four fields are None without a reply.
@@ -132,22 +145,36 @@ class TraceOperation:
     completed: int | None = None
 
 
-def trace_operations(events: Iterable[Mapping[str, Any]]) -> list[TraceOperation]:
-    """Pair each invocation with its first reply, and return the operations in invocation order.
+class OperationReplay:
+    """Pairs each invocation with its first reply. ``operations`` is by id, in invocation order.
 
     Only events of the kind ``operation`` and those with a ``reply`` effect matter, so the others
     may be left out. An operation that was invoked at a crashed node has no event in the trace.
     """
-    found: dict[int, TraceOperation] = {}
-    for event in events:
+
+    def __init__(self) -> None:
+        self.operations: dict[int, TraceOperation] = {}
+
+    def apply(self, event: Mapping[str, Any]) -> list[TraceOperation]:
+        """Apply the next event, and return the operations that it completes."""
         if event["kind"] == "operation":
             number = event["operation"]
-            found[number] = TraceOperation(
+            self.operations[number] = TraceOperation(
                 number, event["node"], event.get("value"), event["t"], event["id"]
             )
+        completed = []
         for effect in event.get("effects", ()):
-            one = found.get(effect.get("reply"))
+            one = self.operations.get(effect.get("reply"))
             if one is not None and one.outcome is None:
                 one.outcome, one.value = effect["outcome"], effect["value"]
                 one.end_us, one.completed = event["t"], event["id"]
-    return list(found.values())
+                completed.append(one)
+        return completed
+
+
+def trace_operations(events: Iterable[Mapping[str, Any]]) -> list[TraceOperation]:
+    """Return the client operations of a trace in invocation order; see `OperationReplay`."""
+    replay = OperationReplay()
+    for event in events:
+        replay.apply(event)
+    return list(replay.operations.values())

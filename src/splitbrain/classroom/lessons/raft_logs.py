@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from splitbrain.classroom.lessons.scene import Find, Scene
-from splitbrain.sim.cluster.state_diff import apply_delta
+from splitbrain.scenarios.runs.initial_states import initial_states
+from splitbrain.sim.trace.replay import StateReplay
 from splitbrain.sim.trace.validate import Event
 
 Logs = dict[str, tuple[int, ...]]
@@ -14,15 +15,17 @@ Logs = dict[str, tuple[int, ...]]
 
 def _history(scene: Scene) -> Iterator[tuple[Event, Logs]]:
     """Yield (event, all logs) for the start of the run and after each change to a log."""
-    given = scene.run.scenario.parameters.get("logs", {})
-    logs: Logs = {node: tuple(given.get(node, ())) for node in scene.run.scenario.nodes}
+    replay = StateReplay(initial_states(scene.run))
+
+    def terms(node: str) -> tuple[int, ...]:
+        return tuple(entry["term"] for entry in replay.fields(node)["log"]["entries"])
+
+    logs = {node: terms(node) for node in scene.run.scenario.nodes}
     yield scene.events[0], dict(logs)
     for event in scene.events:
         if "log" in event.get("delta", ()) and event["node"] in logs:  # skips twins
-            node = event["node"]
-            old = {"first": 1, "entries": [{"term": term} for term in logs[node]]}
-            new = apply_delta(old, event["delta"]["log"])
-            logs[node] = tuple(entry["term"] for entry in new["entries"])
+            replay.apply(event)
+            logs[event["node"]] = terms(event["node"])
             yield event, dict(logs)
 
 

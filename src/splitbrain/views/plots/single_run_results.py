@@ -18,6 +18,7 @@ from splitbrain.sim.check.availability import ClientOperation, to_client_operati
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
+from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
 from splitbrain.sim.trace.validate import ENVIRONMENT, TraceError
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.views.plots.errors import PlotError
@@ -256,7 +257,7 @@ def _read(trace: Trace) -> tuple[list[TraceObservation], list[Event], tuple[Clie
     reader = ObservationReader(trace.header)
     observations: list[TraceObservation] = []
     happened = []
-    invoked: dict[int, ClientOperation] = {}
+    replay = OperationReplay()
     crashed: dict[str, list[int]] = {}
     for event in trace.events:
         kind, effects = event["kind"], event.get("effects", ())
@@ -268,42 +269,19 @@ def _read(trace: Trace) -> tuple[list[TraceObservation], list[Event], tuple[Clie
             happened.append(event)
         if kind in ("crash", "leave"):
             crashed.setdefault(event["node"], []).append(event["t"])
-        _track_operations(event, invoked)
-    return (
-        observations,
-        happened,
-        tuple(_with_client_crash(one, crashed) for _, one in sorted(invoked.items())),
-    )
+        replay.apply(event)
+    operations = (_client_operation(one, crashed) for _, one in sorted(replay.operations.items()))
+    return observations, happened, tuple(operations)
 
 
-def _track_operations(event: Event, invoked: dict[int, ClientOperation]) -> None:
-    """Record the operation that ``event`` invokes and the operations that it completes."""
-    if event["kind"] == "operation":
-        name = str(value_type_name(event["value"]) or "").lower()
-        invoked[event["operation"]] = ClientOperation(event["node"], name, event["t"], None, "open")
-    for effect in event.get("effects", ()):
-        number = effect.get("reply")
-        if number in invoked and invoked[number].kind == "open":
-            invoked[number] = _with_response(invoked[number], event["t"], effect)
-
-
-def _with_response(one: ClientOperation, at: int, effect: Mapping[str, Any]) -> ClientOperation:
-    kind = effect["outcome"]
-    reason = "" if kind == "ok" else str(effect.get("value"))
-    return one._replace(completed_us=at, kind=kind, reason=reason)
-
-
-def _with_client_crash(
-    one: ClientOperation, crashed: Mapping[str, Sequence[int]]
-) -> ClientOperation:
-    """Add the time of the client's crash to an operation that never completed.
-
-    The operation is unchanged if its client did not crash.
-    """
-    if one.kind != "open":
-        return one
-    after = (at for at in crashed.get(one.client, ()) if at >= one.invoked_us)
-    return one._replace(crash_us=next(after, None))
+def _client_operation(one: TraceOperation, crashed: Mapping[str, Sequence[int]]) -> ClientOperation:
+    """Convert an operation. One that never completed gets the time of its client's next crash."""
+    name = str(value_type_name(one.call) or "").lower()
+    found = ClientOperation(one.client, name, one.start_us, one.end_us, one.outcome or "open")
+    if one.outcome is None:
+        after = (at for at in crashed.get(one.client, ()) if at >= one.start_us)
+        return found._replace(crash_us=next(after, None))
+    return found if one.outcome == "ok" else found._replace(reason=str(one.value))
 
 
 def _fault_spans(events: Sequence[Event]) -> list[FaultSpan]:

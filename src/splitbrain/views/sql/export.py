@@ -9,6 +9,8 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.sim.trace.query import value_type_name
+from splitbrain.sim.trace.replay import UP_AFTER, OperationReplay, TraceOperation
 from splitbrain.sim.trace.validate import ENVIRONMENT, WIRE, check_header
 from splitbrain.views.sql.state_intervals import FieldTracker
 from splitbrain.views.sql.tables import (
@@ -29,7 +31,6 @@ Report = Callable[[int, int], None]
 _BATCH_SIZE = 2_000
 """Number of events to buffer before their rows are inserted."""
 _MICRO = 1e6
-_UP_AFTER_EVENT = {"start": True, "recover": True, "join": True, "crash": False, "leave": False}
 
 
 class Effect(msgspec.Struct, gc=False):
@@ -38,7 +39,6 @@ class Effect(msgspec.Struct, gc=False):
     send: str | None = None
     observe: msgspec.Raw = msgspec.Raw()
     reply: int | None = None
-    outcome: str | None = None
     value: msgspec.Raw = msgspec.Raw()
 
 
@@ -51,7 +51,6 @@ class Line(msgspec.Struct, gc=False):
     cause: int | None = None
     src: str | None = None
     index: int = -1
-    operation: int = -1
     reason: str | None = None
     value: msgspec.Raw = msgspec.Raw()
     delta: dict[str, Any] = {}
@@ -103,7 +102,7 @@ class _Exporter:
         self._nodes: dict[str, FieldTracker] = {}
         self._collector = OperationAndFaultCollector(self._header.get("plan"), source.result)
         self._sent: dict[tuple[int | None, int], tuple[str | None, str, str, float]] = {}
-        self._pending: dict[int, tuple[Cell, ...]] = {}
+        self._operations = OperationReplay()
         self._copies: dict[tuple[int | None, int], int] = {}
         self._end_us = 0
 
@@ -121,7 +120,7 @@ class _Exporter:
             elif event.kind in WIRE:
                 self._network_event(event, number, at_s)
             else:
-                self._step(event, number, at_s)
+                self._step(event, line, number, at_s)
             if len(events.rows) >= _BATCH_SIZE:
                 self._flush()
                 if self._report is not None:
@@ -153,12 +152,10 @@ class _Exporter:
 
     # -- one event ------------------------------------------------------------------------------
 
-    def _step(self, event: Line, number: int, at_s: float) -> None:
+    def _step(self, event: Line, line: bytes, number: int, at_s: float) -> None:
+        concerns_operations = event.kind == "operation"
         if event.kind == "message":
             self._add_message(event, number, at_s, "arrived")
-        elif event.kind == "operation":
-            call = (class_of(event.value), bytes(event.value).decode())
-            self._pending[event.operation] = (event.operation, event.node, *call, at_s, number)
         self._change(event, number, at_s)
         for place, effect in enumerate(event.effects):
             if effect.send is not None:
@@ -167,22 +164,19 @@ class _Exporter:
             elif effect.observe:
                 observation = (class_of(effect.observe), bytes(effect.observe).decode())
                 self._tables["observations"].rows.append((at_s, event.node, *observation, number))
-            elif effect.reply is not None and effect.reply in self._pending:  # first reply only
-                answer = cell(msgspec.json.decode(effect.value))
-                self._operation(effect.reply, at_s, effect.outcome, answer, number)
+            elif effect.reply is not None:
+                concerns_operations = True
+        if concerns_operations:
+            for one in self._operations.apply(msgspec.json.decode(line)):
+                self._add_operation(one)
 
-    def _operation(
-        self,
-        called: int,
-        at_s: float | None = None,
-        outcome: str | None = None,
-        answer: Cell = None,
-        event: int | None = None,
-    ) -> None:
+    def _add_operation(self, one: TraceOperation) -> None:
         """Add the row of a completed operation, or of one still pending at the end of the run."""
-        *what, called_s, called_event = self._pending.pop(called)
-        row = (*what, called_s, at_s, outcome, answer, called_event, event)
-        self._tables["operations"].rows.append(row)
+        del self._operations.operations[one.id]
+        call = (value_type_name(one.call), msgspec.json.encode(one.call).decode())
+        times = (one.start_us / _MICRO, None if one.end_us is None else one.end_us / _MICRO)
+        row = (one.id, one.client, *call, *times, one.outcome, cell(one.value))
+        self._tables["operations"].rows.append((*row, one.invoked, one.completed))
 
     def _change(self, event: Line, number: int, at_s: float) -> None:
         """Apply an event (start, crash or state delta) to the node's tracked state."""
@@ -191,7 +185,7 @@ class _Exporter:
         if node is None or event.kind == "join":
             rows: list[Any] = self._tables["states"].rows
             node = self._nodes[name] = FieldTracker(name, self._initial_states.get(name, {}), rows)
-        up = _UP_AFTER_EVENT.get(event.kind)
+        up = UP_AFTER.get(event.kind)
         if up is False:
             node.stop(at_s)
         elif up:
@@ -225,8 +219,8 @@ class _Exporter:
         tables = self._tables
         for (cause, _), sent in self._sent.items():
             tables["messages"].rows.append((*sent, None, "on its way", None, cause, None))
-        for called in [*self._pending]:
-            self._operation(called)
+        for pending in [*self._operations.operations.values()]:
+            self._add_operation(pending)
         for one in self._collector.faults:
             until = one["until_us"]
             times = (one["from_us"] / _MICRO, None if until is None else until / _MICRO)

@@ -7,21 +7,19 @@ in the trace header.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from copy import deepcopy
 from pathlib import Path
 from typing import Any, TypedDict
 
 import msgspec
 
-from splitbrain.protocols.canonical import to_json_data
-from splitbrain.protocols.step import durable_state, field_names, flatten_snapshot, snapshot
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.runner import build
+from splitbrain.scenarios.runs.initial_states import process_states
 from splitbrain.scenarios.runs.run_directory import NODES
 from splitbrain.scenarios.traffic.schedule import schedule
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.cluster.twins import SUFFIX
+from splitbrain.sim.trace.replay import StateReplay
 from splitbrain.sim.trace.validate import WIRE
 
 _decode = msgspec.json.Decoder().decode
@@ -50,12 +48,8 @@ def build_initial_states(header: Mapping[str, Any]) -> dict[str, Any]:
     cluster = build_cluster(header)
     if cluster is None:
         return {}
-    found = {name: _initial_state(node.process) for name, node in cluster.nodes.items()}
-    for fault in header["plan"]:
-        twinned = fault.get("twin", ())
-        for name in (twinned,) if isinstance(twinned, str) else twinned:
-            found[name + SUFFIX] = found[name]
-    return found
+    processes = {name: node.process for name, node in cluster.nodes.items()}
+    return process_states(processes, header["plan"])
 
 
 class InitialState(TypedDict):
@@ -81,85 +75,37 @@ def read_initial_states(folder: Path, digest: str | None) -> dict[str, Any]:
     return dict(found.nodes) if found.digest == digest else {}
 
 
-def _initial_state(process: Any) -> dict[str, Any]:
-    values = flatten_snapshot(process, snapshot(process))
-    fields = dict(zip(field_names(process), map(to_json_data, values), strict=True))
-    return {"fields": fields, "durable": list(durable_state(process))}
-
-
 class StateReplayer:
     """Replays the events before a trace window to compute the node states at its start."""
 
     def __init__(self, beginnings: Mapping[str, Any]) -> None:
-        self._initial_states = beginnings
-        self.nodes: dict[str, dict[str, Any]] = {}
+        self._replay = StateReplay(beginnings)
+        self._runtimes: dict[str, dict[str, Any]] = {}
+
+    @property
+    def nodes(self) -> dict[str, dict[str, Any]]:
+        """For each node that has had an event: its ``fields``, ``up``, ``paused``, ``timers``."""
+        return {
+            name: {"fields": self._replay.fields(name), "up": self._replay.is_up(name), **runtime}
+            for name, runtime in self._runtimes.items()
+        }
 
     def add(self, line: bytes) -> None:
-        """Apply the next trace event. States are mutated in place to avoid copying long logs."""
+        """Apply the next trace event."""
         event = _decode(line)
         name, kind = event["node"], event["kind"]
         if name is None or kind in WIRE:
             return
-        node = self.nodes.get(name)
-        if node is None:
-            node = self.nodes[name] = self._node(name)
-        self._apply_lifecycle(name, node, kind)
-        for field, change in event.get("delta", {}).items():
-            node["fields"][field] = apply_delta_in_place(node["fields"].get(field), change)
+        self._replay.apply(event)
+        if name not in self._runtimes or kind in ("crash", "leave"):
+            self._runtimes[name] = {"paused": 0, "timers": {}}
+        runtime = self._runtimes[name]
         if kind == "timer":
-            node["timers"].pop(_key(event["value"]), None)
+            runtime["timers"].pop(_key(event["value"]), None)
+        elif kind in ("pause", "resume"):
+            runtime["paused"] = max(0, runtime["paused"] + (1 if kind == "pause" else -1))
         for effect in event.get("effects", ()):
-            _apply_timer_effect(node["timers"], effect, event["t"])
-
-    def _node(self, name: str) -> dict[str, Any]:
-        fields = deepcopy(self._initial_states.get(name, {}).get("fields", {}))
-        return {"fields": fields, "up": False, "paused": 0, "timers": {}}
-
-    def _apply_lifecycle(self, name: str, node: dict[str, Any], kind: str) -> None:
-        if kind in ("pause", "resume"):
-            node["paused"] = max(0, node["paused"] + (1 if kind == "pause" else -1))
-        elif kind in ("start", "recover", "join"):
-            if kind == "join":  # a twin may join more than once
-                node.update(self._node(name))
-            node["up"] = True
-        elif kind in ("crash", "leave"):
-            kept = self._initial_states.get(name, {}).get("durable", node["fields"])
-            stored = {field: node["fields"][field] for field in kept}
-            node.update(self._node(name))
-            node["fields"].update(stored)
-
-
-def apply_delta_in_place(old: Any, change: Any) -> Any:
-    """Apply a delta like `splitbrain.sim.cluster.state_diff.apply_delta`, but mutate ``old``."""
-    if not isinstance(change, dict):
-        return change
-    if "~fields" in change:
-        old = {} if old is None else old
-        for name, part in change["~fields"].items():
-            old[name] = apply_delta_in_place(old.get(name), part)
-        return old
-    if "~set" in change:
-        return _apply_map_delta({} if old is None else old, change)
-    if "~from" in change:
-        return _apply_log_delta(old or {"first": change["~first"], "entries": []}, change)
-    return change
-
-
-def _apply_map_delta(old: dict[str, Any], change: Mapping[str, Any]) -> dict[str, Any]:
-    for key in change.get("~del", ()):
-        old.pop(key, None)
-    for key, part in change["~set"].items():
-        old[key] = part["="] if "=" in part else apply_delta_in_place(old.get(key), part["~"])
-    return old
-
-
-def _apply_log_delta(old: dict[str, Any], change: Mapping[str, Any]) -> dict[str, Any]:
-    first, entries = old["first"], old["entries"]
-    del entries[max(0, change["~from"] - first) :]
-    del entries[: max(0, change["~first"] - first)]
-    entries.extend(change["~entries"])
-    old["first"] = change["~first"]
-    return old
+            _apply_timer_effect(runtime["timers"], effect, event["t"])
 
 
 def _apply_timer_effect(timers: dict[str, Any], effect: Mapping[str, Any], now_us: int) -> None:

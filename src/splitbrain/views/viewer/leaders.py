@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.cluster.state_diff import apply_delta
+from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 from splitbrain.views.viewer.event_columns import LeaderDelta, Line
 
 TERMS = ("current_term", "term", "ballot", "view")
@@ -28,13 +28,12 @@ class LeaderTracker:
     """
 
     def __init__(self, beginnings: Mapping[str, Any]) -> None:
-        self._fields = {node: dict(initial["fields"]) for node, initial in beginnings.items()}
-        self._first = {node: dict(fields) for node, fields in self._fields.items()}
-        self._durable = {node: initial["durable"] for node, initial in beginnings.items()}
+        self._initial_states = dict(beginnings)
+        self._replay = StateReplay(self._initial_states)
         self._views: dict[str, View] = {}
         self._before: dict[str, Change] = {}
         self._changes: list[Change] = []
-        for node in self._fields:
+        for node in beginnings:
             self._record_if_changed(node, -1)
 
     @property
@@ -44,27 +43,21 @@ class LeaderTracker:
 
     def add(self, event: Line, number: int) -> None:
         """Update the node's role, term and leader from the next trace event."""
-        node = event.node
-        if node is None:
+        node, delta = event.node, event.delta
+        if node is None or ((delta is None or delta == _UNCHANGED) and event.kind not in UP_AFTER):
             return
-        if event.kind == "crash":
-            fields = self._fields.get(node, {})
-            kept = {name: fields[name] for name in self._durable.get(node, ()) if name in fields}
-            self._fields[node] = {**self._first.get(node, {}), **kept}
-        elif event.delta is not None and event.delta != _UNCHANGED:
-            self._change(node, event.delta)
-        else:
-            return
+        # Even if its durable fields are unknown, a node that crashed is no longer a leader.
+        self._initial_states.setdefault(node, {"fields": {}, "durable": ()})
+        changes = {
+            name: msgspec.json.decode(change)
+            for name in ("role", "leader", *TERMS)
+            if (change := getattr(delta, name, None))
+        }
+        self._replay.apply({"node": node, "kind": event.kind, "delta": changes})
         self._record_if_changed(node, number)
 
-    def _change(self, node: str, delta: Any) -> None:
-        fields = self._fields.setdefault(node, {})
-        for name in ("role", "leader", *TERMS):
-            if change := bytes(getattr(delta, name)):
-                fields[name] = apply_delta(fields.get(name, {}), msgspec.json.decode(change))
-
     def _record_if_changed(self, node: str, number: int) -> None:
-        view = _view(self._fields[node])
+        view = _view(self._replay.fields(node))
         if view != self._views.get(node, (None, None, None)):
             self._views[node] = view
             if number < 0:

@@ -7,6 +7,8 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.sim.trace.replay import OperationReplay
+
 _decode = msgspec.json.Decoder().decode
 
 
@@ -16,13 +18,26 @@ class OperationAndFaultCollector:
     def __init__(self, plan: Any, result: Mapping[str, Any] | None) -> None:
         self._plan = plan if isinstance(plan, list) else []
         self._usage = (result or {}).get("faults") or []
-        self._operations: dict[int, dict[str, Any]] = {}
+        self._replay = OperationReplay()
         self._faults: dict[int, dict[str, Any]] = {}
 
     @property
     def operations(self) -> list[dict[str, Any]]:
         """All operations in invocation order, each with its client, times (µs) and outcome."""
-        return list(self._operations.values())
+        return [
+            {
+                "id": one.id,
+                "node": one.client,
+                "call": one.call,
+                "from_us": one.start_us,
+                "event": one.invoked,
+                "until_us": one.end_us,
+                "outcome": one.outcome,
+                "value": one.value,
+                "end_event": one.completed,
+            }
+            for one in self._replay.operations.values()
+        ]
 
     def operations_since(self, us: int) -> list[dict[str, Any]]:
         """Return the operations that had not completed before time ``us``."""
@@ -34,28 +49,10 @@ class OperationAndFaultCollector:
         return sorted(self._faults.values(), key=lambda fault: (fault["from_us"], fault["index"]))
 
     def operation(self, line: bytes, number: int) -> None:
-        """Record the invocation of an operation."""
+        """Record a step that invokes or completes operations, under the event id ``number``."""
         event = _decode(line)
-        self._operations[event["operation"]] = {
-            "id": event["operation"],
-            "node": event["node"],
-            "call": event.get("value"),
-            "from_us": event["t"],
-            "event": number,
-            "until_us": None,
-            "outcome": None,
-            "value": None,
-            "end_event": None,
-        }
-
-    def replies(self, line: bytes, number: int) -> None:
-        """Record the operations that a step completes, ignoring duplicate replies."""
-        event = _decode(line)
-        for effect in event.get("effects", ()):
-            operation = self._operations.get(effect.get("reply"))
-            if operation is not None and operation["outcome"] is None:
-                operation["until_us"], operation["end_event"] = event["t"], number
-                operation["outcome"], operation["value"] = effect["outcome"], effect["value"]
+        event["id"] = number
+        self._replay.apply(event)
 
     def fault(self, line: bytes, number: int) -> None:
         """Record the start or end of a planned fault."""

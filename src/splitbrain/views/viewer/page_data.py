@@ -198,14 +198,12 @@ class _TraceScan:
             self._collect(event, line, place, marks)
 
     def _collect(self, event: Line, line: bytes, place: int, marks: int) -> None:
-        if event.kind == "operation":
+        if event.kind == "operation" or marks & REPLIES:
             self._collector.operation(line, place)
-        elif event.kind in ("fault", "heal"):
+        if event.kind in ("fault", "heal"):
             self._collector.fault(line, place)
         elif event.kind in LIFECYCLE_KINDS and event.node is not None:
             self._series.add_lifecycle_event(event.t, event.node, event.kind)
-        if marks & REPLIES:
-            self._collector.replies(line, place)
         if marks & OBSERVES:
             self._series.add_observations(line)
 
