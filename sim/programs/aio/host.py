@@ -14,6 +14,7 @@ from typing import Any, NoReturn, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain.protocols.api import Context, timer
+from splitbrain.sim.programs.aio.acting_lines import ActingLines
 from splitbrain.sim.programs.aio.clock import Clock
 from splitbrain.sim.programs.aio.loop import Loop
 from splitbrain.sim.programs.aio.module_state import ModuleState
@@ -66,6 +67,7 @@ class Host:
         self.globals = ModuleState(self, machine.variables)
         self.wake_us: int | None = None
         self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
+        self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
         self._failure: BaseException | None = None
         self._fields: dict[str, object] = {}
         self._parts: dict[object, object] = {}
@@ -115,7 +117,11 @@ class Host:
             return
         self.ctx, due_us = ctx, None
         try:
-            due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+            if (step := self.machine.node.step_cause) in self._acting.wanted:
+                with self._acting.tracing(step, self.process):
+                    due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+            else:
+                due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
         except Halt:
             pass
         finally:

@@ -11,9 +11,10 @@ import inspect
 import sysconfig
 import traceback
 from collections.abc import Callable, Iterator
+from functools import lru_cache
 from pathlib import Path
-from types import CodeType, FrameType
-from typing import Any
+from types import CodeType, FrameType, FunctionType
+from typing import Any, NamedTuple
 
 from splitbrain._runtime.watchdog import Overrun, TimeUp
 from splitbrain.protocols.api import Context, Inner, ProtocolError
@@ -58,6 +59,25 @@ class RunHung(RunError):
     """A run hangs: a handler does not return, or simulated time no longer advances."""
 
 
+class SourceLine(NamedTuple):
+    """A line of code. ``file`` is relative to its import root, so it is the same everywhere."""
+
+    file: str
+    line: int
+    function: str
+
+    @classmethod
+    def of(cls, owner: FrameType | FunctionType, line: int) -> SourceLine:
+        """Return a line of a running or a defined function."""
+        if isinstance(owner, FrameType):
+            code, scope = owner.f_code, owner.f_globals
+        else:
+            code, scope = owner.__code__, owner.__globals__
+        package = (scope.get("__package__") or "").replace(".", "/")
+        name = code.co_filename.replace("\\", "/").rpartition("/")[2]
+        return cls(f"{package}/{name}" if package else name, line, code.co_name)
+
+
 def is_external_stop(error: BaseException) -> bool:
     """Return whether Ctrl-C, a time limit, a debugger or pytest raised ``error`` to end the run."""
     if isinstance(error, KeyboardInterrupt | TimeUp):
@@ -67,6 +87,21 @@ def is_external_stop(error: BaseException) -> bool:
     return any(frame.f_globals.get("__name__") in ("bdb", "pytest_timeout") for frame, _ in frames)
 
 
+def is_user_frame(frame: FrameType, *processes: object) -> bool:
+    """Return whether a frame runs user code, or the package that defines one of ``processes``.
+
+    Comprehensions do not count, because they have frames only in Python 3.11.
+    """
+    code, package = frame.f_code, str(frame.f_globals.get("__name__")).partition(".")[0]
+    if code.co_name in ("<listcomp>", "<setcomp>", "<dictcomp>") or code.co_filename == "<string>":
+        return False
+    return is_user_code(code.co_filename) or (
+        package != "splitbrain"
+        and any(package == type(one).__module__.partition(".")[0] for one in processes)
+    )
+
+
+@lru_cache(maxsize=4096)
 def is_user_code(filename: str) -> bool:
     """Return whether a file is user or protocol code, rather than framework or library code."""
     path = Path(filename)

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import warnings
 from contextlib import suppress
-from dataclasses import replace
 from pickle import PicklingError
 
 from splitbrain._runtime import hash_seed
+from splitbrain.report.explanation import explain
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.process.nondeterminism import Finding
-from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.rerun import rerun_program
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.determinism import run_in_new_process
-from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.programs.output import Output
 
 
 def confirm_failure(run: RunResult, *, new_process: bool = False) -> Finding | None:
@@ -26,7 +23,9 @@ def confirm_failure(run: RunResult, *, new_process: bool = False) -> Finding | N
     if not run.scenario.kinds.has_asyncio or not (found := failures(run)) or found[0][0] == HUNG:
         return None
     finding, subject = None, (f"seed {run.seed}", run.scenario.name)
-    if not _repeats(run):
+    if run.digest is not None:
+        explain(run)  # it reruns the program to locate its steps, so one rerun serves both
+    if rerun_program(run) is None:
         finding = Finding("rerun", *subject)
     elif new_process and hash_seed.CURRENT is None and run.digest is not None:
         # A function that was defined in a test or a notebook cannot run in another process.
@@ -36,18 +35,3 @@ def confirm_failure(run: RunResult, *, new_process: bool = False) -> Finding | N
     run.replayable = finding is None
     run.nondeterminism += (finding,) if finding else ()
     return finding
-
-
-def _repeats(run: RunResult) -> bool:
-    bare, trace = replace(run.scenario, metrics=()), run.digest is not None
-    with warnings.catch_warnings(action="ignore"), suppress(CannotRun):
-        again = run_scenario(bare, run.seed, trace=trace, raises=False)
-        return _fingerprint(again) == _fingerprint(run)
-    return False
-
-
-def _fingerprint(run: RunResult) -> object:
-    violations = [(kind, found.counterexample.time_us) for kind, found in failures(run)]
-    # The digest does not cover a step that raised.
-    output = [seen for _, _, seen, _ in run.observations if isinstance(seen, Output)]
-    return run.digest, run.cluster.delivered_count, violations, output

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain.report.explanation.locations import with_locations
 from splitbrain.report.explanation.model import Explanation, Step
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
@@ -35,7 +36,8 @@ def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
         recorded = _recorded(run, kind)
         events = LazyEvents(recorded.cluster.recorder)
         found = next(result for name, result in failures(recorded) if name == kind)
-        run.known[Explanation, kind] = _explain(witness_of(recorded, kind, found, events), events)
+        selected = _explain(witness_of(recorded, kind, found, events), events)
+        run.known[Explanation, kind] = with_locations(selected, recorded, events)
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
 

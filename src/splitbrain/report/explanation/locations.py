@@ -1,0 +1,108 @@
+"""Finds the lines of the user's code that an explanation points to."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+from collections.abc import Iterator, Sequence
+from traceback import walk_tb
+from types import FunctionType
+from typing import TYPE_CHECKING, Any
+
+from msgspec.structs import replace
+
+from splitbrain._runtime.error_attribution import SourceLine, innermost, is_user_frame
+from splitbrain._runtime.handler_source import handling_line
+from splitbrain.protocols.spec import spec_of
+from splitbrain.report.explanation.model import Explanation, Location
+from splitbrain.scenarios.rerun import rerun_program
+from splitbrain.sim.programs.lifecycle import AsyncioNode
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.trace.validate import Event
+
+_TABLES = {"message": "handlers", "timer": "timers", "operation": "operations", "start": ""}
+_PLUMBING = ("splitbrain.sim.", "splitbrain.protocols.clients.")
+_MAX_FRAMES = 8
+
+
+def with_locations(
+    explanation: Explanation, run: RunResult, events: Sequence[Event]
+) -> Explanation:
+    """Add the locations of the steps, and the frames of an exception, to a run's explanation."""
+    found = locate_steps(run, [events[step.event] for step in explanation.steps])
+    steps = tuple(replace(step, location=found.get(step.event)) for step in explanation.steps)
+    return replace(explanation, steps=steps, frames=error_frames(run))
+
+
+def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]:
+    """Return the line that ran in each of these trace events, by id, where it is certain."""
+    lines: dict[int, SourceLine] = {}
+    program_steps = []
+    for event in (one for one in events if one["kind"] in _TABLES):
+        node = run.cluster.nodes.get(event["node"]) or run.cluster.twins.find_twin_by_id(
+            event["node"]
+        )
+        if node is not None and isinstance(node.process, AsyncioNode):
+            program_steps.append(event["id"])
+        elif node is not None and (line := _handler_line(node.process, event)):
+            lines[event["id"]] = line
+    if program_steps:
+        lines |= rerun_program(run, program_steps) or {}
+    return {number: Location(*line) for number, line in lines.items()}
+
+
+def error_frames(run: RunResult) -> tuple[Location, ...]:
+    """Return the user's frames of the run's exception, then the library frame that raised it."""
+    if run.error is None:
+        return ()
+    processes = {type(node.process): node.process for node in run.cluster.nodes.values()}.values()
+    frames = [
+        (Location(*SourceLine.of(frame, line)), is_user_frame(frame, *processes))
+        for frame, line in walk_tb(innermost(run.error).__traceback__)
+        if is_user_frame(frame, *processes)
+        or frame.f_globals.get("__name__", "splitbrain").partition(".")[0]
+        not in ("splitbrain", *sys.stdlib_module_names)
+    ]
+    shown = [location for location, own in frames if own or location is frames[-1][0]]
+    return tuple(dict.fromkeys(shown))[-_MAX_FRAMES:]
+
+
+def _handler_line(process: Any, event: Event) -> SourceLine | None:
+    handlers = [*_handlers(process, _TABLES[event["kind"]], event.get("value"), "")]
+    if len(handlers) != 1:
+        return None
+    owner, prefix, received, handler = handlers[0]
+    handler = inspect.unwrap(handler)
+    if not isinstance(handler, FunctionType) or handler.__module__.startswith(_PLUMBING):
+        return None
+    emitted = (one.get("observe") or one.get("value") for one in event.get("effects", ()))
+    effects = {one.get("$", "") for one in emitted if isinstance(one, dict)}
+    effects -= {received and received.__name__}  # it may have been forwarded, not created
+    effects |= {name[len(prefix) :] for name in event.get("delta", ()) if name.startswith(prefix)}
+    return SourceLine.of(*handling_line(owner, handler, received, effects))
+
+
+def _handlers(
+    process: Any, table: str, value: Any, prefix: str
+) -> Iterator[tuple[type, str, type | None, Any]]:
+    """Yield each (process class, field prefix, value class, method) that may handle a value.
+
+    This follows `splitbrain.protocols.routing`, but by class name, which is all that a trace has.
+    """
+    spec = spec_of(type(process))
+    parts = spec.inner
+    while isinstance(value, dict) and value.get("$") == "Inner":
+        part, value = value["part"], value["value"]
+        if part in parts:
+            yield from _handlers(getattr(process, part), table, value, f"{prefix}{part}.")
+            return
+    if table:
+        name = value.get("$") if isinstance(value, dict) else None
+        own = [pair for pair in getattr(spec, table).items() if pair[0].__name__ == name]
+    else:
+        own = [(None, spec.cls.on_start)] if hasattr(spec.cls, "on_start") else []
+    yield from ((spec.cls, prefix, *pair) for pair in own)
+    for part in () if own else parts:
+        yield from _handlers(getattr(process, part), table, value, f"{prefix}{part}.")
