@@ -2,16 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import islice
-from typing import Any, overload
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import Any, NotRequired, TypedDict, overload
 
 import msgspec
 
-from splitbrain.sim.cluster.recorder import Recorder
-from splitbrain.sim.trace.validate import Event
+from splitbrain.sim.cluster.recorder import Recorder, encode_json
+from splitbrain.sim.trace.validate import ENVIRONMENT, NODE, Event
+
+
+class _StateChange(TypedDict):
+    id: int
+    t: int
+    node: str | None
+    kind: str
+    delta: NotRequired[Any]
+
 
 _decode = msgspec.json.Decoder().decode
+_decode_change: Callable[[bytes], Any] = msgspec.json.Decoder(_StateChange).decode
+_RARE = re.compile(f'(?:[^,]*,){{3}}"kind":"(?:{"|".join(NODE + ENVIRONMENT)})"'.encode())
 
 
 class LazyEvents(Sequence[Event]):
@@ -19,7 +30,10 @@ class LazyEvents(Sequence[Event]):
 
     def __init__(self, recorder: Recorder | Iterable[bytes] | None) -> None:
         lines = recorder.lines() if isinstance(recorder, Recorder) else recorder or ()
-        self._lines = list(islice(lines, 1, None))
+        self._lines = list(lines)
+        self.header: dict[str, Any] = _decode(self._lines.pop(0)) if self._lines else {}
+        self._rare: list[Event] = []
+        self._scanned = 0
         if self._lines and self._lines[-1].startswith(b'{"end":'):
             self._lines.pop()
 
@@ -44,3 +58,19 @@ class LazyEvents(Sequence[Event]):
                 if text in line:
                     yield _decode(line)
                     break
+
+    def containing(self, word: Any, last: int) -> list[int]:
+        """Return the ids, up to ``last``, of the events whose JSON text contains a value."""
+        text = encode_json(word).strip(b'"')
+        return [number for number, line in enumerate(self._lines[: last + 1]) if text in line]
+
+    def of_kinds(self, kinds: tuple[str, ...], last: int) -> list[Event]:
+        """Return the events of some kinds, up to the id ``last``. Only faults and node events."""
+        unread = self._lines[self._scanned : last + 1]
+        self._rare += (_decode(line) for line in unread if _RARE.match(line))
+        self._scanned += len(unread)
+        return [event for event in self._rare if event["kind"] in kinds and event["id"] <= last]
+
+    def state_changes(self, nodes: Collection[str], last: int) -> Iterator[Event]:
+        """Yield the events of some nodes up to the id ``last``, without payloads and effects."""
+        return (e for e in map(_decode_change, self._lines[: last + 1]) if e["node"] in nodes)

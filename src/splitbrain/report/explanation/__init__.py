@@ -3,24 +3,32 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.faults import describe_fault
 from splitbrain.report.explanation.locations import with_locations
-from splitbrain.report.explanation.model import Explanation, Step
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.selection import select_steps
+from splitbrain.report.explanation.state import offending_state, replay_steps
+from splitbrain.report.explanation.steps import StepWriter
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.trace.format_events import format_event_body, format_value
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+
+_MAX_OTHER_FAULTS = 3
+_NO_TRACE = "The steps are not known: the run has no trace, and could not be repeated with one"
 
 
 def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
@@ -36,7 +44,8 @@ def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
         recorded = _recorded(run, kind)
         events = LazyEvents(recorded.cluster.recorder)
         found = next(result for name, result in failures(recorded) if name == kind)
-        selected = _explain(witness_of(recorded, kind, found, events), events)
+        witness = witness_of(recorded, kind, found, events)
+        selected = _explain(witness, events, states_at_start(recorded))
         run.known[Explanation, kind] = with_locations(selected, recorded, events)
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
@@ -55,7 +64,7 @@ def explain_stored(
         return None
     events = LazyEvents(lines)
     witness = stored_witness(result, events)
-    return None if witness is None else _explain(witness, events)
+    return None if witness is None else _explain(witness, events, initial_states)
 
 
 def _recorded(run: RunResult, kind: str) -> RunResult:
@@ -69,25 +78,10 @@ def _recorded(run: RunResult, kind: str) -> RunResult:
     return run
 
 
-def _explain(witness: Witness, events: LazyEvents) -> Explanation:
-    anchors = [*witness.events, *(one.completed for one in witness.operations)]
-    chosen = {n for n in anchors if n is not None and n < len(events)}
-    chosen |= {events[n]["cause"] for n in chosen} - {None}
-    steps = tuple(
-        Step(
-            event=event["id"],
-            time_us=event["t"],
-            kind=event["kind"],
-            nodes=(event["node"],) if event["node"] else (),
-            action=format_event_body(event)[:150],
-            label=format_value(event.get("value", event["kind"]))[:60],
-            sender=event.get("src"),
-            sent_us=events[event["cause"]]["t"] if "src" in event else None,
-            witness=event["id"] in anchors,
-        )
-        for event in (events[n] for n in sorted(chosen)[-12:])
-    )
-    return Explanation(
+def _explain(
+    witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
+) -> Explanation:
+    explanation = Explanation(
         check=witness.check,
         kind=witness.kind,
         property=witness.property,
@@ -95,6 +89,39 @@ def _explain(witness: Witness, events: LazyEvents) -> Explanation:
         time_us=witness.time_us,
         nodes=witness.nodes,
         operations=witness.operations,
-        steps=steps,
         notes=witness.notes,
     )
+    if not events:
+        return msgspec.structs.replace(explanation, notes=(*witness.notes, _NO_TRACE))
+    found = Candidates(witness, events, initial_states)
+    chosen = select_steps(found)
+    changes, state = replay_steps(found, chosen, initial_states)
+    causes = [found.fault_behind(events[number]) for number in chosen]
+    faults = [describe_fault(fault) for fault in found.faults.began if fault in causes]
+    others = [describe_fault(fault) for fault in found.faults.began if fault not in causes]
+    return msgspec.structs.replace(
+        explanation,
+        steps=tuple(map(StepWriter(found, changes).step, chosen)),
+        faults=tuple(faults),
+        state=offending_state(found, state),
+        notes=(*witness.notes, *_caveats(found, chosen, faults, others)),
+    )
+
+
+def _caveats(
+    found: Candidates, chosen: list[int], faults: list[str], others: list[str]
+) -> Iterator[str]:
+    """Say what is not known about the cause, and which faults the steps do not show."""
+    if not chosen:
+        yield "The cause is not known: no event of the trace concerns this violation"
+    elif not found.named and not found.operation_ends:
+        yield "The cause is not known: the check names no event, so these steps are a best guess"
+    if len(others) > _MAX_OTHER_FAULTS:
+        yield f"{len(others)} earlier faults do not appear in these steps"
+    elif others:
+        yield f"Earlier faults that do not appear in these steps: {'; '.join(others)}"
+    elif not faults:
+        shown = [found.events[number] for number in chosen]
+        noisy = any(one.get("reason") == "loss" or found.earlier_fates(one) for one in shown)
+        noise = ", but the scenario's links lose or duplicate messages at random" * noisy
+        yield f"No injected fault preceded the violation{noise}"

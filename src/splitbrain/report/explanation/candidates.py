@@ -1,0 +1,142 @@
+"""Collects the events that may explain a violation, and weighs the facts that it is about."""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Collection, Mapping
+from statistics import median
+from typing import Any
+
+from splitbrain.report.explanation.facts import HOST_STATES, EventFacts, Fact, canonical, facts_in
+from splitbrain.report.explanation.faults import FaultIndex
+from splitbrain.report.explanation.values import INCIDENTAL
+from splitbrain.report.explanation.witness import Witness
+from splitbrain.report.trace_index import LazyEvents
+from splitbrain.sim.trace.validate import WIRE, Event
+
+DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
+# Only so many events are decoded, which bounds the cost for a long trace.
+_RECENT, _AROUND_WITNESS, _PER_SEARCH = 700, 60, 100
+
+
+class Candidates:
+    """The part of a trace from which the steps of an explanation are selected.
+
+    Attributes:
+        named: The events that the check named.
+        operation_ends: The events that invoke or complete the witness operations.
+        end: The last event that can have contributed to the violation.
+        servers: The nodes other than the scenario's clients.
+        suspects: The servers that the check named, unless only as the callers of operations.
+        hidden: By node, the state fields that are of no interest.
+        pool: The candidates, by event id in ascending order.
+        subject: The weight of each fact that the violation is about, up to 1.
+        central: Those of them that are the witness's keys and values.
+    """
+
+    def __init__(
+        self, witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
+    ) -> None:
+        self.witness, self.events, valid = witness, events, range(len(events))
+        self.named = [number for number in dict.fromkeys(witness.events) if number in valid]
+        ends = (number for one in witness.operations for number in (one.invoked, one.completed))
+        self.operation_ends = sorted({n for n in ends if n is not None and n in valid})
+        anchors = [*self.operation_ends, *self.named]
+        self.end = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
+        if anchors and not witness.liveness and events[max(anchors)]["t"] >= witness.time_us:
+            self.end = max(anchors)
+        joined = (event["node"] for event in events.of_kinds(("join",), self.end))
+        fields = {node: state["fields"].keys() for node, state in initial_states.items()}
+        self.hidden = {node: names for node, names in fields.items() if names in HOST_STATES}
+        self.servers = {*events.header["nodes"], *joined} - self._client_programs()
+        self.suspects = self.servers & {*witness.nodes} - {op.client for op in witness.operations}
+        self.faults = FaultIndex(events, self.end)
+        decoded = (events[number] for number in sorted(self._search(anchors)))
+        self.pool = {e["id"]: EventFacts(e, self.hidden.get(e["node"], ())) for e in decoded}
+        self.subject = self._weigh_subject(anchors)
+        self.central = {fact for fact, weight in self.subject.items() if weight > INCIDENTAL}
+        self._by_message: defaultdict[Any, list[Event]] = defaultdict(list)
+        latencies = []
+        for event in (one.event for one in self.pool.values() if "src" in one.event):
+            self._by_message[_message_id(event)].append(event)
+            if event["kind"] == "message" and event["cause"] in self.pool:
+                latencies.append(event["t"] - self.pool[event["cause"]].event["t"])
+        self.late_us = 5 * median(latencies or [0]) + 1000
+
+    def earlier_fates(self, event: Event) -> list[Event]:
+        """Return what happened to a delivered message before: delays, or another delivery."""
+        same = self._by_message[_message_id(event)] if event["kind"] == "message" else []
+        return [other for other in same if other["id"] < event["id"]]
+
+    def fault_behind(self, event: Event) -> Event | None:
+        """Return the fault that caused an event, or that affected the message it delivers."""
+        fates = (other for other in self.earlier_fates(event) if other["kind"] in WIRE)
+        return next(filter(None, map(self.faults.behind, (event, *fates))), None)
+
+    def _client_programs(self) -> set[str]:
+        """Return the programs that accept no connections, if the violation is in their history."""
+        if not self.witness.operations or not self.hidden:
+            return set()
+        recent = (self.events[n] for n in self.events.containing("syn-ack", self.end)[-_RECENT:])
+        listeners = {one["src"] for one in recent if _is_acceptance(one)}
+        return self.hidden.keys() - listeners if listeners else set()
+
+    def _search(self, anchors: list[int]) -> set[int]:
+        events, witness, end = self.events, self.witness, self.end
+        found = {*range(max(0, end - _RECENT), end + 1), *anchors}
+        for number in anchors:
+            last = min(end, number + _AROUND_WITNESS)
+            found.update(range(max(0, number - _AROUND_WITNESS), last))
+            for _ in range(_AROUND_WITNESS):
+                if (number := events[number]["cause"]) is None:
+                    break
+                found.add(number)
+        if end > _RECENT:
+            found.update(e["id"] for e in events.of_kinds(DISRUPTIONS, end)[-_PER_SEARCH:])
+            found.update(max(0, e["id"] - 1) for e in events.of_kinds(("crash",), end)[-9:])
+            for word in (*witness.values[:3], *witness.keys[:3], *witness.fields[:3], "observe"):
+                numbers = events.containing(word, end)
+                found.update(numbers[: _PER_SEARCH // 5], numbers[-_PER_SEARCH:])
+        return found
+
+    def _weigh_subject(self, anchors: list[int]) -> dict[Fact, float]:
+        """Weigh the witness's keys and values, and its events' other facts, by their rarity."""
+        occurrences = Counter(fact for one in self.pool.values() for fact in one.facts)
+        shared = {fact for number in anchors for fact in self.pool[number].facts}
+        nodes = {one.event["node"] for one in self.pool.values()}
+        weights = dict.fromkeys(shared - nodes, INCIDENTAL)
+        for given, weight in ((self.witness.keys, 0.8), (self.witness.values, 1.0)):
+            for value in given:
+                weights.update(dict.fromkeys(_spellings(value, shared, occurrences), weight))
+        size = math.log(len(self.pool) + 20)
+        return {
+            fact: weight * min(1, 1.4 - math.log(occurrences[fact]) / size)
+            for fact, weight in weights.items()
+            if occurrences[fact]
+        }
+
+
+def _is_acceptance(event: Event) -> bool:
+    match event:
+        case {"src": _, "value": {"$": "TcpControl", "kind": "syn-ack"}}:
+            return True
+    return False
+
+
+def _message_id(event: Event) -> tuple[Any, ...]:
+    return event["cause"], event["index"], event["node"]
+
+
+def _spellings(value: Any, shared: Collection[Fact], known: Collection[Fact]) -> set[Fact]:
+    """Return the facts that stand for a key or value.
+
+    Index 2 is not term 2, so a number counts only as a key, and in the fields that hold it in the
+    witness events. Their plurals count too, since messages are often batched.
+    """
+    if type(value) is not int:
+        whole = canonical(value)
+        return {whole} if whole in known else {f for f in facts_in(value) if isinstance(f, str)}
+    names = {fact[0] for fact in shared if isinstance(fact, tuple) and fact[1] == value}
+    return {str(value), *((name + end, value) for name in names for end in ("", "s"))}

@@ -1,0 +1,157 @@
+"""Reduces a trace event to the facts by which it is compared with other events."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Hashable, Iterator
+from typing import Any
+
+from splitbrain.sim.trace.validate import Event
+
+Fact = str | tuple[str, int]
+"""A string or a compound id, or a number with its field's name, such as ``("term", 2)``."""
+Cell = tuple[str, str | None]
+"""A part of a node's state: the path of a field, and a map key or log index within it."""
+
+_WORD = re.compile(r"\w+(?:[.-]\w+)*")
+_MAX_ITEMS = 40  # of a list or map; the newest are at the end
+_TRANSPORT = {"Tcp": ("port", "seq"), "Udp": ("port",), "body": ("msg_id", "in_reply_to")}
+"""The fields that only the transport uses, by the type or the field that contains them."""
+HOST_STATES = ({"has_files", "file_changes"}, {"phase", "deferred"})
+"""The fields of the processes that host programs. They say nothing about the program."""
+
+
+class EventFacts:
+    """What an event mentions and changes, without transport details.
+
+    Attributes:
+        facts: The values in its payload, changes and effects, each with the field that holds it.
+        cells: The parts of the state that it changed.
+        signature: What it did, without the values. Routine events have a frequent signature.
+    """
+
+    __slots__ = ("cells", "event", "facts", "logged", "observed", "sent", "signature", "trigger")
+
+    def __init__(self, event: Event, hidden: Collection[str]) -> None:
+        self.event = event
+        value, effects = payload(event.get("value")), event.get("effects", ())
+        self.trigger = type_name(value)
+        emitted = [one["observe"] for one in effects if "observe" in one]
+        self.observed = [seen for seen in emitted if not _is_log_line(seen)]
+        # Maelstrom nodes repeat every message on stderr.
+        self.logged = [
+            seen for seen in emitted if _is_log_line(seen) and seen["stream"] != "stderr"
+        ]
+        self.sent = [sent for one in effects if "send" in one and (sent := payload(one["value"]))]
+        self.facts: dict[Fact, str] = {}
+        self.cells: list[Cell] = []
+        for part in (value, *self.observed, *self.logged[:2], *self.sent[:1], *self.sent[1:][-1:]):
+            _collect(part, "", self.facts)
+        for field, change in event.get("delta", {}).items():
+            if field not in hidden and change != event["t"]:  # the latter is only a timestamp
+                self._add_change(field, change)
+        self.signature: Hashable = (
+            event["kind"],
+            _variant(value),
+            frozenset(path for path, _ in self.cells),
+            frozenset(map(_variant, (*self.observed, *self.logged, *self.sent))),
+        )
+
+    def overlap(self, other: EventFacts) -> float:
+        """Return the share of their facts that two events have in common."""
+        common = len(self.facts.keys() & other.facts)
+        return common / (len(self.facts) + len(other.facts) - common) if common else 0
+
+    def _add_change(self, path: str, change: Any) -> None:
+        entries: dict[str | None, Any] = {None: change}
+        if isinstance(change, dict):
+            if "~fields" in change:
+                for name, inner in change["~fields"].items():
+                    self._add_change(f"{path}.{name}", inner)
+                return
+            if "~set" in change:
+                entries = {**dict.fromkeys(change.get("~del", ())), **change["~set"]}
+            elif "~from" in change:
+                numbered = enumerate(change["~entries"] or [None], change["~from"])
+                entries = {str(index): entry for index, entry in numbered}
+        for key, new in [*entries.items()][-_MAX_ITEMS:]:
+            self.cells.append((path, key))
+            if key is not None:
+                self.facts.setdefault(canonical(key), "")
+            _collect(new, path, self.facts)
+
+
+def canonical(value: Any) -> str:
+    """Spell a key so that ``["n1", 2]`` in a payload equals ``"('n1', 2)"`` in a map."""
+    if isinstance(value, dict):
+        value = [part for item in value.items() for part in item if part != "$"]
+    return " ".join(_WORD.findall(str(value))) or str(value)
+
+
+def _collect(value: Any, name: str, facts: dict[Fact, str]) -> None:
+    """Add the facts in a trace value, which is held by the field ``name``."""
+    kind = type(value)
+    if kind is int:
+        facts[name, value] = name
+    elif kind is str:
+        words = [value] if value.isalnum() else _WORD.findall(value)
+        if len(words) == 1:
+            facts[words[0]] = name
+        elif words:
+            facts.update(dict.fromkeys([*words[:_MAX_ITEMS], " ".join(words)], ""))
+    elif kind is dict:
+        for key, part in [*value.items()][-_MAX_ITEMS:]:
+            if key != "$":
+                _collect(part, name if key in ("=", "~") else key, facts)
+                if "$" not in value and key[:1] not in "=~":
+                    facts.setdefault(canonical(key), "")
+    elif kind is list:
+        if 1 < len(value) <= 4 and type(value[0]) is not dict:
+            facts[canonical(value)] = name
+        for part in value[-_MAX_ITEMS:]:
+            _collect(part, name, facts)
+
+
+def facts_in(value: Any, name: str = "") -> dict[Fact, str]:
+    """Return the facts in a trace value, which is held by the field ``name``."""
+    facts: dict[Fact, str] = {}
+    _collect(value, name, facts)
+    return facts
+
+
+def payload(value: Any) -> Any:
+    """Remove a message's transport fields. Return None if nothing else is in it."""
+    name = type_name(value)
+    if name == "TcpControl" and value.get("kind") != "rst":
+        return None
+    if name in _TRANSPORT:
+        return {key: part for key, part in value.items() if key not in _TRANSPORT[name]}
+    if name and value.keys() == {"$", "body"} and isinstance(body := value["body"], dict):
+        return {"$": name, **{k: v for k, v in body.items() if k not in _TRANSPORT["body"]}}
+    return value
+
+
+def _is_log_line(seen: Any) -> bool:
+    return type_name(seen) == "Output" and seen.get("stream") in ("log", "stdout", "stderr")
+
+
+def type_name(value: Any) -> str:
+    """Return the class name of a trace value, or "" if it is plain data."""
+    return str(value.get("$", "")) if isinstance(value, dict) else ""
+
+
+def _variant(value: Any) -> Hashable:
+    """Distinguish a refusal from a grant, and an empty message from a full one."""
+    if not isinstance(value, dict):
+        return None
+    if isinstance(text := value.get("text"), str):  # a program's payload: its shape is its type
+        return re.sub(r"[^\W\d]*\d[\w.]*", "", text)[:40]
+    return (value.get("$"), *_flags(value))
+
+
+def _flags(value: dict[str, Any]) -> Iterator[Hashable]:
+    for part in value.values():
+        if isinstance(part, bool | list | None):
+            yield bool(part)
+        elif isinstance(part, dict):
+            yield part.get("$")

@@ -1,0 +1,120 @@
+"""Chooses the steps of an explanation: relevant, unusual, and different from each other."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+
+from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
+from splitbrain.report.explanation.facts import EventFacts
+from splitbrain.report.explanation.model import MAX_STEPS
+from splitbrain.report.explanation.relevance import MIN_SCORE, is_relay, score_events
+from splitbrain.sim.trace.validate import STEPS, Event
+
+_NEW_FAULT = 1.6  # the bonus of the first step that shows the effect of a fault
+_MAX_PARTITIONS = 2
+
+
+def select_steps(found: Candidates) -> list[int]:
+    """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
+    pool, worth = found.pool, _worth(found)
+    faults = {
+        n: fault for n in (*worth, *found.named) if (fault := found.fault_behind(pool[n].event))
+    }
+    required = found.named[:1] + found.named[1:][1 - MAX_STEPS :]
+    chosen: list[int] = []
+    blamed: set[int] = set()
+    partitions: list[int] = []
+
+    def value(number: int) -> tuple[float, int]:
+        is_new = number in faults and faults[number]["id"] not in blamed
+        return worth[number] * (_NEW_FAULT if is_new else 1), number
+
+    while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
+        best = required.pop() if required else max(worth, key=value)
+        if best not in found.named and value(best)[0] < 2 * MIN_SCORE:
+            break
+        chosen.append(best)
+        worth.pop(best, None)
+        for number in worth:
+            worth[number] *= _novelty(pool[number], pool[best])
+        if (fault := faults.get(best)) and fault["id"] not in blamed:
+            blamed.add(fault["id"])
+            room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
+            if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
+                partitions.append(fault["id"])
+    return sorted(chosen + partitions)
+
+
+def _worth(found: Candidates) -> dict[int, float]:
+    """Weigh each event's relevance by how unusual and informative it is, and by its topic."""
+    pool, central, start = found.pool, found.central, _start_of_story(found)
+    frequency = Counter(one.signature for one in pool.values())
+    # The fields that hold the violation's key or value. In other events they hold another one.
+    names = {one.facts[fact] for one in pool.values() for fact in central & one.facts.keys()} - {""}
+    worth = {}
+    for number, score in score_events(found).items():
+        one = pool[number]
+        rarity = 1.2 - 0.8 * math.log(frequency[one.signature], len(pool) + 30)
+        worth[number] = score * rarity * _interest(found, one) * (1 if number >= start else 0.4)
+        if central and central.isdisjoint(one.facts):
+            worth[number] *= 0.85 if names.isdisjoint(one.facts.values()) else 0.3
+    return worth
+
+
+def _start_of_story(found: Candidates) -> int:
+    """Return the event before which, as far as the witness shows, nothing had gone wrong."""
+    conflicting = [one.invoked for one in found.witness.operations[-2:] if one.invoked is not None]
+    if len(conflicting) > 1:
+        return min(conflicting)
+    mentions = (n for n, one in found.pool.items() if not found.central.isdisjoint(one.facts))
+    faults = (fault["id"] for fault in found.faults.began)
+    return min((*found.named, *found.operation_ends, *mentions, *faults), default=0)
+
+
+def _interest(found: Candidates, one: EventFacts) -> float:
+    """Estimate how much an event tells a reader."""
+    event = one.event
+    kind = event["kind"]
+    if kind in DISRUPTIONS:
+        return 1
+    if kind == "drop":
+        return 0.85 if one.trigger else 0.2
+    if kind not in STEPS or one.trigger == "Shutdown":  # the crash that follows shows its effects
+        return 0
+    if is_relay(found, one):  # the list of operations shows how they begin and end
+        return 0.12 if one.trigger and event["id"] not in found.operation_ends else 0
+    if one.observed:
+        return 1.2
+    if one.cells or one.logged:
+        return 0.85
+    if one.sent:
+        return 0.15 if all(map(_is_redirect, one.sent)) else 0.8
+    return {"message": 0.75, "start": 0.6 * (event["cause"] is not None)}.get(kind, 0)
+
+
+def _is_redirect(message: object) -> bool:
+    match message:
+        case {"$": "Response", "outcome": {"kind": "fail"}}:
+            return True
+    return False
+
+
+def _novelty(one: EventFacts, chosen: EventFacts) -> float:
+    """Return the share of an event's worth that remains once another one is chosen."""
+    if is_same_drop(one.event, chosen.event):
+        return 0
+    if one.event["kind"] in DISRUPTIONS:
+        return 0.6 if one.signature == chosen.signature else 1
+    if one.signature == chosen.signature:
+        return 0.8 - 0.4 * one.overlap(chosen)
+    if one.event["kind"] == chosen.event["kind"] == "drop":
+        return 0.7
+    return 1 - 0.25 * one.overlap(chosen)
+
+
+def is_same_drop(one: Event, other: Event) -> bool:
+    """Return whether two events drop copies of one broadcast, which a single step can show."""
+    return one["kind"] == other["kind"] == "drop" and all(
+        one[key] == other[key] for key in ("cause", "value", "reason")
+    )

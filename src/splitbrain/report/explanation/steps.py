@@ -1,0 +1,184 @@
+"""Puts a selected event into words: what triggered it, and what it changed, emitted and sent."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.facts import EventFacts, payload, type_name
+from splitbrain.report.explanation.faults import blocked_links
+from splitbrain.report.explanation.model import Step
+from splitbrain.report.explanation.selection import is_same_drop
+from splitbrain.report.explanation.state import Change
+from splitbrain.report.explanation.values import (
+    ABSENT,
+    INCIDENTAL,
+    compound_ids,
+    concerns,
+    format_payload,
+    without_fields,
+)
+from splitbrain.report.number_format import duration
+from splitbrain.report.value_summary import join_nodes
+from splitbrain.sim.trace.format_events import format_event_body
+from splitbrain.sim.trace.validate import STEPS, Event
+
+_PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths
+_FILE_OPERATIONS = ("FileWrite", "FileTruncate", "FileSync", "DirectoryChange")
+_VERBS = {"pause": "pauses", "resume": "resumes", "join": "joins", "leave": "leaves"}
+_FATES = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
+
+
+class StepWriter:
+    """Describes events of ``found``, given the ``changes`` that each made to its node's state."""
+
+    def __init__(self, found: Candidates, changes: Mapping[int, list[Change]]) -> None:
+        self._found, self._changes = found, changes
+        self._writes = Counter(path for one in found.pool.values() for path in dict(one.cells))
+        self._stated: list[tuple[str, Any]] = []  # ids that the current line need not repeat
+
+    def step(self, number: int) -> Step:
+        """Describe the event with this id."""
+        found, event = self._found, self._found.events[number]
+        kind, nodes, sent_us, effects = event["kind"], [event["node"]], None, list[str]()
+        if "src" in event:
+            sent_us = event["t"] if event["cause"] is None else found.events[event["cause"]]["t"]
+        self._stated = []
+        label = self._text(event["value"], _PAYLOAD) if "value" in event else kind
+        if kind in STEPS:
+            action = self._trigger(event, label, sent_us)
+            effects = [*self._effects(found.pool[number])] or ["no effect"]
+        elif kind == "drop":
+            nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
+            nodes = [*dict.fromkeys(nodes)]
+            reason = event["reason"].partition(" (")[0].replace("message", "injected")
+            action = f"{label} from {event['src']} to {join_nodes(nodes)} is dropped ({reason})"
+        elif event.get("cut"):
+            action = label = f"partition: {blocked_links(event)}"
+        elif kind == "crash":
+            action, effects = self._crash(event), [*self._erased(event)]
+        elif "twin_of" in event:
+            action = f"starts as a Byzantine twin of {event['twin_of']}"
+        else:
+            action = _VERBS.get(kind) or format_event_body({**event, "delta": 0, "value": label})
+        return Step(
+            event=number,
+            time_us=event["t"],
+            kind=kind,
+            nodes=tuple(filter(None, nodes)),
+            action=action,
+            label=label,
+            sender=event.get("src"),
+            sent_us=sent_us,
+            effects=tuple(effects),
+            witness=number in found.named,
+        )
+
+    def _trigger(self, event: Event, label: str, sent_us: int | None) -> str:
+        if event["kind"] == "start":
+            return "starts" if event["cause"] is None else "restarts"
+        if event["kind"] == "timer":
+            return "wakes up" if event["value"] == _WAKE else f"timer {label}"
+        if sent_us is None:
+            return f"invokes {label}"
+        fates = [_FATES.get(other["kind"]) for other in self._found.earlier_fates(event)]
+        remarks = [*dict.fromkeys(filter(None, fates))]
+        if event["t"] - sent_us > self._found.late_us:
+            remarks.append(f"sent {duration(event['t'] - sent_us)} earlier")
+        remark = f" ({', '.join(remarks)})" if remarks else ""
+        return f"receives {label} from {event['src']}{remark}"
+
+    def _effects(self, one: EventFacts) -> Iterator[str]:
+        effects, changes = one.event.get("effects", ()), self._changes[one.event["id"]]
+        if changes:
+            yield self._list_changes(changes)
+        on_files = [seen for seen in one.observed if type_name(seen) in _FILE_OPERATIONS]
+        emitted = [seen for seen in one.observed if seen not in on_files]
+        for verb, values, limit in (
+            ("files:", on_files, 6),
+            ("emits", emitted, 6),
+            ("logs", one.logged, 1),
+        ):
+            if values:
+                yield f"{verb} {self._list([('{}', value) for value in values], limit)}"
+        receivers: dict[str, tuple[Any, list[str]]] = {}
+        for effect in effects:
+            if "send" in effect and payload(value := effect["value"]):
+                receivers.setdefault(str(value), (value, []))[1].append(effect["send"])
+        if receivers:
+            sends = [(f"{{}} to {join_nodes(to)}", value) for value, to in receivers.values()]
+            yield f"sends {self._list(sends, 2)}"
+        replies = [effect for effect in effects if "reply" in effect]
+        if replies:
+            results = [(f"{reply['outcome']} {{}}", reply["value"]) for reply in replies]
+            yield f"returns {self._list(results, 2)}"
+        # Timers are routine, unless they are all that a step does or something failed to happen.
+        if self._found.witness.liveness or not (changes or one.observed or receivers or replies):
+            timers = {str(e.get("set") or e.get("cancel")): e for e in effects}
+            last = [e for e in timers.values() if e.get("set", e.get("cancel", _WAKE)) != _WAKE]
+            if last:
+                yield self._list([*map(_timer_effect, last)], 2)
+
+    def _list(self, items: list[tuple[str, Any]], limit: int) -> str:
+        """List the ``limit`` most relevant values in their order, each within its template."""
+        ranked = sorted(items, key=lambda item: -concerns(item[1], self._found.subject))[:limit]
+        kept = (item for item in items if item in ranked)
+        texts = [*dict.fromkeys(form.replace("{}", self._text(v, _PAYLOAD), 1) for form, v in kept)]
+        more = f" and {len(items) - limit} more" if len(items) > limit else ""
+        return ", ".join(texts[:limit]) + more
+
+    def _list_changes(self, changes: list[Change], lost: bool = False) -> str:
+        """List the offending changes first, and then the unusual ones, as far as there is room."""
+
+        def rank(change: Change) -> tuple[int, bool, int]:
+            path, key = change.cell
+            values = [part for part in (key, change.old, change.new) if part is not ABSENT]
+            about = concerns(values, self._found.subject, path) > INCIDENTAL
+            offending = path.partition(".")[0] in self._found.witness.fields
+            return -offending - about, key is not None, self._writes[path]
+
+        texts: list[str] = []
+        paths = Counter[str]()
+        for change in sorted(changes, key=rank):
+            old, new = self._text(change.old), self._text(change.new)
+            paths[change.cell[0]] += 1
+            if paths[change.cell[0]] > 2 or sum(map(len, texts)) > _CHANGES:
+                continue
+            if lost or change.old is ABSENT or (rank(change)[0] == 0 and len(old + new) > _VALUE):
+                texts.append(f"{change.name}={old if lost else new}")
+            else:
+                texts.append(f"{change.name} {old} → {new}")
+        return ", ".join(texts + ["…"] * (len(texts) < len(changes)))
+
+    def _crash(self, crash: Event) -> str:
+        recoveries = self._found.events.of_kinds(("recover",), self._found.end)
+        back = [e["t"] for e in recoveries if e["node"] == crash["node"] and e["id"] > crash["id"]]
+        return f"crashes for {duration(back[0] - crash['t'])}" if back else "crashes"
+
+    def _erased(self, crash: Event) -> Iterator[str]:
+        """Yield the state, disk writes and file contents that a crash erased."""
+        if lost := [one for one in self._changes[crash["id"]] if one.old is not ABSENT]:
+            yield f"loses {self._list_changes(lost, lost=True)}"
+        if crash.get("lost_writes"):
+            yield f"unsynced writes lost: {crash['lost_writes']}"
+        shutdown = self._found.pool.get(crash["id"] - 1)
+        if shutdown is not None and shutdown.trigger == "Shutdown" and shutdown.observed:
+            yield self._list([("{}", seen) for seen in shutdown.observed], 2)
+
+    def _text(self, value: Any, width: int = _VALUE) -> str:
+        value = without_fields(value, self._stated)
+        text = format_payload(value, width, self._found.subject)
+        if width == _PAYLOAD:
+            self._stated += [one for one in compound_ids(value) if f"{one[0]}=" in text]
+        return text
+
+
+_WAKE = {"$": "Wake"}  # the one timer by which a host runs all of its program's timers
+
+
+def _timer_effect(effect: dict[str, Any]) -> tuple[str, Any]:
+    if "cancel" in effect:
+        return "cancels {}", effect["cancel"]
+    return f"sets {{}} for {duration(effect['after'])}", effect["set"]

@@ -1,0 +1,120 @@
+"""Formats a trace value on one line, keeping the parts that concern a violation."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from splitbrain.report.explanation.facts import Fact, facts_in, payload, type_name
+from splitbrain.report.sanitize import one_line
+from splitbrain.sim.programs.output import strip_ansi_colours
+from splitbrain.sim.trace.format_events import format_value
+
+ABSENT = object()
+"""The value of a map key or log index that does not exist."""
+Subject = Mapping[Fact, float]
+INCIDENTAL = 0.3
+"""The weight of a fact that a witness event merely has, as opposed to a key or a value."""
+_MIN_WIDTH = 30
+
+
+def format_payload(value: Any, width: int, subject: Subject) -> str:
+    """Format a value in about ``width`` characters, keeping what concerns ``subject``."""
+    match payload(value) or value:
+        case {"$": "Request", "session": int(session), "sequence": number, "command": command}:
+            numbered = f"{session}.{number}" if session > 1 else number
+            return f"request {numbered} {_fit(command, width, subject)}"
+        case {"$": "Response", "sequence": number, "outcome": {"kind": kind, "value": result}}:
+            return f"response {number} ({kind}, {_fit(result, width, subject)})"
+        case {"$": "Tcp" | "Udp", "text": str(text)}:
+            return f'"{_fit(text, width, subject)}"'
+        case {"$": "TcpControl", "kind": str(kind)}:
+            return f"TCP {kind}"
+        case {"$": "Output", "stream": "simulator", "text": str(text)}:
+            return _fit(text, 2 * width, subject)
+        case {"$": "Output", "text": str(text)}:
+            return f'"{_fit(strip_ansi_colours(text), width, subject)}"'
+        case {"$": "FileWrite", "path": path, "size": size}:
+            return f"write {size} bytes to {path}"
+        case {"$": "FileTruncate", "path": path, "size": size}:
+            return f"truncate {path} to {size} bytes"
+        case {"$": "FileSync", "path": path}:
+            return f"fsync {path}"
+        case {"$": "DirectoryChange", "operation": str(operation)}:
+            return operation
+        case {"$": "RecordedCall", "op": op, "key": key, "value": argument}:
+            given = [part for part in (key, argument) if part is not None]
+            return f"{op}({_fit(given, width, subject)[1:-1]})"
+        case other:
+            return "absent" if other is ABSENT else _fit(other, width, subject)
+
+
+def compound_ids(value: Any) -> list[tuple[str, Any]]:
+    """Return the fields of an object that are flat lists or objects, such as a transaction id."""
+    return [
+        (name, part)
+        for name, part in (value.items() if type_name(value) else ())
+        if isinstance(part, list | dict) and part
+        if not any(isinstance(one, list | dict) for one in _items(part))
+    ]
+
+
+def without_fields(value: Any, fields: list[tuple[str, Any]]) -> Any:
+    """Remove the fields with these names and values from all objects within a value."""
+    if isinstance(value, list):
+        return [without_fields(part, fields) for part in value]
+    if not isinstance(value, dict):
+        return value
+    kept = (item for item in value.items() if "$" not in value or item not in fields)
+    return {name: without_fields(part, fields) for name, part in kept}
+
+
+def _items(value: list[Any] | dict[str, Any]) -> Iterable[Any]:
+    return value.values() if isinstance(value, dict) else value
+
+
+def concerns(value: Any, subject: Subject, name: str = "") -> float:
+    """Return the greatest weight of a fact in a value that the field ``name`` holds."""
+    return max((subject.get(fact, 0) for fact in facts_in(value, name)), default=0)
+
+
+def _fit(value: Any, width: int, subject: Subject) -> str:
+    if not isinstance(value, dict | list):
+        text = one_line(format_value(value)) or "''"
+        return text if len(text) <= width else f"{text[: width // 2]}…{text[-width // 2 + 1 :]}"
+    name = type_name(value)
+    if isinstance(value, list):
+        opening, closing, parts = "[", "]", [("", "", part) for part in value]
+    else:
+        opening, closing, joint = (f"{name}(", ")", "=") if name else ("{", "}", ": ")
+        parts = [(k, k + joint, v) for k, v in value.items() if not name or (k != "$" and v != "")]
+    if name and not parts:
+        return name
+
+    def priority(n: int) -> tuple[bool, bool, int]:
+        """Keep an object's first fields, and a collection's last items, which are the newest."""
+        key, _, part = parts[n]
+        about = concerns(part if name else [key, part], subject, key) > INCIDENTAL
+        return not about, part is not False and not part, n if name else -n
+
+    room, texts = width - len(opening) - 1, dict[int, str]()
+    for n in sorted(range(len(parts)), key=priority):
+        _, label, part = parts[n]
+        share = room * 3 // 4 if len(parts) > len(texts) + 1 else room
+        text = one_line(label) + _fit(_unwrap(part), max(_MIN_WIDTH, share), subject)
+        if len(text) <= room + _MIN_WIDTH // 2 or not texts:
+            texts[n], room = text, room - len(text) - 2
+        elif not name:
+            break
+    shown = [texts[n] for n in sorted(texts)]
+    if len(shown) < len(parts):
+        shown.insert(len(shown) if name or 0 in texts else 0, "…")
+    return f"{opening}{', '.join(shown)}{closing}"
+
+
+def _unwrap(value: Any) -> Any:
+    """Reduce a client's request within another value, such as a log entry, to its command."""
+    match value:
+        case {"$": "Request", "session": _, "sequence": _, "command": command}:
+            return command
+    return value
