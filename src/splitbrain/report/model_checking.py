@@ -6,9 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime import shell
-from splitbrain.report.counterexample import counterexample
+from splitbrain.report.explanation import explain
 from splitbrain.report.table import coloured, columns
-from splitbrain.sim.check.result import Violated
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -40,9 +39,8 @@ def exploration(
         elif found.results[name].verdict == "unknown":
             yield from ("", f"steps to a state from which the run never ends: {name}", str(path))
     if run is not None:
-        for name, result in run.checks:
-            if isinstance(result, Violated):
-                yield from counterexample(run, name, result, folder)
+        if (explanation := explain(run)) is not None:
+            yield from ("", *explanation.lines(wrap=True))
         yield from ("", f"counterexample saved as a run, one step per millisecond: {folder}")
         yield f"  view it:   {shell.join(('splitbrain', 'view', folder, '--open'))}"
         yield f"  replay it: {shell.join(('splitbrain', 'replay', folder))}"

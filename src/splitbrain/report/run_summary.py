@@ -12,22 +12,19 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain.report.client_links import client_links
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.faults import format_fault
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count, format_timestamp, in_seconds
-from splitbrain.report.preceding_faults import format_fault
-from splitbrain.report.program_activity import program_activity
 from splitbrain.report.table import coloured, table
-from splitbrain.report.violation_summary import (
-    FirstViolation,
-    earliest_violation,
-    summarize_violation,
-)
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check.result import Violated
 
 if TYPE_CHECKING:
+    from splitbrain.report.explanation.model import Explanation
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
@@ -39,15 +36,10 @@ _MAX_METRIC_LINES = 6
 
 def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
     """Yield the report lines for ``run``; ``folder`` is where the run's files will be written."""
-    result, first = run.to_json(), earliest_violation(run)
+    result, first = run.to_json(), explain(run)
     yield from _title(run)
-    yield from _verdicts(run, first)
-    if first is not None:
-        from splitbrain.report.counterexample import counterexample
-
-        yield from counterexample(run, first.check, first.found, os.fspath(folder))
-        yield from program_activity(run)
-    yield from _faults(run, run.end_us if first is None else first.found.counterexample.time_us)
+    yield from _verdicts(run, first, os.fspath(folder))
+    yield from _faults(run, run.end_us if first is None else first.time_us)
     yield from _metrics(result, None if first is None else _MAX_METRIC_LINES)
     yield from _coverage_conditions(run)
     yield from _rejections(run)
@@ -86,16 +78,20 @@ def _title(run: RunResult) -> Iterator[str]:
         yield f"drawn: {format_settings(scenario.drawn)}"
 
 
-def _verdicts(run: RunResult, first: FirstViolation | None) -> Iterator[str]:
-    """Yield the overall verdict, a summary of the ``first`` violation and a table of all checks."""
+def _verdicts(run: RunResult, first: Explanation | None, folder: str) -> Iterator[str]:
+    """Yield the overall verdict, the ``first`` violation's explanation and a table of checks."""
     verdict, broken = run.verdict, [found.verdict for _, found in run.checks].count("violated")
     why = verdict.why if first is None else f"{broken} of {len(run.checks)} checks"
     yield ""
     yield f"{coloured(verdict.verdict, _VERDICT_LABELS[verdict.verdict])}: {why}"
-    yield from summarize_violation(run)
+    if first is not None:
+        yield from ("", *first.lines(wrap=True))
+        if first.steps and run.cluster.recorder is not None:
+            span = f"id={first.steps[0].event}..{first.steps[-1].event}"
+            yield from ("", f"all events: {shell.join(('splitbrain', 'trace', folder, span))}")
     if run.checks:
         yield ""
-        summarized = None if first is None else first.found
+        summarized = None if first is None else failures(run)[0][1]
         rows = [
             [
                 name,

@@ -28,17 +28,21 @@ def table(
     return [styled(first, _BOLD), *rest]
 
 
-def columns(rows: Iterable[Sequence[str]], right: Collection[int] = ()) -> list[str]:
+def columns(
+    rows: Iterable[Sequence[str]], right: Collection[int] = (), *, wrap: bool = True
+) -> list[str]:
     """Format rows as aligned columns, two spaces apart; ``right`` lists right-aligned columns.
 
-    On a terminal the last column wraps to the remaining width.
+    On a terminal the last column wraps to the remaining width, unless ``wrap`` is false.
     """
     body = [list(map(safe, row)) for row in rows]
     widths = [max(map(_width, column)) for column in zip(*body, strict=True)]
-    return [line for row in body for line in _lines(row, widths, right)]
+    return [line for row in body for line in _lines(row, widths, right, wrap)]
 
 
-def _lines(cells: Sequence[str], widths: Sequence[int], right: Collection[int]) -> list[str]:
+def _lines(
+    cells: Sequence[str], widths: Sequence[int], right: Collection[int], wrap: bool
+) -> list[str]:
     """Format one table row, as several lines if its last cell wraps."""
     padded = []
     for index, (cell, width) in enumerate(zip(cells, widths, strict=True)):
@@ -47,7 +51,7 @@ def _lines(cells: Sequence[str], widths: Sequence[int], right: Collection[int]) 
     start = "".join(f"  {cell}" for cell in padded[:-1]) + "  "
     if len(cells) - 1 in right:
         return [start + padded[-1]]
-    first_line, *rest = _wrap(cells[-1], _width(start)) or [""]
+    first_line, *rest = (_wrap(cells[-1], _width(start)) if wrap else cells[-1:]) or [""]
     return [(start + first_line).rstrip(), *(" " * _width(start) + line for line in rest)]
 
 

@@ -11,7 +11,7 @@ from unittest.mock import patch
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.observations import Suspect
-from splitbrain.report.failure_narrative import narrate_failure
+from splitbrain.report.explanation import explain
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import scenario_of
@@ -138,5 +138,5 @@ def play(cls: type, script: Script, *checks: str | Mapping[str, Any], **keys: An
         run = run_scenario(scenario, 1)
     json.dumps([run.to_json(), *report(run, "x")])
     for kind, _ in failures(run):
-        narrate_failure(run, kind)
+        explain(run, kind)
     return run

@@ -15,13 +15,12 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map
-from splitbrain.report.failure_narrative import narrate_failure
+from splitbrain.report.explanation import explain
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.contracts import CHECK_CONTRACTS, METRIC_CONTRACTS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.history_properties import agreement_property, linearizable
 from splitbrain.sim.explore.history_variables import Entry
@@ -276,7 +275,7 @@ def test_outage_threshold_is_configurable_and_outages_survive_truncation() -> No
 def test_narrative_names_both_writers_and_no_bystander() -> None:
     check = {"always": {"that": f"{scripted.__name__}:one_deposit"}}
     run = play(scripted.Depositor, [], check, nodes=4)
-    story = narrate_failure(run, failures(run)[0][0])
+    story = str(explain(run))
     assert "Deposit from n2" in story and "Deposit from n3" in story and "n4" not in story
 
 

@@ -122,6 +122,8 @@ def facts_in(value: Any, name: str = "") -> dict[Fact, str]:
 def payload(value: Any) -> Any:
     """Remove a message's transport fields. Return None if nothing else is in it."""
     name = type_name(value)
+    if name == "Inner" and value.keys() == {"$", "part", "value"}:  # addressed to a component
+        return payload(value["value"])
     if name == "TcpControl" and value.get("kind") != "rst":
         return None
     if name in _TRANSPORT:

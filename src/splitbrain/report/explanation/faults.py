@@ -8,6 +8,8 @@ from typing import Any
 from splitbrain.report.number_format import in_seconds
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.report.value_summary import join_nodes
+from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.validate import NODE, Event
 
 _INDEX = re.compile(r"(\d+)\)$")  # a drop's reason is "partition (0)" or "loss (fault 2)"
@@ -57,9 +59,18 @@ def _may_cause(entry: dict[str, Any], event: Event) -> bool:
     return not _PLAN_KEYS[event["kind"]].isdisjoint(keys)
 
 
+def format_fault(fault: Fault, note: str = "") -> str:
+    """Describe a fault of the plan in English, with times in seconds like the rest of a report."""
+    return _tidy(describe(fault) + note)
+
+
+def _tidy(text: str) -> str:
+    return re.sub(r"between (.+) and \1:", r"between \1:", in_seconds(text))
+
+
 def describe_fault(fault: Event) -> str:
     """Describe a ``fault`` event, with the nodes that a partition separated."""
-    text = in_seconds(fault["text"])
+    text = _tidy(fault["text"])
     return f"{text} ({blocked_links(fault)})" if fault.get("cut") else text
 
 

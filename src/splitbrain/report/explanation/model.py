@@ -5,6 +5,7 @@ All text in it may come from users' code, so a renderer must escape it for its m
 
 from __future__ import annotations
 
+import posixpath
 import textwrap
 from collections.abc import Iterator, Mapping
 from importlib import import_module
@@ -142,15 +143,29 @@ class Explanation(Struct, frozen=True, kw_only=True):
         """Read the result of `to_json`. Raises ``msgspec.ValidationError`` for other data."""
         return msgspec.convert(data, cls)
 
-    def lines(self) -> Iterator[str]:
-        """Yield the explanation as plain text, with one event per line."""
+    def lines(self, *, wrap: bool = False) -> Iterator[str]:
+        """Yield the explanation as plain text, with one event per line.
+
+        With ``wrap``, a line that is too long for the terminal continues below its start.
+        """
         yield from _sentences(f"Property: {self.property}")
         yield from _sentences(f"Violated at {format_timestamp(self.time_us)}: {self.happened}")
         yield from _sentences(*(f"Fault: {fault}" for fault in self.faults))
-        yield from _section("operations", _operation_rows(self.operations), right=(0, 1))
-        yield from _section("steps", _step_rows(self.steps), right=(1,))
-        yield from _section("state at the violation", [[*pair] for pair in self.state])
-        yield from _section("stack", [[str(one), one.function] for one in self.frames])
+        folder = _common_folder(self.steps)
+        sections = (
+            ("operations", _operation_rows(self.operations), (0, 1)),
+            (
+                f"steps (bundled code is in {folder})" if folder else "steps",
+                _step_rows(self.steps, folder),
+                (1,),
+            ),
+            ("state at the violation", [[*pair] for pair in self.state], ()),
+            ("stack", [[str(one), one.function] for one in self.frames], ()),
+        )
+        for title, rows, right in sections:
+            if rows:
+                yield from ("", one_line(title))
+                yield from columns([[*map(one_line, row)] for row in rows], right, wrap=wrap)
         if self.notes:
             yield ""
             yield from _sentences(*self.notes)
@@ -175,10 +190,11 @@ def _sentences(*sentences: str) -> Iterator[str]:
         )
 
 
-def _section(title: str, rows: list[list[str]], right: tuple[int, ...] = ()) -> Iterator[str]:
-    if rows:
-        yield from ("", title)
-        yield from columns([[*map(one_line, row)] for row in rows], right=right)
+def _common_folder(steps: tuple[Step, ...]) -> str:
+    """Return the folder of a bundled protocol's handlers, which is too long for every line."""
+    files = [step.location.file for step in steps if step.location]
+    bundled = [posixpath.dirname(file) for file in files if file.startswith("splitbrain/")]
+    return f"{posixpath.commonpath(bundled)}/" if bundled else ""
 
 
 def _operation_rows(operations: tuple[WitnessOperation, ...]) -> list[list[str]]:
@@ -193,13 +209,13 @@ def _operation_rows(operations: tuple[WitnessOperation, ...]) -> list[list[str]]
     ]
 
 
-def _step_rows(steps: tuple[Step, ...]) -> list[list[str]]:
+def _step_rows(steps: tuple[Step, ...], folder: str) -> list[list[str]]:
     return [
         [
             f"#{step.event}",
             format_timestamp(step.time_us),
             ", ".join(step.nodes[:1]),
-            f"{step.text}{f'  [{step.location}]' if step.location else ''}",
+            step.text + (f"  [{str(step.location).removeprefix(folder)}]" if step.location else ""),
         ]
         for step in steps
     ]
