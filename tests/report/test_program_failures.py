@@ -32,8 +32,8 @@ def failing_run():
 
 def test_narrative_names_recorded_operations_and_drops_colours():
     story = narrate_failure(failing_run(), "linearizable")
-    assert "n1 calls get (key x)." in story
-    assert "n1 logs 'INFO <b>up</b>'" in story
+    assert "n1  get(x) → invented" in story
+    assert 'logs "INFO <b>up</b>"' in story
 
 
 def test_activity_shows_crashes_between_log_lines():

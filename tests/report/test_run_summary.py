@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from pathlib import Path
 
@@ -37,8 +38,8 @@ def test_violation_report_shows_later_messages_and_a_working_replay_command(
     splitbrain: Splitbrain,
 ) -> None:
     done = splitbrain("run", VIOLATED)
-    assert "counterexample to eventual-strong-accuracy at" in done.stdout
-    assert "n1 received 11 messages from n2 with no effect" in done.stdout
+    assert "n1 must trust it from 38s on" in done.stdout
+    assert re.search(r"n1  receives Heartbeat.* from n2.*likewise at least 10 more", done.stdout)
     (line,) = [line for line in done.stdout.splitlines() if line.startswith("replay:")]
     again = splitbrain(*shlex.split(line.removeprefix("replay:"))[1:])
     assert again.exit_code == 0

@@ -28,6 +28,7 @@ class Candidates:
         named: The events that the check named.
         operation_ends: The events that invoke or complete the witness operations.
         end: The last event that can have contributed to the violation.
+        stalled_since: The event after which something should have happened; otherwise ``end``.
         servers: The nodes other than the scenario's clients.
         suspects: The servers that the check named, unless only as the callers of operations.
         hidden: By node, the state fields that are of no interest.
@@ -45,8 +46,12 @@ class Candidates:
         self.operation_ends = sorted({n for n in ends if n is not None and n in valid})
         anchors = [*self.operation_ends, *self.named]
         self.end = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
-        if anchors and not witness.liveness and events[max(anchors)]["t"] >= witness.time_us:
+        # A check that waits for a deadline or for the end of the run has no event at that time.
+        is_late = witness.liveness or not anchors or events[max(anchors)]["t"] < witness.time_us
+        if not is_late:
             self.end = max(anchors)
+        changes = [*anchors, *(e["id"] for e in events.of_kinds(("recover", "resume"), self.end))]
+        self.stalled_since = max(changes, default=0) if is_late else self.end
         joined = (event["node"] for event in events.of_kinds(("join",), self.end))
         fields = {node: state["fields"].keys() for node, state in initial_states.items()}
         self.hidden = {node: names for node, names in fields.items() if names in HOST_STATES}
@@ -64,6 +69,10 @@ class Candidates:
             if event["kind"] == "message" and event["cause"] in self.pool:
                 latencies.append(event["t"] - self.pool[event["cause"]].event["t"])
         self.late_us = 5 * median(latencies or [0]) + 1000
+
+    def changes_subject(self, one: EventFacts) -> bool:
+        """Return whether a step changes the entry of a map or log that the violation is about."""
+        return any(key and canonical(key) in self.central for _, key in one.cells)
 
     def earlier_fates(self, event: Event) -> list[Event]:
         """Return what happened to a delivered message before: delays, or another delivery."""
@@ -94,6 +103,7 @@ class Candidates:
                     break
                 found.add(number)
         if end > _RECENT:
+            found.update(range(self.stalled_since, min(end, self.stalled_since + _PER_SEARCH)))
             found.update(e["id"] for e in events.of_kinds(DISRUPTIONS, end)[-_PER_SEARCH:])
             found.update(max(0, e["id"] - 1) for e in events.of_kinds(("crash",), end)[-9:])
             for word in (*witness.values[:3], *witness.keys[:3], *witness.fields[:3], "observe"):
@@ -110,12 +120,11 @@ class Candidates:
         for given, weight in ((self.witness.keys, 0.8), (self.witness.values, 1.0)):
             for value in given:
                 weights.update(dict.fromkeys(_spellings(value, shared, occurrences), weight))
-        size = math.log(len(self.pool) + 20)
-        return {
-            fact: weight * min(1, 1.4 - math.log(occurrences[fact]) / size)
-            for fact, weight in weights.items()
-            if occurrences[fact]
-        }
+        size, subject = math.log(len(self.pool) + 20), {}
+        for fact in weights.keys() & occurrences:
+            weight = weights[fact] * min(1, 1.4 - math.log(occurrences[fact]) / size)
+            subject[fact] = weight if weights[fact] == INCIDENTAL else max(weight, 1.1 * INCIDENTAL)
+        return subject
 
 
 def _is_acceptance(event: Event) -> bool:

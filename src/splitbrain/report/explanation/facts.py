@@ -43,7 +43,7 @@ class EventFacts:
             seen for seen in emitted if _is_log_line(seen) and seen["stream"] != "stderr"
         ]
         self.sent = [sent for one in effects if "send" in one and (sent := payload(one["value"]))]
-        self.facts: dict[Fact, str] = {}
+        self.facts: dict[Fact, str] = {event["src"]: "src"} if "src" in event else {}
         self.cells: list[Cell] = []
         for part in (value, *self.observed, *self.logged[:2], *self.sent[:1], *self.sent[1:][-1:]):
             _collect(part, "", self.facts)

@@ -14,7 +14,7 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
-from splitbrain.report.explanation.facts import EventFacts, Fact, canonical
+from splitbrain.report.explanation.facts import EventFacts, Fact
 from splitbrain.sim.trace.validate import STEPS, Event
 
 MIN_SCORE = 0.1
@@ -89,7 +89,7 @@ def _mentions(found: Candidates) -> dict[int, float]:
             scores[number] = 0.75 * match * 0.5 ** seen[sort]
             seen[sort] += 1
             if one.event["kind"] in STEPS and node in found.servers:
-                origins.update(dict.fromkeys(central, number))
+                origins.update(dict.fromkeys(central - found.servers, number))
     for fact, number in origins.items():
         scores[number] = max(scores[number], 0.7 * subject[fact])
     return scores
@@ -144,7 +144,7 @@ class _Dependencies:
                 keys += [("step", node), ("handled", node, one.trigger)]
                 keys += [("wrote", node, part) for cell in one.cells for part in (cell, cell[0])]
                 keys += [("observed", node)] * bool(one.observed)
-                if any(key and canonical(key) in found.central for _, key in one.cells):
+                if found.changes_subject(one):
                     keys.append(("wrote subject", node))
                 self._paths[node].update(dict.fromkeys(path for path, _ in one.cells))
             elif kind == "drop" and one.trigger and {node, event["src"]} <= found.servers:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
+from collections.abc import Iterable
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts
@@ -59,7 +60,21 @@ def _worth(found: Candidates) -> dict[int, float]:
         worth[number] = score * rarity * _interest(found, one) * (1 if number >= start else 0.4)
         if central and central.isdisjoint(one.facts):
             worth[number] *= 0.85 if names.isdisjoint(one.facts.values()) else 0.3
+    for number in _missed_chances(found):
+        worth[number] = max(worth.get(number, 0), 0.5)
     return worth
+
+
+def _missed_chances(found: Candidates) -> Iterable[int]:
+    """Return the first messages of each type that could have ended a stall, however routine."""
+    firsts: dict[tuple[str, str], int] = {}
+    for number, one in found.pool.items():
+        event = one.event
+        arrived = event["kind"] == "message" and event["node"] in found.suspects
+        is_about = not (found.central or found.suspects).isdisjoint(one.facts)
+        if number > found.stalled_since and arrived and is_about and one.trigger:
+            firsts.setdefault((event["node"], one.trigger), number)
+    return firsts.values()
 
 
 def _start_of_story(found: Candidates) -> int:
@@ -67,7 +82,8 @@ def _start_of_story(found: Candidates) -> int:
     conflicting = [one.invoked for one in found.witness.operations[-2:] if one.invoked is not None]
     if len(conflicting) > 1:
         return min(conflicting)
-    mentions = (n for n, one in found.pool.items() if not found.central.isdisjoint(one.facts))
+    subject = found.central - found.servers
+    mentions = (n for n, one in found.pool.items() if not subject.isdisjoint(one.facts))
     faults = (fault["id"] for fault in found.faults.began)
     return min((*found.named, *found.operation_ends, *mentions, *faults), default=0)
 
@@ -84,13 +100,15 @@ def _interest(found: Candidates, one: EventFacts) -> float:
         return 0
     if is_relay(found, one):  # the list of operations shows how they begin and end
         return 0.12 if one.trigger and event["id"] not in found.operation_ends else 0
-    if one.observed:
+    if kind == "start" and event["cause"] is None:
+        return 0.4 if one.cells or one.observed else 0
+    if one.observed or found.changes_subject(one):
         return 1.2
     if one.cells or one.logged:
         return 0.85
     if one.sent:
         return 0.15 if all(map(_is_redirect, one.sent)) else 0.8
-    return {"message": 0.75, "start": 0.6 * (event["cause"] is not None)}.get(kind, 0)
+    return {"message": 0.75, "start": 0.6}.get(kind, 0)
 
 
 def _is_redirect(message: object) -> bool:

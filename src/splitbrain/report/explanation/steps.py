@@ -20,14 +20,15 @@ from splitbrain.report.explanation.values import (
     format_payload,
     without_fields,
 )
-from splitbrain.report.number_format import duration
+from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.report.value_summary import join_nodes
 from splitbrain.sim.trace.format_events import format_event_body
 from splitbrain.sim.trace.validate import STEPS, Event
 
 _PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths
 _FILE_OPERATIONS = ("FileWrite", "FileTruncate", "FileSync", "DirectoryChange")
-_VERBS = {"pause": "pauses", "resume": "resumes", "join": "joins", "leave": "leaves"}
+_OUTAGES = {"crash": ("crashes", "recover"), "pause": ("pauses", "resume")}
+_VERBS = {"join": "joins", "leave": "leaves"}
 _FATES = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
 
 
@@ -50,6 +51,7 @@ class StepWriter:
         if kind in STEPS:
             action = self._trigger(event, label, sent_us)
             effects = [*self._effects(found.pool[number])] or ["no effect"]
+            effects += self._repetitions(found.pool[number])
         elif kind == "drop":
             nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
             nodes = [*dict.fromkeys(nodes)]
@@ -57,8 +59,8 @@ class StepWriter:
             action = f"{label} from {event['src']} to {join_nodes(nodes)} is dropped ({reason})"
         elif event.get("cut"):
             action = label = f"partition: {blocked_links(event)}"
-        elif kind == "crash":
-            action, effects = self._crash(event), [*self._erased(event)]
+        elif kind in _OUTAGES:
+            action, effects = self._outage(event), [*self._erased(event)]
         elif "twin_of" in event:
             action = f"starts as a Byzantine twin of {event['twin_of']}"
         else:
@@ -115,7 +117,9 @@ class StepWriter:
             results = [(f"{reply['outcome']} {{}}", reply["value"]) for reply in replies]
             yield f"returns {self._list(results, 2)}"
         # Timers are routine, unless they are all that a step does or something failed to happen.
-        if self._found.witness.liveness or not (changes or one.observed or receivers or replies):
+        if self._found.stalled_since < self._found.end or not (
+            changes or one.observed or receivers or replies
+        ):
             timers = {str(e.get("set") or e.get("cancel")): e for e in effects}
             last = [e for e in timers.values() if e.get("set", e.get("cancel", _WAKE)) != _WAKE]
             if last:
@@ -152,10 +156,23 @@ class StepWriter:
                 texts.append(f"{change.name} {old} → {new}")
         return ", ".join(texts + ["…"] * (len(texts) < len(changes)))
 
-    def _crash(self, crash: Event) -> str:
-        recoveries = self._found.events.of_kinds(("recover",), self._found.end)
-        back = [e["t"] for e in recoveries if e["node"] == crash["node"] and e["id"] > crash["id"]]
-        return f"crashes for {duration(back[0] - crash['t'])}" if back else "crashes"
+    def _outage(self, event: Event) -> str:
+        verb, ending = _OUTAGES[event["kind"]]
+        ends = self._found.events.of_kinds((ending,), self._found.end)
+        back = [e["t"] for e in ends if e["node"] == event["node"] and e["id"] > event["id"]]
+        return f"{verb} for {duration(back[0] - event['t'])}" if back else verb
+
+    def _repetitions(self, one: EventFacts) -> Iterator[str]:
+        """Say how often the step recurred while something else should have happened."""
+        alike = [
+            other.event["t"]
+            for number, other in self._found.pool.items()
+            if number > one.event["id"] > self._found.stalled_since
+            and other.signature == one.signature
+            and all(other.event.get(key) == one.event.get(key) for key in ("node", "src"))
+        ]
+        if len(alike) > 1:
+            yield f"likewise at least {len(alike)} more times, until {format_timestamp(alike[-1])}"
 
     def _erased(self, crash: Event) -> Iterator[str]:
         """Yield the state, disk writes and file contents that a crash erased."""

@@ -113,8 +113,11 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
 
 
 def _unwrap(value: Any) -> Any:
-    """Reduce a client's request within another value, such as a log entry, to its command."""
+    """Reduce a nested request to its command, and a wrapper to the collection that it holds."""
     match value:
         case {"$": "Request", "session": _, "sequence": _, "command": command}:
             return command
+        case {"$": _, **fields} if len(fields) == 1:
+            (only,) = fields.values()
+            return only if isinstance(only, list | dict) else value
     return value
