@@ -45,7 +45,7 @@ def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
         events = LazyEvents(recorded.cluster.recorder)
         found = next(result for name, result in failures(recorded) if name == kind)
         witness = witness_of(recorded, kind, found, events)
-        selected = _explain(witness, events, states_at_start(recorded))
+        selected = explain_witness(witness, events, states_at_start(recorded))
         run.known[Explanation, kind] = with_locations(selected, recorded, events)
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
@@ -64,7 +64,7 @@ def explain_stored(
         return None
     events = LazyEvents(lines)
     witness = stored_witness(result, events)
-    return None if witness is None else _explain(witness, events, initial_states)
+    return None if witness is None else explain_witness(witness, events, initial_states)
 
 
 def _recorded(run: RunResult, kind: str) -> RunResult:
@@ -78,9 +78,10 @@ def _recorded(run: RunResult, kind: str) -> RunResult:
     return run
 
 
-def _explain(
+def explain_witness(
     witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
 ) -> Explanation:
+    """Select the steps that explain a witness. They have no locations yet."""
     explanation = Explanation(
         check=witness.check,
         kind=witness.kind,

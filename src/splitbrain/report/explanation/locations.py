@@ -46,7 +46,7 @@ def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]
         )
         if node is not None and isinstance(node.process, AsyncioNode):
             program_steps.append(event["id"])
-        elif node is not None and (line := _handler_line(node.process, event)):
+        elif node is not None and (line := handler_line(node.process, event)):
             lines[event["id"]] = line
     if program_steps:
         lines |= rerun_program(run, program_steps) or {}
@@ -69,7 +69,8 @@ def error_frames(run: RunResult) -> tuple[Location, ...]:
     return tuple(dict.fromkeys(shown))[-_MAX_FRAMES:]
 
 
-def _handler_line(process: Any, event: Event) -> SourceLine | None:
+def handler_line(process: Any, event: Event) -> SourceLine | None:
+    """Return the line of ``process`` that handled the event of a step, if it is certain."""
     handlers = [*_handlers(process, _TABLES[event["kind"]], event.get("value"), "")]
     if len(handlers) != 1:
         return None
