@@ -24,7 +24,7 @@ import sys
 from collections.abc import Callable
 from functools import cache, wraps
 from types import FunctionType
-from typing import Any, ClassVar, TypeVar, cast
+from typing import Any, ClassVar, NamedTuple, TypeVar, cast
 
 from hypothesis import currently_in_test_context, note
 from hypothesis import strategies as st
@@ -44,6 +44,7 @@ from splitbrain.sim.check.predicates import failure_message_or_none
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.faults.network_faults import PartitionRule
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
@@ -52,10 +53,12 @@ from splitbrain.sim.testing.hypothesis_internals import (
     invariant_states,
     preconditions_of,
 )
+from splitbrain.sim.testing.input_log import InputLog
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.units import format_duration
 
 F = TypeVar("F", bound=Callable[..., Any])
+T = TypeVar("T")
 _STEP_INVARIANT = "splitbrain_step_invariant"
 
 
@@ -76,6 +79,22 @@ def step_invariant(method: F) -> F:
     return cast("F", invariant()(after_rule))
 
 
+class TracedExample(NamedTuple):
+    """A failed example of a `ClusterMachine`, repeated with a trace.
+
+    Attributes:
+        cluster: The cluster of the repetition.
+        time_us: When the example failed.
+        event: The last step before the failure, if there was one.
+        invariant: The `step_invariant` that failed, if that was the failure.
+    """
+
+    cluster: Cluster
+    time_us: int
+    event: int | None
+    invariant: Callable[..., Any] | None
+
+
 class ClusterMachine(RuleBasedStateMachine):
     """A state machine whose rules advance time and crash, recover, partition and heal a cluster.
 
@@ -92,8 +111,10 @@ class ClusterMachine(RuleBasedStateMachine):
     def __init__(self) -> None:
         super().__init__()
         self.nodes: list[NodeId] = [f"n{n + 1}" for n in range(self.node_count)]
-        link = LinkSpec(Constant(self.latency_us))
-        self.cluster = Cluster(seed=self.seed, topology=Topology.full_mesh(self.nodes, link))
+        self.cluster = self.__new_cluster()
+        self.__inputs = InputLog()
+        self.__steps = 0
+        self.__failed_at: tuple[int, int, Callable[..., Any]] | None = None
         self.cuts: list[PartitionRule] = []
         self.__watched: set[NodeId] = set()
         self.__failure: Exception | None = None
@@ -106,6 +127,21 @@ class ClusterMachine(RuleBasedStateMachine):
         )
         self.__tally.unobserved += 1
 
+    def __new_cluster(self, recorder: Recorder | None = None) -> Cluster:
+        topology = Topology.full_mesh(self.nodes, LinkSpec(Constant(self.latency_us)))
+        return Cluster(seed=self.seed, topology=topology, recorder=recorder)
+
+    def __apply(self, action: Callable[[Cluster], T]) -> T:
+        return self.__inputs.apply(self.cluster, action)
+
+    def _repeat_with_trace(self) -> TracedExample | None:
+        """Repeat a failed example; return None if its rules changed the cluster directly."""
+        copy = self.__new_cluster(Recorder({"seed": self.seed, "nodes": self.nodes, "plan": []}))
+        if (steps := self.__inputs.replay(self.cluster, copy)) is None:
+            return None
+        time_us, count, method = self.__failed_at or (copy.now, len(steps), None)
+        return TracedExample(copy, time_us, next(reversed(steps[:count]), None), method)
+
     def process(self, node: NodeId, nodes: list[NodeId]) -> Any:
         """Create the process for ``node``. Subclasses must override this."""
         raise NotImplementedError(f"{type(self).__name__} must define process(node, nodes)")
@@ -113,10 +149,9 @@ class ClusterMachine(RuleBasedStateMachine):
     @initialize()
     def start(self) -> None:
         """Boot all nodes."""
-        for node in self.nodes:
-            self.cluster.add(node, self.process(node, self.nodes))
+        self.__apply(lambda on: [on.add(one, self.process(one, self.nodes)) for one in self.nodes])
         self.__watch_new_nodes()
-        self.cluster.start()
+        self.__apply(Cluster.start)
 
     def check_invariants(self, *args: Any, **kwargs: Any) -> None:
         """Evaluate all invariants. Hypothesis calls this before the first rule and after each."""
@@ -165,10 +200,12 @@ class ClusterMachine(RuleBasedStateMachine):
                 add_after_step_callback(node, self.__check_after_step)
 
     def __check_after_step(self, node: object) -> None:
+        self.__steps += 1
         for name, method in _step_invariants(type(self)).items() if self.__initialized else ():
             self.__evaluate(method, preconditions_of(self, name))
 
     def __evaluate(self, method: Callable[..., Any], preconditions: Preconditions = ()) -> None:
+        __tracebackhide__ = True
         # A failure is raised later: an exception would leave the simulator in the middle of a step.
         try:
             if self.__failure is None and all(holds(self) for holds in preconditions):
@@ -178,6 +215,7 @@ class ClusterMachine(RuleBasedStateMachine):
         except Exception as error:
             self.tell(f"{method.__name__} fails")
             self.__failure = error
+            self.__failed_at = self.cluster.now, self.__steps, method
 
     def __raise_failure(self) -> None:
         if self.__failure is not None:
@@ -197,21 +235,21 @@ class ClusterMachine(RuleBasedStateMachine):
     @rule(ms=st.integers(1, 500))
     def pass_time(self, ms: int) -> None:
         """Run the cluster for ``ms`` milliseconds of simulated time."""
-        self.cluster.run_until(self.cluster.now + ms * MS)
+        self.__apply(lambda on: on.run_until(on.now + ms * MS))
         self.__raise_failure()
 
     @rule(index=st.integers(0, 99))
     def crash(self, index: int) -> None:
         """Crash a node, if it is up."""
         node = self.nodes[index % len(self.nodes)]
-        if self.cluster.crash(node):
+        if self.__apply(lambda on: on.crash(node)):
             self.tell(f"{node} crashes")
 
     @rule(index=st.integers(0, 99))
     def recover(self, index: int) -> None:
         """Recover a node, if it is down."""
         node = self.nodes[index % len(self.nodes)]
-        if self.cluster.recover(node):
+        if self.__apply(lambda on: on.recover(node)):
             self.tell(f"{node} recovers")
 
     @rule(index=st.integers(0, 99))
@@ -220,23 +258,36 @@ class ClusterMachine(RuleBasedStateMachine):
         node = self.nodes[index % len(self.nodes)]
         rng = self.cluster.streams["nemesis"]
         cut = PartitionRule.from_shape("isolate", [[node]], self.nodes, rng)
-        self.cluster.network.rules.append(cut)
+        text = f"{node} is cut off from all others"
+        self.__apply(lambda on: _start_partition(on, cut, text))
         self.cuts.append(cut)
-        self.tell(f"{node} is cut off from all others")
+        self.tell(text)
 
     @precondition(lambda self: self.cuts)
     @rule()
     def heal(self) -> None:
         """Heal all partitions."""
-        for cut in self.cuts:
-            self.cluster.network.rules.remove(cut)
-        self.cuts = []
+        cuts, self.cuts = self.cuts, []
+        self.__apply(lambda on: _end_partitions(on, cuts))
         self.tell("all partitions heal")
 
     def invoke(self, node: NodeId, call: object) -> int:
         """Invoke a client operation at ``node`` and return its id."""
         self.tell(f"a client calls {call!r} at {node}")
-        return self.cluster.invoke(node, call)
+        return self.__apply(lambda on: on.invoke(node, call))
+
+
+def _start_partition(cluster: Cluster, cut: PartitionRule, text: str) -> None:
+    if (recorder := cluster.recorder) is not None:
+        index, links = recorder.next_id, cut.blocked_links(list(cluster.nodes))
+        cut.reason = f"partition ({index})"  # links the drops to this event
+        recorder.record_event(cluster.now, None, "fault", -1, fault=index, text=text, cut=links)
+    cluster.network.rules.append(cut)
+
+
+def _end_partitions(cluster: Cluster, cuts: list[PartitionRule]) -> None:
+    for cut in cuts:
+        cluster.network.rules.remove(cut)
 
 
 def _own_methods(cls: type) -> dict[str, FunctionType]:

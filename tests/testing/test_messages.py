@@ -55,11 +55,13 @@ def spares_seed_5(run):
 """
 TESTS = """
 import pytest
-from hypothesis import given, strategies as st
+from hypothesis import Phase, given, settings, strategies as st
+from hypothesis.stateful import invariant, rule, run_state_machine_as_test
 
+import mine
 import splitbrain as sb
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.testing import check, check_regression
+from splitbrain.testing import ClusterMachine, check, check_regression, step_invariant
 
 BASE = {"name": "mine", "title": "Mine", "nodes": 1, "duration": "1s"}
 STALE = {**BASE, "protocol": "mine:forgetful", "checks": ["read-your-writes"]}
@@ -112,9 +114,63 @@ def test_invalid_scenario():
 
 def test_later_seed(simulate):
     simulate({**BASE, "protocol": "mine:Counter"}, seeds=[1, 5], checks=["mine:spares_seed_5"])
+
+
+class Counters(ClusterMachine):
+    def process(self, node, nodes):
+        return mine.Counter()
+
+    @rule()
+    def add(self):
+        self.invoke("n1", mine.Add())
+
+    def count(self):
+        return self.cluster.nodes["n1"].process.count
+
+
+class EveryStep(Counters):
+    @step_invariant
+    def at_most_one(self):
+        '''n1 counts only once.'''
+        return self.count() < 2 or "it counted twice"
+
+
+class BetweenRules(Counters):
+    @invariant()
+    def at_most_one(self):
+        assert self.count() < 2
+
+
+class Direct(BetweenRules):
+    @rule()
+    def add(self):
+        self.cluster.invoke("n1", mine.Add())
+
+
+class Raising(BetweenRules):
+    def process(self, node, nodes):
+        return mine.Divider()
+
+
+QUICK = settings(derandomize=True, deadline=None, phases=[Phase.generate, Phase.shrink])
+EveryStep.TestCase.settings = QUICK
+TestEveryStep = EveryStep.TestCase
+
+
+def test_between_rules():
+    run_state_machine_as_test(BetweenRules, settings=QUICK)
+
+
+def test_direct():
+    run_state_machine_as_test(Direct, settings=QUICK)
+
+
+def test_handler_in_machine():
+    run_state_machine_as_test(Raising, settings=QUICK)
 """
 VIOLATIONS = ("fixture", "check", "generated", "minimal", "hypothesis")
-ERRORS = ("handler_in_fixture", "handler_in_check", "program")
+ERRORS = ("handler_in_fixture", "handler_in_check", "handler_in_machine", "program")
+MACHINES = ("runTest", "between_rules")
 OUR_FRAME = re.compile(r"^\S*(splitbrain|sim|scenarios)/\S+\.py:\d+: ", re.MULTILINE)
 
 
@@ -147,7 +203,7 @@ def test_first_line_names_the_kind_and_the_operations(reports, name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [*VIOLATIONS, *ERRORS, "own_assertion"])
+@pytest.mark.parametrize("name", [*VIOLATIONS, *ERRORS, *MACHINES, "own_assertion"])
 def test_explanation_is_shown_once_without_our_frames(reports, name):
     text = reports[name][1]
     assert text.count("Property: ") == 1
@@ -156,7 +212,7 @@ def test_explanation_is_shown_once_without_our_frames(reports, name):
 
 @pytest.mark.slow
 def test_exception_keeps_the_frames_of_the_user_and_the_library(reports):
-    assert all("return 1 / 0" in reports[name][1] for name in ERRORS[:2])
+    assert all("return 1 / 0" in reports[name][1] for name in ERRORS[:3])
     assert 'json.loads("{")' in reports["program"][1] and "decoder.py" in reports["program"][1]
     assert not OUR_FRAME.search(reports["invalid_scenario"][1])
 
@@ -172,6 +228,18 @@ def test_message_and_folder_name_the_seed_that_failed(reports):
     message, text = reports["later_seed"]
     assert message.startswith("Failed: seed 5: ") and "five is unlucky" in message.splitlines()[0]
     assert re.search(r"splitbrain replay \S+test_later_seed-seed5\n", text)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", MACHINES)
+def test_state_machine_shows_the_steps_and_their_handler(reports, name):
+    assert re.search(r"count.*2.*\[mine\.py:\d+\]", reports[name][1])
+
+
+@pytest.mark.slow
+def test_state_machine_that_cannot_be_repeated_shows_no_steps(reports):
+    assert "could not be repeated" in reports["direct"][1]
+    assert "Property: " not in reports["direct"][1]
 
 
 @pytest.mark.slow

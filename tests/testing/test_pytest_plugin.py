@@ -64,7 +64,7 @@ def test_the_header_has_the_base_seed(output: tuple[Path, str]) -> None:
 
 def test_a_failure_report_has_a_description_and_a_replay_command(output: tuple[Path, str]) -> None:
     folder, text = output
-    assert "Property: " in text
+    assert "n2 pauses at 20s and resumes at 28s" in text
     replay = re.search(r"replay:  splitbrain replay (\S+)", text)
     page = re.search(r"report:  (\S+)", text)
     assert replay and page

@@ -33,8 +33,12 @@ def prepare_for_report(error: BaseException) -> None:
         return
     for one in _chain(error):
         _hide_our_frames(_frames(one))
-    if by_user and isinstance(error, AssertionError):
-        _explain_local_run(error, frames[-1])
+    if by_user and isinstance(error, AssertionError) and _explain_local_run(error, frames[-1]):
+        return
+    if "splitbrain.sim.testing.stateful" in sys.modules:  # Hypothesis is optional
+        from splitbrain.testing.state_machines import explain_machine
+
+        explain_machine(error, frames)
 
 
 def _chain(error: BaseException) -> Iterator[BaseException]:

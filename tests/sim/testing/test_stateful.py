@@ -217,6 +217,28 @@ def test_every_rule_affects_the_cluster() -> None:
     assert [machine.cluster.nodes[n].process.last for n in ("n1", "n2", "n3")] == [2, 2, 2]
 
 
+def test_repetition_with_a_trace_has_the_faults_of_every_rule() -> None:
+    machine = OneCaller()
+    machine.start()
+    machine.isolate(1)
+    machine.crash(2)
+    machine.take()
+    machine.cluster.run_until(10_000)
+    machine.heal()
+    machine.recover(2)
+    machine.take()
+    machine.pass_time(10)
+    example = machine._repeat_with_trace()
+    assert example is not None and example.cluster.recorder is not None
+    events = example.cluster.recorder.events()
+    (fault,) = (one for one in events if one["kind"] == "fault")
+    reasons = [one["reason"] for one in events if one["kind"] == "drop"]
+    assert reasons == [f"partition ({fault['fault']})", "destination down"]
+    assert machine.cluster.recorder is None
+    machine.cluster.crash("n1")
+    assert machine._repeat_with_trace() is None
+
+
 def test_machine_without_a_process_raises() -> None:
     with pytest.raises(NotImplementedError, match="process"):
         ClusterMachine().start()

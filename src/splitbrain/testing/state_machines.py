@@ -1,0 +1,69 @@
+"""Explains the failure of a `ClusterMachine`, whose own layer cannot import the reports."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Sequence
+from types import FrameType
+
+from msgspec.structs import replace
+
+from splitbrain._runtime.error_attribution import RunError, describe_error, innermost, is_user_code
+from splitbrain.protocols.step import recovered
+from splitbrain.report.explanation import Explanation, explain_witness
+from splitbrain.report.explanation.locations import handler_line
+from splitbrain.report.explanation.model import Location
+from splitbrain.report.explanation.witness import Witness
+from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.runs.initial_states import process_states
+from splitbrain.sim.check.predicates import describe_failed_assertion
+from splitbrain.sim.testing.stateful import ClusterMachine, TracedExample
+from splitbrain.sim.trace.validate import STEPS
+
+_NO_STEPS = "The steps are not known: this example could not be repeated with a trace."
+
+
+def explain_machine(error: BaseException, frames: Sequence[FrameType]) -> None:
+    """Add an explanation to an exception whose ``frames`` include a method of a machine."""
+    methods = [one for one in frames if issubclass(type(one.f_locals.get("self")), ClusterMachine)]
+    if not methods:
+        return
+    frame = next((one for one in methods if is_user_code(one.f_code.co_filename)), methods[-1])
+    try:
+        example = frame.f_locals["self"]._repeat_with_trace()
+        text = _NO_STEPS if example is None else str(_explain(example, error, frame))
+    except Exception as problem:  # it must not abort the session
+        text = f"The failure could not be explained: {problem!r}"
+    error.add_note(f"\n{text}")
+
+
+def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> Explanation:
+    cluster, invariant = example.cluster, example.invariant
+    name = frame.f_code.co_name if invariant is None else invariant.__name__
+    method = getattr(frame.f_locals["self"], name, None)
+    summary = inspect.getdoc(method) if inspect.ismethod(method) else None
+    if isinstance(error, RunError):
+        expected, happened = "no handler raises an exception", describe_error(innermost(error))
+    else:
+        expected = (summary or f"{name} holds").partition("\n")[0]
+        asserted = isinstance(error, AssertionError)
+        happened = describe_failed_assertion(error) if asserted else describe_error(error)
+    events = LazyEvents(cluster.recorder)
+    named = () if invariant is None or example.event is None else (example.event,)
+    witness = Witness(
+        check=name,
+        kind=name,
+        property=expected,
+        happened=happened.partition("\n")[0],
+        time_us=example.time_us,
+        nodes=tuple(events[number]["node"] for number in named) or tuple(cluster.nodes),
+        events=named,
+    )
+    processes = {node: recovered(one.process, {}) for node, one in cluster.nodes.items()}
+    explanation = explain_witness(witness, events, process_states(processes, ()))
+    steps = []
+    for step in explanation.steps:
+        event = events[step.event]
+        line = handler_line(processes[event["node"]], event) if step.kind in STEPS else None
+        steps.append(step if line is None else replace(step, location=Location(*line)))
+    return replace(explanation, steps=tuple(steps))
