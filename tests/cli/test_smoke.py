@@ -37,6 +37,7 @@ SIMULATED = {
     "check history.jsonl": "OK: linearizable",
     "maelstrom test -w echo --node-count 1 --time-limit 1 --bin echo.py": "HOLDS",
     "mistakes": "vote-not-durable",
+    "explain failing": "Property: ",
     "shrink failing": "2 nodes",
     "decided failing": "BOUND TO FAIL",
     "root-cause failing": "BOUND TO FAIL",

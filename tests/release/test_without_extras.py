@@ -35,6 +35,7 @@ WORKING = [
     "check history.jsonl",
     f"{ECHO} nodes/echo.py",
     "mistakes",
+    "explain failing --mermaid",
     "shrink failing",
     "decided failing",
     "root-cause failing",

@@ -38,6 +38,7 @@ SECTIONS = {
         "mistakes": "List the seeded bugs of the bundled protocols.",
     },
     "Debug a failure": {
+        "explain": "Show the events that led to a run's failure.",
         "shrink": "Minimize a failing run and save it as a test.",
         "decided": "Find the event that made a failure inevitable.",
         "replay": "Repeat a recorded run and compare the traces.",

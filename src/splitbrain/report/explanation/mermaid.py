@@ -1,0 +1,96 @@
+"""Renders an explanation as a Mermaid sequence diagram, for an issue or a pull request."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections.abc import Iterable, Iterator
+
+from splitbrain.report.explanation.model import Explanation, Step, WitnessOperation
+from splitbrain.report.number_format import format_timestamp
+from splitbrain.report.sanitize import one_line
+from splitbrain.report.value_summary import truncate
+
+_SYNTAX = re.compile(r"[#;%<>&$`\\\ufb02\u00b6]|:(?! )|(?<=wrap):")
+"""Mermaid's syntax inside a text: entities, statement ends, comments, directives, HTML, formulas,
+code fences, line breaks, its internal markers for entities, and its ``style:`` and ``wrap:``."""
+_WIDTH = 48
+_LANE_WIDTH = 22
+"""The characters that fit between two participants. A note over several does not widen them."""
+_MAX_LENGTH = 400
+"""Limit per text, since Mermaid refuses a diagram of more than 50,000 characters."""
+
+
+def to_mermaid(explanation: Explanation) -> str:
+    """Return the source of a Mermaid sequence diagram of an explanation, without a code fence."""
+    why = explanation
+    used = {node for step in why.steps for node in (*step.nodes, step.sender) if node is not None}
+    used.update(one.client for one in why.operations)
+    names = sorted(used or why.nodes or ["cluster"], key=lambda name: (len(name), name))
+    # Generated ids keep the names out of the statements, where `end` or `a->b` would be syntax.
+    ids = {name: f"p{number}" for number, name in enumerate(names, 1)}
+    timeline = [(step.time_us, [*_step(step, ids)]) for step in why.steps]
+    timeline += [(one.end_us or one.start_us, [_operation(one, ids)]) for one in why.operations]
+    timeline.sort(key=lambda part: part[0])
+    violation = f"Violated at {format_timestamp(why.time_us)}: {why.happened}"
+    state = (f"{nodes}: {values}" for nodes, values in why.state)
+    frames = (f"at {one} {one.function}" for one in why.frames)
+    lines = [
+        *(f"participant {ids[name]} as {_text([name], _WIDTH)}" for name in names),
+        _banner(ids, [f"Property: {why.property}"]),
+        *(_banner(ids, [f"Fault: {fault}"]) for fault in why.faults),
+        *(line for _, part in timeline for line in part),
+        "rect rgba(255, 0, 0, 0.15)",
+        f"    {_banner(ids, [violation, *state, *frames])}",
+        "end",
+        *(_banner(ids, [note]) for note in why.notes),
+    ]
+    return "\n    ".join(["sequenceDiagram", *lines])
+
+
+def _step(step: Step, ids: dict[str, str]) -> Iterator[str]:
+    time = format_timestamp(step.time_us)
+    details = [*step.effects, *([f"[{step.location}]"] if step.location else [])]
+    if step.sender is None or not step.nodes:
+        details.insert(0, f"{time} {step.action}")
+    else:
+        arrow = {"message": "->>", "drop": "-x"}.get(step.kind, "-->>")
+        # Only the action says what the network did to a message, and why.
+        label = _text([f"{time} {step.label if step.kind == 'message' else step.action}"], _WIDTH)
+        yield from (f"{ids[step.sender]}{arrow}{ids[node]}: {label}" for node in step.nodes)
+    if details:
+        yield _note(ids[step.nodes[0]], details) if step.nodes else _banner(ids, details)
+
+
+def _operation(one: WitnessOperation, ids: dict[str, str]) -> str:
+    start = format_timestamp(one.start_us)
+    span = f"since {start}" if one.end_us is None else f"{start} to {format_timestamp(one.end_us)}"
+    note = [f"({one.note})"] if one.note else []
+    return _note(ids[one.client], [span, f"{one.request} → {one.result}", *note])
+
+
+def _note(over: str, texts: Iterable[str], width: int = _WIDTH) -> str:
+    return f"Note over {over}: {_text(texts, width)}"
+
+
+def _banner(ids: dict[str, str], texts: Iterable[str]) -> str:
+    """Return a note over all participants."""
+    if len(ids) == 1:
+        return _note("p1", texts)
+    return _note(f"p1,p{len(ids)}", texts, _LANE_WIDTH * (len(ids) - 1) + 6)
+
+
+def _text(texts: Iterable[str], width: int) -> str:
+    """Wrap and escape texts, each beginning on a new line."""
+    lines = [
+        line
+        for text in texts
+        for line in textwrap.wrap(_visible(text), width, break_on_hyphens=False)
+    ]
+    escaped = (_SYNTAX.sub(lambda found: f"#{ord(found[0])};", line) for line in lines)
+    return "<br/>".join(escaped) or "#160;"  # Mermaid rejects an empty text
+
+
+def _visible(text: str) -> str:
+    line = truncate(one_line(text), _MAX_LENGTH)
+    return "".join(c if c.isprintable() else ascii(c)[1:-1] for c in line)
