@@ -84,6 +84,8 @@ class Recorder:
 
     silent = False
     """If true, steps get event ids but are not written. Used to reuse a trace prefix."""
+    failed_step: Step | None = None
+    """The step whose handler raised an exception."""
 
     def __init__(self, header: Mapping[str, Any] | None = None, *, keep: bool = True) -> None:
         self.header: dict[str, Any] = {"splitbrain_trace": FORMAT, **(header or {})}
@@ -124,6 +126,7 @@ class Recorder:
 
         Event ids must have no gaps, so the step stays if it has caused an event, such as a drop.
         """
+        self.failed_step = step
         if self.pending and self.pending[-1] is step:
             self.pending.pop()
             self.next_id -= 1

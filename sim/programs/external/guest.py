@@ -216,6 +216,7 @@ class ExternalGuest:
         text += _quote_output("stderr", earlier + stderr if len(stderr) < _QUOTED_LINES else stderr)
         error = ProgramError("\n".join(text))
         error.kind, error.node, error.stderr = kind, node.id, tuple(stderr)
+        error.output, node.failure = tuple(map(str.strip, text[1:])), (what, None)
         error.place = f"{shell.join(self._program.argv)} ({kind})"
         return error
 

@@ -65,10 +65,11 @@ class ProgramError(RunError):
         kind: Such as ``exit``, ``spin``, ``flood``, ``silent`` or ``budget``.
         node: The node that ran the program.
         stderr: The lines that the program logged since its last complete step.
+        output: Its last lines on both streams as the message quotes them, such as ``stderr: …``.
     """
 
     kind = ""
-    node = ""
+    output: tuple[str, ...] = ()
     stderr: tuple[str, ...] = ()
 
 

@@ -82,9 +82,7 @@ def execute(
     """Run a loaded scenario. ``progress`` receives the current time and the end time in µs."""
     seed = scenario.seeds[0] if seed is None else seed
     if on == "simulator":
-        if scenario.kinds.has_asyncio:
-            return _run_program(scenario, seed, trace, raises, progress)
-        return runner.run_scenario(scenario, seed, trace=trace, progress=progress, raises=raises)
+        return _simulate(scenario, seed, trace, raises, progress)
     if on != "grpc":
         raise ArgumentError(f'on: expected "simulator" or "grpc", got {on!r}')
     require_grpc()
@@ -95,19 +93,21 @@ def execute(
     return run_real(scenario, seed, trace=trace, progress=progress, namespaces=namespaces)
 
 
-def _run_program(
+def _simulate(
     scenario: Scenario, seed: int, trace: bool, raises: bool, progress: runner.Progress | None
 ) -> RunResult:
-    """Run asyncio programs. Confirm a failure, and add the last messages to an exception."""
-    from splitbrain.report.program_activity import program_activity
-    from splitbrain.search.confirmation import confirm_failure
-
+    """Run in the simulator. Confirm a program's failure, and explain an exception."""
     result = runner.run_scenario(scenario, seed, trace=trace, progress=progress, raises=False)
-    if finding := confirm_failure(result):
-        finding.warn()
+    if scenario.kinds.has_asyncio:
+        from splitbrain.search.confirmation import confirm_failure
+
+        if finding := confirm_failure(result):
+            finding.warn()
     if raises and result.error is not None:
-        if activity := "\n".join(program_activity(result)):
-            result.error.add_note(activity)
+        from splitbrain.report.explanation import explain
+
+        result.error.explanation = explain(result)
+        result.error.add_note(f"\n{result.error.explanation}\n")
         raise result.error
     return result
 

@@ -48,10 +48,12 @@ class RunError(Exception):
     """A protocol raised an exception or misused the process API.
 
     The message names the node, time, event and seed. ``place`` is the responsible line of user
-    code, as ``file:line, in function``.
+    code, as ``file:line, in function``. If `splitbrain.run` raised the error, ``explanation``
+    has the steps that led to it, which Python also prints as a note.
     """
 
     place: str = ""
+    explanation: Any = None
     node: str = ""
 
 

@@ -257,6 +257,8 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
     known: str | None = getattr(cause, "place", None)  # if set, the message names node and event
     place = error_location(cause) if known is None else known
     why = _format_exception(cause) if known is None else str(cause)
+    if getattr(cause, "output", ()) and getattr(cause, "explanation", None):
+        why = why.partition("\n")[0]  # the explanation quotes the program's output
     echo(f"splitbrain: {error.what} stopped: {why}", err=True)
     if place:
         echo(f"  at {place}", err=True)

@@ -14,6 +14,7 @@ from splitbrain._runtime import shell
 from splitbrain.cli.common import note, print_result
 from splitbrain.cli.progress import progress
 from splitbrain.protocols.values import NodeId
+from splitbrain.report.explanation import explain
 from splitbrain.report.run_summary import location_lines, replay_command, report, speed
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.loader import scenario_of
@@ -108,7 +109,11 @@ def _lines(run: RunResult, result: dict[str, Any], replayable: bool) -> Iterator
         yield from report(run, folder)
     else:
         label = "VIOLATED" if verdict == "violated" else "INCONCLUSIVE"
-        yield from (f"{coloured(verdict, label)}: {run.error}", "")
+        if (explanation := explain(run)) is None:
+            yield from (f"{coloured(verdict, label)}: {run.error}", "")
+        else:  # the explanation quotes the program's output, as the message's other lines do
+            headline = str(run.error).partition("\n")[0]
+            yield from (f"{coloured(verdict, label)}: {headline}", "", *explanation.lines(), "")
         yield f"runtime:  {runtime_used_by_run(run.cluster)}"
     yield from location_lines(result)
     if replayable and run.error is None:

@@ -229,7 +229,12 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         painter = None
         if default_plots and settings.on == "simulator" and not settings.no_trace:
             painter = meanwhile.enter_context(early_painter(scenario))
-        run = run_one(scenario, seeds[0], settings)
+        try:
+            run = run_one(scenario, seeds[0], settings)
+        except RunStopped as stopped:
+            if settings.as_json:
+                _print_error_as_json(scenario, seeds[0], stopped.__cause__)
+            raise
         folder = settings.out or new_run_folder(run, overridden=settings.overridden)
         try:
             if not settings.as_json:
@@ -253,6 +258,15 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     if not settings.silent and settings.on == "simulator":
         note(speed(run))
     return worst_exit_code([run.verdict.verdict])
+
+
+def _print_error_as_json(scenario: Scenario, seed: int, error: BaseException | None) -> None:
+    """Print the explanation of an exception, if it has one. Such a run is not stored."""
+    from splitbrain.scenarios.runs.result import SCHEMA
+
+    if (explanation := getattr(error, "explanation", None)) is not None:
+        run = {"schema": SCHEMA, "scenario": scenario.name, "seed": seed, "verdict": "error"}
+        print_json({**run, "why": str(error), "explanation": explanation.to_json()})
 
 
 def _print_footer(lines: Iterable[str]) -> None:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.faults import describe_fault
 from splitbrain.report.explanation.locations import with_locations
 from splitbrain.report.explanation.model import Explanation
@@ -42,11 +43,13 @@ def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
     kind, found = failure
     if (Explanation, kind) not in run.known:
         recorded = _recorded(run, kind)
-        events = LazyEvents(recorded.cluster.recorder)
+        events = events_with_failed_step(recorded)
         found = next(result for name, result in failures(recorded) if name == kind)
         witness = witness_of(recorded, kind, found, events)
         selected = explain_witness(witness, events, states_at_start(recorded))
-        run.known[Explanation, kind] = with_locations(selected, recorded, events)
+        run.known[Explanation, kind] = with_exception(
+            with_locations(selected, recorded, events), recorded
+        )
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from splitbrain._runtime.error_attribution import SourceLine, innermost, is_user_frame
+from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
 from splitbrain._runtime.handler_source import handling_line
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.model import Explanation, Location
@@ -24,16 +24,17 @@ if TYPE_CHECKING:
 
 _TABLES = {"message": "handlers", "timer": "timers", "operation": "operations", "start": ""}
 _PLUMBING = ("splitbrain.sim.", "splitbrain.protocols.clients.")
+_HIDDEN_PACKAGES = {"", "splitbrain", *sys.stdlib_module_names}
 _MAX_FRAMES = 8
 
 
 def with_locations(
     explanation: Explanation, run: RunResult, events: Sequence[Event]
 ) -> Explanation:
-    """Add the locations of the steps, and the frames of an exception, to a run's explanation."""
+    """Add the locations of the steps to a run's explanation."""
     found = locate_steps(run, [events[step.event] for step in explanation.steps])
     steps = tuple(replace(step, location=found.get(step.event)) for step in explanation.steps)
-    return replace(explanation, steps=steps, frames=error_frames(run))
+    return replace(explanation, steps=steps)
 
 
 def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]:
@@ -55,18 +56,27 @@ def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]
 
 def error_frames(run: RunResult) -> tuple[Location, ...]:
     """Return the user's frames of the run's exception, then the library frame that raised it."""
-    if run.error is None:
-        return ()
-    processes = {type(node.process): node.process for node in run.cluster.nodes.values()}.values()
-    frames = [
-        (Location(*SourceLine.of(frame, line)), is_user_frame(frame, *processes))
-        for frame, line in walk_tb(innermost(run.error).__traceback__)
-        if is_user_frame(frame, *processes)
-        or frame.f_globals.get("__name__", "splitbrain").partition(".")[0]
-        not in ("splitbrain", *sys.stdlib_module_names)
-    ]
-    shown = [location for location, own in frames if own or location is frames[-1][0]]
+    frames = [*_frames(run)]
+    shown = [location for location, own in frames[:-1] if own] + [one[0] for one in frames[-1:]]
     return tuple(dict.fromkeys(shown))[-_MAX_FRAMES:]
+
+
+def raising_line(run: RunResult) -> Location | None:
+    """Return the innermost of the user's lines that the run's exception passed through."""
+    return next((location for location, own in reversed([*_frames(run)]) if own), None)
+
+
+def _frames(run: RunResult) -> Iterator[tuple[Location, bool]]:
+    """Yield the frames outside splitbrain and the standard library, and if each is the user's."""
+    processes = [node.process for node in run.cluster.nodes.values()]
+    error = run.error and run.error.__cause__
+    while error is not None:
+        for frame, line in walk_tb(error.__traceback__):
+            own, module = is_user_frame(frame, *processes), frame.f_globals.get("__name__", "")
+            in_library = module.partition(".")[0] not in _HIDDEN_PACKAGES
+            if own or (in_library and not frame.f_code.co_name.endswith("comp>")):
+                yield Location(*SourceLine.of(frame, line)), own
+        error = error.exceptions[0] if isinstance(error, BaseExceptionGroup) else None
 
 
 def handler_line(process: Any, event: Event) -> SourceLine | None:

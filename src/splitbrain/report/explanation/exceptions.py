@@ -1,0 +1,53 @@
+"""Explains an exception: the step that raised, the frames that matter and the last output."""
+
+from __future__ import annotations
+
+from itertools import chain
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from splitbrain._runtime.error_attribution import RunHung
+from splitbrain.report.explanation.locations import error_frames, raising_line
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.trace_index import LazyEvents
+from splitbrain.sim.cluster.recorder import encode_json
+from splitbrain.sim.programs.external.program import ProgramError
+from splitbrain.sim.programs.output import Output, strip_ansi_colours
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_MAX_OUTPUT = 5
+
+
+def events_with_failed_step(run: RunResult) -> LazyEvents:
+    """Return a run's events, followed by the step that raised, which its trace omits."""
+    recorder = run.cluster.recorder
+    if recorder is None or not (step := recorder.failed_step) or step.id < recorder.next_id:
+        return LazyEvents(recorder)
+    return LazyEvents(chain(recorder.lines(), [encode_json(step)]))
+
+
+def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
+    """Add what is known about the exception that ended ``run``, if one did."""
+    if (error := run.error) is None:
+        return explanation
+    steps, recorder = [*explanation.steps], run.cluster.recorder
+    if steps and recorder and recorder.failed_step and recorder.failed_step.id == steps[-1].event:
+        if isinstance(error, ProgramError | RunHung):
+            effect = "hangs" if isinstance(error, RunHung) else f"fails ({error.kind})"
+        else:
+            effect = f"raises {type(error.__cause__ or error).__name__}"
+        location = raising_line(run) or steps[-1].location
+        steps[-1] = replace(steps[-1], effects=(effect,), location=location, witness=True)
+    output = (
+        getattr(error, "output", None)
+        or [
+            f"{seen.stream}: {seen.text}"
+            for _, node, seen, _ in run.observations
+            if isinstance(seen, Output) and node == error.node
+        ][-_MAX_OUTPUT:]
+    )
+    notes = (*(f"{error.node} {strip_ansi_colours(line)}" for line in output), *explanation.notes)
+    return replace(explanation, steps=tuple(steps), frames=error_frames(run), notes=notes)
