@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dis
 import inspect
+import sys
 import sysconfig
 import traceback
 from collections.abc import Callable, Iterator
@@ -77,6 +78,9 @@ class SourceLine(NamedTuple):
             code, scope = owner.__code__, owner.__globals__
         package = (scope.get("__package__") or "").replace(".", "/")
         name = code.co_filename.replace("\\", "/").rpartition("/")[2]
+        shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
+        if cell := getattr(getattr(shell, "compile", None), "format_code_name", None):
+            name = (cell(code.co_filename) or [name])[-1]  # In[3], instead of a temporary file
         return cls(f"{package}/{name}" if package else name, line, code.co_name)
 
 

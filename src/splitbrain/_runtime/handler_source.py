@@ -7,11 +7,17 @@ from __future__ import annotations
 
 import ast
 import inspect
+import linecache
 import warnings
 from collections.abc import Iterator, Set
 from functools import lru_cache
-from types import FunctionType
+from itertools import takewhile
+from types import CodeType, FunctionType
 from typing import Any
+
+from splitbrain.protocols.spec import _assigned_attribute_names
+
+_SEEDED_BUGS = "splitbrain.protocols.seeded_bugs."
 
 
 def handling_line(
@@ -26,22 +32,16 @@ def handling_line(
         effects: The names of the fields that the step changed and the classes that it emitted.
     """
     handler = _table_entry(cls, handler, received) or handler
-    if is_bundled(handler):
-        for name in _reachable_overrides(cls, handler):
-            avoiding = _paths(cls, handler, name)
-            if not avoiding.can_return or effects & (_paths(cls, handler).names - avoiding.names):
-                [override, *_] = _definitions(cls, name)
-                return override, definition_line(override)
-    return handler, (received and _branch_line(handler, received)) or definition_line(handler)
+    if _is_bundled(handler.__module__) and (override := _override_that_ran(cls, handler, effects)):
+        return override, _definition_line(override)
+    return handler, (received and _branch_line(handler, received)) or _definition_line(handler)
 
 
-def is_bundled(function: FunctionType) -> bool:
-    """Return whether a function is part of splitbrain, other than a seeded bug."""
-    module = function.__globals__.get("__name__", "")
-    return bool(module.startswith("splitbrain.") and ".seeded_bugs." not in module)
+def _is_bundled(module: str) -> bool:
+    return module.startswith("splitbrain.") and not module.startswith(_SEEDED_BUGS)
 
 
-def definition_line(function: FunctionType) -> int:
+def _definition_line(function: FunctionType) -> int:
     """Return the line of a function's ``def``, or of its first decorator if it has no source."""
     tree = _parse(function)
     return function.__code__.co_firstlineno if tree is None else tree.lineno
@@ -49,18 +49,25 @@ def definition_line(function: FunctionType) -> int:
 
 @lru_cache(maxsize=1024)
 def _parse(function: FunctionType) -> ast.FunctionDef | None:
-    try:
-        lines, first = inspect.getsourcelines(function.__code__)
-        # Dedenting would break on a multi-line string that is indented less than its function.
-        indented = lines[0][0].isspace()
-        with warnings.catch_warnings(action="ignore"):
-            tree: Any = ast.parse(
-                "\n" * (first - 1 - indented) + "if 1:\n" * indented + "".join(lines)
-            )
-    except (OSError, SyntaxError):
+    code = function.__code__
+    # `inspect.getsource` would tokenize the function to find its end, which is ten times slower.
+    lines = linecache.getlines(code.co_filename, function.__globals__)[code.co_firstlineno - 1 :]
+    last = max(end or 0 for _, end, _, _ in code.co_positions()) - code.co_firstlineno
+    if last >= len(lines):
         return None
-    tree = tree.body[0].body[0] if indented else tree.body[0]
-    is_current = isinstance(tree, ast.FunctionDef) and tree.name == function.__code__.co_name
+    # Dedenting would break on a multi-line string that is indented less than its function.
+    head = "if 1:\n" * lines[0][0].isspace()
+    # The last statement need not have any bytecode, so continue to the end of the block.
+    indent = " " * (len(lines[0]) - len(lines[0].lstrip()) + 1)
+    rest = takewhile(lambda line: line.startswith((indent, "\t", "\n")), lines[last + 1 :])
+    padding = "\n" * (code.co_firstlineno - 1 - bool(head))
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            tree: Any = ast.parse("".join((padding, head, *lines[: last + 1], *rest)))
+        tree = tree.body[0].body[0] if head else tree.body[0]
+    except (SyntaxError, IndexError):
+        return None
+    is_current = isinstance(tree, ast.FunctionDef) and tree.name == code.co_name
     return tree if is_current else None  # the file may have been edited since it was imported
 
 
@@ -144,25 +151,47 @@ def _branch_line(handler: FunctionType, received: type) -> int | None:
 # -- overrides ----------------------------------------------------------------------------------
 
 
-def _reachable_overrides(cls: type, handler: FunctionType) -> list[str]:
-    """List the user's methods that a bundled handler may call, nearest first."""
-    if all(base.__module__.startswith("splitbrain.") for base in cls.__mro__[:-1]) and not any(
-        ".seeded_bugs." in base.__module__ for base in cls.__mro__
-    ):
-        return []
-    overrides, names = [], [*handler.__code__.co_names]
-    for name in names:
-        methods = [*_definitions(cls, name)]
-        if methods and not is_bundled(methods[0]):
-            overrides.append(name)
-        for method in methods:
-            names += [one for one in method.__code__.co_names if one not in names]
-    return overrides
+def _override_that_ran(cls: type, handler: FunctionType, effects: Set[str]) -> FunctionType | None:
+    """Return the nearest of the user's methods without which the step could not have happened."""
+    if all(map(_is_bundled, (base.__module__ for base in cls.__mro__[:-1]))):
+        return None
+    methods, products = _reachable(cls, handler)
+    for name, (method, *_) in methods.items():
+        if not _is_bundled(method.__module__):
+            avoiding = _paths(cls, handler, name)
+            if not avoiding.can_return or effects & products - avoiding.products:
+                return method
+    return None
 
 
-@lru_cache(maxsize=256)
-def _paths(cls: type, handler: FunctionType, avoided: str = "") -> _Paths:
-    return _Paths(cls, handler, avoided)
+@lru_cache(maxsize=1024)
+def _reachable(cls: type, function: FunctionType) -> tuple[dict[str, list[FunctionType]], set[str]]:
+    """Return the methods that a function may call, nearest first, and what they may all produce.
+
+    A product is a field that is assigned or a class that is named. This reads only bytecode, which
+    is much faster than parsing.
+    """
+    methods: dict[str, list[FunctionType]] = {}
+    products: set[str] = set()
+    for one in (pending := [function]):
+        mentioned, produced = _mentions(cls, one)
+        products |= produced
+        for name, definitions in mentioned.items():
+            if name not in methods:
+                methods[name] = definitions
+                pending += definitions
+    return methods, products
+
+
+@lru_cache(maxsize=1024)
+def _mentions(cls: type, function: FunctionType) -> tuple[dict[str, list[FunctionType]], set[str]]:
+    for code in (codes := [function.__code__]):
+        codes += [one for one in code.co_consts if isinstance(one, CodeType)]
+    names = sorted({name for code in codes for name in code.co_names})
+    classes = {name for name in names if isinstance(function.__globals__.get(name), type)}
+    methods = {name: [*_definitions(cls, name)] for name in names if hasattr(cls, name)}
+    fields = {name for code in codes for name in _assigned_attribute_names(code)}
+    return {name: found for name, found in methods.items() if found}, classes | fields
 
 
 class _Paths:
@@ -170,7 +199,7 @@ class _Paths:
 
     Attributes:
         can_return: Whether it can run to its end.
-        names: The fields that it can assign, and the classes that it can instantiate.
+        products: The fields that it can assign, and the classes that it can instantiate.
     """
 
     def __init__(self, cls: type, handler: FunctionType, avoided: str) -> None:
@@ -178,18 +207,30 @@ class _Paths:
         self._returns: dict[FunctionType, bool] = {}
         self._current = handler
         self._returned = False  # whether a `return` of the current function has been reached
-        self.names: set[str] = set()
+        self.products: set[str] = set()
         self.can_return = self._call(handler)
 
     def _call(self, function: FunctionType) -> bool:
         if function not in self._returns:
             self._returns[function] = True  # assumed for a recursive call, and without source
-            if tree := _parse(function):
+            methods, products = _reachable(self._cls, function)
+            if self._avoided in methods and (tree := _parse(function)):
                 outer = self._current, self._returned
                 self._current, self._returned = function, False
                 self._returns[function] = self._passes(*tree.body) or self._returned
                 self._current, self._returned = outer
+            else:
+                self.products |= products
         return self._returns[function]
+
+    def _evaluates_to(self, test: ast.expr, truth: bool) -> bool:
+        """Return whether a condition can have this truth value."""
+        match test:
+            case ast.UnaryOp(ast.Not(), operand):
+                return self._evaluates_to(operand, not truth)
+            case ast.BoolOp(operator, operands) if isinstance(operator, ast.And) == truth:
+                return all(self._evaluates_to(one, truth) for one in operands)
+        return self._passes(test)
 
     def _uses(self, name: str) -> bool:
         method = next(_definitions(self._cls, name), None)
@@ -205,7 +246,8 @@ class _Paths:
                 self._returned = self._passes(value) or self._returned
                 return False
             case ast.If(test, body, otherwise):
-                return self._passes(test) and self._passes(*body) | self._passes(*otherwise)
+                taken = self._evaluates_to(test, True) and self._passes(*body)
+                return (self._evaluates_to(test, False) and self._passes(*otherwise)) or taken
             case ast.IfExp(test, either, other):
                 return self._passes(test) and self._passes(either) | self._passes(other)
             case ast.BoolOp(_, [first, *rest]) | ast.Compare(first, [_, _, *_], rest):
@@ -214,7 +256,7 @@ class _Paths:
             case ast.Assign(targets, value):
                 return self._passes(value, *targets)
             case ast.Attribute(ast.Name("self"), name, ast.Store()):
-                self.names.add(name)
+                self.products.add(name)
                 return True
             case ast.Attribute(ast.Name("self"), name):
                 is_property = isinstance(getattr(self._cls, name, None), property)
@@ -230,7 +272,7 @@ class _Paths:
     def _passes_call(self, function: ast.expr) -> bool:
         match function:
             case ast.Name(name):
-                self.names.add(name)
+                self.products.add(name)
             case ast.Attribute(ast.Name("self"), name):
                 return self._uses(name)
             case ast.Attribute(ast.Call(ast.Name("super")), name):
@@ -252,3 +294,6 @@ class _Paths:
             for sequence in [parts] if name == "body" else ([one] for one in parts):
                 self._passes(*sequence)
         return True
+
+
+_paths = lru_cache(maxsize=256)(_Paths)

@@ -23,7 +23,7 @@ def at(marker):
 
 
 def scenario(protocol):
-    return {"name": "t", "protocol": protocol, "nodes": 2, "duration": "1s"}
+    return {"name": "t", "title": "t", "protocol": protocol, "nodes": 2, "duration": "1s"}
 
 
 @sb.message
@@ -83,9 +83,7 @@ def test_an_exception_shows_the_library_frame_that_raised_and_the_last_output():
     assert library.startswith("yarl/")
     assert str(explanation.steps[-1].location) == at("parses")
     [node] = explanation.nodes
-    assert [note for note in explanation.notes if "stderr" in note] == [
-        f"{node} stderr: {node} parses"
-    ]
+    assert str(explanation).endswith(f"Last output of {node}:\n  stderr: {node} parses")
 
 
 async def rejects_lines(node):

@@ -1,6 +1,8 @@
 """The lines of code that an explanation points to. Each expected line carries a marker comment."""
 
 import asyncio
+import os
+import subprocess
 import sys
 from pathlib import Path
 
@@ -198,6 +200,12 @@ def test_an_override_is_shown_only_for_steps_that_must_have_called_it():
     assert markers(run, lambda event: event["node"] == "c1") == {None}
 
 
+def test_an_override_that_guards_a_changed_field_is_shown():
+    last = explain(sb.run("raft-figure-8", mistake="commits-old-terms")).steps[-1].location
+    assert last.file == "splitbrain/protocols/seeded_bugs/raft/commitment.py"
+    assert last.function == "may_commit"
+
+
 async def streams(node):
     async def serve(reader, writer):
         data = await reader.read(100)
@@ -275,3 +283,29 @@ def test_one_rerun_both_confirms_a_failure_and_locates_its_steps(monkeypatch):
     monkeypatch.setattr(runner, "build", lambda *args: built.append(args) or build(*args))
     assert explain(run_of(rpc, checks=[{"always": {"that": never_asked}}])).steps[-1].location
     assert len(built) == 2
+
+
+CELL = """
+import splitbrain as sb
+@sb.process
+class Fails:
+    def on_start(self, ctx):
+        raise ValueError
+"""
+NOTEBOOK = f"""
+from IPython.core.interactiveshell import InteractiveShell
+shell = InteractiveShell.instance()
+shell.run_cell({CELL!r}, store_history=True)
+try:
+    shell.ev("sb.run(dict(protocol=Fails, nodes=1, duration='1s'))")
+except Exception as error:
+    print(error.explanation.steps[-1].location)
+"""
+
+
+@pytest.mark.slow
+def test_a_handler_in_a_notebook_is_located_in_its_cell(tmp_path):
+    pytest.importorskip("IPython")
+    environment = {**os.environ, "IPYTHONDIR": str(tmp_path)}
+    printed = subprocess.check_output([sys.executable, "-c", NOTEBOOK], env=environment, text=True)
+    assert printed == "In[1]:5\n"

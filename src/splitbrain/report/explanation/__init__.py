@@ -47,9 +47,8 @@ def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
         found = next(result for name, result in failures(recorded) if name == kind)
         witness = witness_of(recorded, kind, found, events)
         selected = explain_witness(witness, events, states_at_start(recorded))
-        run.known[Explanation, kind] = with_exception(
-            with_locations(selected, recorded, events), recorded
-        )
+        located = with_locations(selected, recorded, events)
+        run.known[Explanation, kind] = with_exception(located, recorded)
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 from itertools import chain
 from typing import TYPE_CHECKING
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunHung
 from splitbrain.report.explanation.locations import error_frames, raising_line
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.programs.external.program import ProgramError
@@ -26,7 +28,8 @@ def events_with_failed_step(run: RunResult) -> LazyEvents:
     recorder = run.cluster.recorder
     if recorder is None or not (step := recorder.failed_step) or step.id < recorder.next_id:
         return LazyEvents(recorder)
-    return LazyEvents(chain(recorder.lines(), [encode_json(step)]))
+    bare = replace(step, delta=UNSET, effects=[])  # they may be the invalid values that raised
+    return LazyEvents(chain(recorder.lines(), [encode_json(bare)]))
 
 
 def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
@@ -49,5 +52,12 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
             if isinstance(seen, Output) and node == error.node
         ][-_MAX_OUTPUT:]
     )
-    notes = (*(f"{error.node} {strip_ansi_colours(line)}" for line in output), *explanation.notes)
+    quoted = "\n  ".join(
+        [f"Last output of {error.node}:", *map(one_line, map(strip_ansi_colours, output))]
+    )
+    notes = (*explanation.notes, quoted) if output else explanation.notes
+    if isinstance(error, ProgramError):
+        explanation = replace(
+            explanation, property="every node keeps running and follows the protocol"
+        )
     return replace(explanation, steps=tuple(steps), frames=error_frames(run), notes=notes)

@@ -117,7 +117,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
         faults: The faults that affected those steps.
         state: The offending state at the violation, as (nodes, values) pairs.
         frames: For an exception, the stack from the user's code to the frame that raised it.
-        notes: Further sentences, such as that the cause is not known.
+        notes: Further sentences, such as that the cause is not known. One with line breaks quotes
+            a program's output.
     """
 
     check: str
@@ -168,7 +169,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
                 yield from columns([[*map(one_line, row)] for row in rows], right, wrap=wrap)
         if self.notes:
             yield ""
-            yield from _sentences(*self.notes)
+        for note in self.notes:
+            yield from map(one_line, note.split("\n")) if "\n" in note else _sentences(note)
 
     def __str__(self) -> str:
         return "\n".join(self.lines())
