@@ -71,6 +71,16 @@ def test_misbehaviour_is_explained(
 
 
 @pytest.mark.slow
+def test_the_report_of_an_exit_has_the_last_step_and_quotes_stderr_once(virtual_time: None) -> None:
+    handler = "def echo(src, body): print('giving up', file=sys.stderr, flush=True); os._exit(7)"
+    edit("echo.py", "node.run()", f"import os, sys\n@node.on\n{handler}\nnode.run()")
+    lines = cli(f"maelstrom test {ECHO}").stdout.splitlines()
+    assert "exited with status 7" in lines[0]
+    assert any("receives echo" in line and line.endswith("fails (exit)") for line in lines)
+    assert [line for line in lines if "giving up" in line] == ["  n0 stderr: giving up"]
+
+
+@pytest.mark.slow
 def test_run_without_operations_is_unknown(virtual_time: None) -> None:
     assert "no operation was invoked" in maelstrom(f"{ECHO} --rate 0", 2)["why"]
 

@@ -106,8 +106,11 @@ def _simulate(
     if raises and result.error is not None:
         from splitbrain.report.explanation import explain
 
-        result.error.explanation = explain(result)
-        result.error.add_note(f"\n{result.error.explanation}\n")
+        try:
+            result.error.explanation = explain(result)
+            result.error.add_note(f"\n{result.error.explanation}\n")
+        except Exception as error:  # it must not replace the user's exception
+            result.error.add_note(f"The error could not be explained: {error!r}")
         raise result.error
     return result
 

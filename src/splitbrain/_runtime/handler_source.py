@@ -199,7 +199,7 @@ class _Paths:
 
     Attributes:
         can_return: Whether it can run to its end.
-        products: The fields that it can assign, and the classes that it can instantiate.
+        products: The fields that it can assign, and the classes that it can name.
     """
 
     def __init__(self, cls: type, handler: FunctionType, avoided: str) -> None:
@@ -255,12 +255,14 @@ class _Paths:
                 return self._passes(first)
             case ast.Assign(targets, value):
                 return self._passes(value, *targets)
-            case ast.Attribute(ast.Name("self"), name, ast.Store()):
+            case ast.Name(name) | ast.Attribute(_, name, ast.Store()):
                 self.products.add(name)
                 return True
             case ast.Attribute(ast.Name("self"), name):
                 is_property = isinstance(getattr(self._cls, name, None), property)
                 return self._uses(name) or not is_property  # a method may be called, or passed on
+            case ast.Attribute(_, name):
+                self._uses(name)  # its owner may be the process under another name
             case ast.Call(function, arguments, keywords):
                 return self._passes(*arguments, *keywords) and self._passes_call(function)
             case ast.stmt(body=_) | ast.Match() | ast.match_case() | ast.Lambda() | ast.Assert():  # type: ignore[misc]
@@ -271,8 +273,6 @@ class _Paths:
 
     def _passes_call(self, function: ast.expr) -> bool:
         match function:
-            case ast.Name(name):
-                self.products.add(name)
             case ast.Attribute(ast.Name("self"), name):
                 return self._uses(name)
             case ast.Attribute(ast.Call(ast.Name("super")), name):

@@ -83,7 +83,7 @@ def test_an_exception_shows_the_library_frame_that_raised_and_the_last_output():
     assert library.startswith("yarl/")
     assert str(explanation.steps[-1].location) == at("parses")
     [node] = explanation.nodes
-    assert str(explanation).endswith(f"Last output of {node}:\n  stderr: {node} parses")
+    assert str(explanation).endswith(f"Last output:\n  {node} stderr: {node} parses")
 
 
 async def rejects_lines(node):

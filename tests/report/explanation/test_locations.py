@@ -13,6 +13,7 @@ import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.locations import locate_steps
+from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 
 SOURCE = Path(__file__).read_text(encoding="utf-8").splitlines()
 
@@ -204,6 +205,14 @@ def test_an_override_that_guards_a_changed_field_is_shown():
     last = explain(sb.run("raft-figure-8", mistake="commits-old-terms")).steps[-1].location
     assert last.file == "splitbrain/protocols/seeded_bugs/raft/commitment.py"
     assert last.function == "may_commit"
+
+
+def test_an_override_that_only_shares_a_name_with_a_called_method_is_not_shown():
+    bug = SEEDED_BUGS["deletes-without-certificate"]
+    run = sb.run(
+        bug.scenarios[0], mistake=bug.name, duration="2s", checks=[], faults=[], workload=[]
+    )
+    assert {one.function for one in locations(run, handles("ExchangeDue"))} == {"start_exchange"}
 
 
 async def streams(node):

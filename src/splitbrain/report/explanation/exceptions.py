@@ -52,9 +52,8 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
             if isinstance(seen, Output) and node == error.node
         ][-_MAX_OUTPUT:]
     )
-    quoted = "\n  ".join(
-        [f"Last output of {error.node}:", *map(one_line, map(strip_ansi_colours, output))]
-    )
+    lines = (one_line(f"{error.node} {strip_ansi_colours(line)}") for line in output)
+    quoted = "\n  ".join(["Last output:", *lines])
     notes = (*explanation.notes, quoted) if output else explanation.notes
     if isinstance(error, ProgramError):
         explanation = replace(
