@@ -125,8 +125,8 @@ def _branch_line(handler: FunctionType, received: type) -> int | None:
             case ast.Name() | ast.Attribute():
                 first, *rest = ast.unparse(node).split(".")
                 found = handler.__globals__.get(first)
-                for name in rest:
-                    found = getattr(found, name, None)
+                for attribute in rest:
+                    found = getattr(found, attribute, None)
                 if type(found) is type:
                     return found in received.__mro__
                 return ast.unparse(node) == received.__name__ or None  # a class in a function
