@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import sys
 
-from splitbrain.report.explanation import Explanation, explain
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.result import RunResult

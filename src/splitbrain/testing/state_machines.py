@@ -10,9 +10,9 @@ from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, describe_error, innermost, is_user_code
 from splitbrain.protocols.step import recovered
-from splitbrain.report.explanation import Explanation, explain_witness
+from splitbrain.report.explanation import explain_witness
 from splitbrain.report.explanation.locations import handler_line
-from splitbrain.report.explanation.model import Location
+from splitbrain.report.explanation.model import Explanation, Location
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.runs.initial_states import process_states
@@ -42,12 +42,11 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
     name = frame.f_code.co_name if invariant is None else invariant.__name__
     method = getattr(frame.f_locals["self"], name, None)
     summary = inspect.getdoc(method) if inspect.ismethod(method) else None
+    expected, happened = (summary or f"{name} holds").partition("\n")[0], describe_error(error)
     if isinstance(error, RunError):
         expected, happened = "no handler raises an exception", describe_error(innermost(error))
-    else:
-        expected = (summary or f"{name} holds").partition("\n")[0]
-        asserted = isinstance(error, AssertionError)
-        happened = describe_failed_assertion(error) if asserted else describe_error(error)
+    elif isinstance(error, AssertionError):
+        happened = describe_failed_assertion(error)
     events = LazyEvents(cluster.recorder)
     named = () if invariant is None or example.event is None else (example.event,)
     witness = Witness(
