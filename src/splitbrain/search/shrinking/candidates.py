@@ -94,9 +94,8 @@ def _without_link_faults(value: Any) -> Any:
     return [*map(_without_link_faults, value)] if isinstance(value, list | tuple) else value
 
 
-def _is_liveness_failure(case: Case, kind: str) -> bool:
-    """Return whether a case violates a liveness rule, or a check of the run's final state."""
-    _, run = kinds_of(case.raw, case.seed)
+def _is_liveness_failure(run: RunResult | None, kind: str) -> bool:
+    """Return whether a run violates a liveness rule, or a check of its final state."""
     if run is None or run.error is not None:
         return False
     return any(
@@ -152,6 +151,13 @@ class CandidateRunner:
         self._deadline = None if seconds is None else monotonic() + seconds
         self._file = file
         self._outcomes = {} if file is None else _read(file, kind)
+        self._last_failure: tuple[Raw, int, RunResult | None] | None = None
+
+    def run_of(self, case: Case) -> RunResult | None:
+        """Return the run of a failing case. The most recent one is not simulated again."""
+        if self._last_failure is None or self._last_failure[:2] != (case.raw, case.seed):
+            self._last_failure = case.raw, case.seed, kinds_of(case.raw, case.seed)[1]
+        return self._last_failure[2]
 
     def attempt(self, raw: Raw, seed: int) -> Case | None:
         """Run the scenario data ``raw`` with ``seed``.
@@ -194,18 +200,26 @@ class CandidateRunner:
             raise BudgetExhausted("the time") from None
 
     def _fails_at(self, raw: Raw, seed: int) -> int | None:
-        at_us = kinds_of(raw, seed)[0].get(self.kind)
+        kinds, run = kinds_of(raw, seed)
+        at_us = kinds.get(self.kind)
         if at_us is None or fails_without_seeded_bug(raw, seed, self.kind):
             return None
         if self._acceptable and _verdict_without_faults(raw, seed) not in self._acceptable:
             return None
+        self._last_failure = raw, seed, run
         return at_us
+
+    @cached_property
+    def is_liveness_failure(self) -> bool:
+        """Whether the original case violates a liveness rule, or a check of the final state."""
+        case = self.original
+        return case is not None and _is_liveness_failure(self.run_of(case), self.kind)
 
     @cached_property
     def _acceptable(self) -> tuple[str, ...]:
         """The verdicts that a candidate may have without its faults; empty if any will do."""
         case = self.original
-        if case is None or not _is_liveness_failure(case, self.kind):
+        if case is None or not self.is_liveness_failure:
             return ()
         control = _verdict_without_faults(case.raw, case.seed)
         return () if control == "violated" else _BEST_FIRST[: _BEST_FIRST.index(control) + 1]

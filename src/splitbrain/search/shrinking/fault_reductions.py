@@ -10,11 +10,45 @@ from dataclasses import fields, replace
 from typing import Any
 
 from splitbrain.protocols.values import MS, SECOND, NodeId
-from splitbrain.sim.faults.faults import Fault, Link, Partition, Restart, Target, Targets, Twin
+from splitbrain.sim.faults.faults import (
+    Disk,
+    Fault,
+    Link,
+    Partition,
+    Restart,
+    Target,
+    Targets,
+    Twin,
+)
 
 GRAINS = (SECOND, 100 * MS, 10 * MS, MS)
 _LINK_EFFECTS = ("loss", "delay_us", "jitter_us", "duplicate", "corrupt", "reorder")
+_RANDOM_SHAPES = ("majority", "minority", "bridge", "halves")
 _SIDES = ("talks_to", "both_talk_to")
+
+
+def draws_at_random(fault: Fault) -> bool:
+    """Return whether a fault may take numbers from a random stream that all faults share.
+
+    Removing such a fault changes what the later ones draw, even if it had no effect itself.
+    """
+    if isinstance(fault, Link | Disk):
+        return True
+    if isinstance(fault, Partition) and fault.shape in _RANDOM_SHAPES:
+        return True
+    lists = [getattr(fault, name, ()) for name in ("targets", "src", "dst")]
+    return any(
+        one.kind == "random" for some in (*lists, *getattr(fault, "groups", ())) for one in some
+    )
+
+
+def moved_earlier(faults: Sequence[Fault], from_us: int, to_us: int) -> Iterator[Fault]:
+    """Yield what remains of the faults after ``from_us``, with that time moved to ``to_us``."""
+    shift_us = from_us - to_us
+    for fault in faults:
+        if fault.at_us >= from_us or (fault.until_us or 0) > from_us:
+            until_us = None if fault.until_us is None else fault.until_us - shift_us
+            yield replace(fault, at_us=max(fault.at_us, from_us) - shift_us, until_us=until_us)
 
 
 def simpler_targets(

@@ -27,7 +27,6 @@ from splitbrain.search.shrinking.candidates import (
     CandidateRunner,
     Case,
     Raw,
-    kinds_of,
 )
 from splitbrain.search.shrinking.cluster_reductions import (
     cluster_simplifications,
@@ -43,6 +42,8 @@ from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.units import format_duration
 
 MAX_KEPT_DROPS = 3  # beyond this, a loss rate is easier to read than individual dropped messages
+_FEW_FAULTS = 4  # delta debugging needs no help with this many
+_LONG_PLAN = 10  # more faults than the nemesis generates by default
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,7 +124,10 @@ class Shrinker:
     def passes(self) -> Sequence[Callable[[], None]]:
         """The shrinking passes in order, with the largest reductions first."""
         return (
+            self.drop_idle_faults,
             self.shorten,
+            self.drop_idle_faults,  # some faults had an effect only in the part that was cut
+            self.skip_beginning,
             self.drop_faults,
             self._configuration.simplify,
             self.drop_calls,
@@ -172,6 +176,47 @@ class Shrinker:
 
     # -- passes -------------------------------------------------------------------------------
 
+    def drop_idle_faults(self) -> None:
+        """Remove all faults that had no effect or began after the failure, in one step.
+
+        If that shifts the random draws so that the run passes, those that draw are kept.
+        """
+        faults, failed_us = self.faults, self.best.time_us
+        if len(faults) <= _FEW_FAULTS or (run := self.tries.run_of(self.best)) is None:
+            return
+        # A triggered fault starts when it fires, and has no effect if it never does.
+        begun = [one for one in run.usage if one.start_time_us <= failed_us]
+        effective = [one.fault for one in begun if one.touched]
+        drawing = [u.fault for u in begun if u.touched or fault_changes.draws_at_random(u.fault)]
+        end_us = run.scenario.duration_us
+        if not self.tries.is_liveness_failure:
+            end_us = min(end_us, failed_us + 1)
+        for kept in (effective, drawing):
+            if len(kept) < len(faults) and self._try_plan(kept, end_us):
+                return
+
+    def _try_plan(self, faults: Iterable[Fault], end_us: int, other_seeds: bool = False) -> bool:
+        plan = serialize_plan(Plan(tuple(faults)))
+        return self.try_changes(other_seeds, faults=plan, duration=format_duration(end_us))
+
+    def skip_beginning(self) -> None:
+        """Keep only the last part of a long plan, and move it to where the plan began.
+
+        A late violation usually needs only the faults just before it. Without this pass, every
+        candidate would simulate the time before them. A liveness failure is left alone, because
+        its check and its traffic have times of their own.
+        """
+        faults = self.faults
+        if len(faults) <= _LONG_PLAN or self.tries.is_liveness_failure:
+            return
+        first_us, end_us = min(one.at_us for one in faults), from_value(self.best.raw).duration_us
+        for parts in (16, 8, 4):
+            length_us = (end_us - first_us) // parts
+            last = fault_changes.moved_earlier(faults, end_us - length_us, first_us)
+            # The run takes another course, so allow it as much time again to fail.
+            if self._try_plan(last, first_us + 2 * length_us, other_seeds=True):
+                return self.shorten()
+
     def shorten(self) -> None:
         """Shorten the run to end as soon after the failure as possible.
 
@@ -188,10 +233,7 @@ class Shrinker:
 
     def _try_duration(self, until_us: int) -> bool:
         """Try a shorter duration, removing the faults that would start after it."""
-        raw = {**self.best.raw, "duration": format_duration(until_us)}
-        faults = [fault for fault in self.faults if fault.at_us < until_us]
-        raw["faults"] = serialize_plan(Plan(tuple(faults)))
-        return self.try_scenario(raw)
+        return self._try_plan((one for one in self.faults if one.at_us < until_us), until_us)
 
     def drop_faults(self) -> None:
         """Remove as many faults as possible by delta debugging."""
@@ -211,7 +253,7 @@ class Shrinker:
 
     def _script_traffic(self) -> bool:
         """Try replacing the generated traffic by a script of the operations it produced."""
-        _, run = kinds_of(self.best.raw, self.best.seed)
+        run = self.tries.run_of(self.best)
         if run is None or run.scenario.traffic is None:
             return False
         commands = run.scenario.traffic.commands
@@ -244,7 +286,7 @@ class Shrinker:
         work = self.best.raw.get("workload")
         if not work:
             return
-        _, run = kinds_of(self.best.raw, self.best.seed)
+        run = self.tries.run_of(self.best)
         if run is not None:
             made = [(r.invoked_us, r.node) for r in run.history if r.node in run.scenario.nodes]
             self.try_changes(workload=expand_workload(work, made))
@@ -308,7 +350,7 @@ class Shrinker:
             self._simplify(index, fault_changes.with_fewer_effects)
 
     def _targets(self, index: int, fault: Fault) -> Iterable[Fault]:
-        _, run = kinds_of(self.best.raw, self.best.seed)
+        run = self.tries.run_of(self.best)
         hit = run.usage[index].targets if run is not None else ()
         return fault_changes.simpler_targets(fault, hit, from_value(self.best.raw).nodes)
 
