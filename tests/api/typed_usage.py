@@ -22,6 +22,7 @@ def workflow() -> None:
     found = sb.campaign(scenario, range(10), workers="auto", time="1m")
     assert_type(found.failing_seeds, tuple[int, ...])
     assert_type(sb.shrink(found).save_test("test_lock.py"), Path)
+    assert_type(sb.shrink(found, each_kind=True), dict[str, sb.ShrinkResult])
     assert_type(sb.fixed(found).passed, bool)
     assert_type(sb.decided(found.run()), sb.Decided)
     assert_type(sb.explore(Lock, invariants=[one_holder]).verdict, sb.Result)

@@ -35,7 +35,7 @@ def test_the_command_prints_how_to_repeat_a_failure(
     assert done.exit_code == 1
     assert "1 violated" in done.stdout and f"converged: 1 seed ({FIRST_BAD})" in done.stdout
     assert f"splitbrain run tiny.yaml --seed {FIRST_BAD}" in done.stdout
-    assert f"splitbrain shrink tiny.yaml --seed {FIRST_BAD} --kind converged" in done.stdout
+    assert done.stdout.endswith("splitbrain shrink out\n")
     again = splitbrain("run", "tiny.yaml", "--seed", FIRST_BAD, "--no-trace")
     assert again.exit_code == 1
 

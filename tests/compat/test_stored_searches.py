@@ -120,6 +120,15 @@ def test_shrink_reuses_its_folder() -> None:
     assert (result["kind"], result["complete"], result["after"]["nodes"]) == ("converged", True, 2)
 
 
+@pytest.mark.slow
+def test_campaigns_with_failures_are_shrunk() -> None:
+    folders = [one for one in Path("campaigns").iterdir() if one.name != "finished"]
+    assert folders
+    for folder in folders:
+        found = cli_json(f"shrink {folder} --runs 2")
+        assert len(found["results"]) == len(read_json(folder / "summary.json")["failures"]) > 0
+
+
 @since("4b29ed2")
 def test_view_includes_the_stored_root_cause() -> None:
     with_root_cause = cli_json("view runs/lossy")["bytes"]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 import splitbrain as sb
@@ -53,6 +55,14 @@ def test_broadcast_without_retransmission_shrinks(go_broadcast: str) -> None:
     assert (
         cli("run run/minimal/minimal.yaml --json --trust --set parameters.args=[]").exit_code == 0
     )
+
+
+def test_a_campaign_of_a_program_is_explained_and_shrunk() -> None:
+    maelstrom("-w echo --bin echo.py bug --node-count 1 --time-limit 1", 1)
+    done = cli("campaign run/scenario.yaml --num-seeds 2 --workers 1 --out found --json")
+    (failure,) = json.loads(done.stdout)["failures"]
+    (shrunk,) = json.loads(cli("shrink found --runs 5 --json").stdout)["results"]
+    assert failure["explanation"]["kind"] == shrunk["explanation"]["kind"] == failure["kind"]
 
 
 @pytest.mark.long

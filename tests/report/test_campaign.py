@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from splitbrain._runtime import shell
 from splitbrain.report.campaign import report
 from splitbrain.search.campaign.campaign import Campaign
 from tests.search.campaign.conftest import FIRST_BAD, campaign, run, tiny
@@ -20,7 +21,8 @@ def test_report_lists_failures_and_coverage_gaps(campaign: Campaign, folder: Pat
     assert f"converged: 1 seed ({FIRST_BAD})" in lines
     assert any(line.startswith("  repeat: splitbrain run ") for line in lines)
     assert any(line.startswith("faults never drawn: ") for line in lines)
-    assert lines[-1] == f"folder: {folder / 'out'}"
+    assert f"folder: {folder / 'out'}" in lines
+    assert lines[-1].endswith(shell.join(("splitbrain", "shrink", str(folder / "out"))))
 
 
 def test_report_of_an_empty_campaign_says_that_no_seed_ran(

@@ -22,6 +22,8 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code, require_importable_by_workers
 from splitbrain._api.loading import assignments, dotted, load_with
 from splitbrain._api.multi_run_results import BatchResult
+from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.model import Scenario
@@ -35,6 +37,7 @@ from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failur
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep_table import choose_metrics
 from splitbrain.sim.campaign import pools
+from splitbrain.sim.notebook_html import render_key_value_table
 from splitbrain.views.plots.campaign_and_sweep_results import read_multi_run_folder
 
 
@@ -82,6 +85,15 @@ class CampaignResult(BatchResult):
         kinds = sorted(seeds, key=lambda kind: -len(seeds[kind]))
         return SeedsByKind({current_kind(kind): tuple(seeds[kind]) for kind in kinds})
 
+    @property
+    def explanations(self) -> dict[str, Explanation]:
+        """The explanation of each failure kind's first seed. Hangs and worker crashes have none."""
+        return {
+            one["kind"]: Explanation.from_json(one["explanation"])
+            for one in self.summary["failures"]
+            if "explanation" in one
+        }
+
     def run(self, seed: int | None = None, *, out: str | Path | None = None) -> RunResult:
         """Run one seed again with the current code, and record its trace.
 
@@ -102,6 +114,14 @@ class CampaignResult(BatchResult):
         """Return an iterator that runs each failing seed again, with a trace."""
         return map(self.run, self.failing_seeds)
 
+    def _repr_html_(self) -> str:
+        shown = [*self.explanations.items()][:MAX_EXPLAINED_KINDS]
+        return super()._repr_html_() + "".join(
+            render_key_value_table({"failure": kind, "seed": self.failures[kind][0]})
+            + why._repr_html_()
+            for kind, why in shown
+        )
+
 
 def campaign(
     wanted: str | Path | Mapping[str, Any] | Scenario,
@@ -121,7 +141,8 @@ def campaign(
 
     Each seed gives different latencies, losses and timeouts, and different faults if the scenario
     has a ``nemesis``. A run that raises an exception counts as a failure. Each warning that
-    seeds raise is issued once, at the end.
+    seeds raise is issued once, at the end. One seed of each kind of failure is run again with a
+    trace, for `CampaignResult.explanations`.
 
     Args:
         wanted: The scenario, in any form that `load` accepts.
@@ -179,6 +200,7 @@ def campaign(
             )
         finally:
             summary = folder.finish()
+        folder.add_explanations(summary, seed_s or 0)
         many = read_multi_run_folder(path)
         rates = {kind: known_failure(path, kind) for kind in folder.kinds}
     reissue(summary["warnings"])

@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import warnings
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal, overload
 
 from splitbrain._api import single_run as running
 from splitbrain._api.argument_validation import TimeLimit, output_folder, seconds
+from splitbrain._api.campaign_failures import CampaignFailures, campaign_failures
 from splitbrain._api.campaigns import CampaignResult
 from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.failing_runs import RunInputs, find_failure, guarded_imports, select_run
 from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import dotted
+from splitbrain._runtime.error_attribution import error_location
+from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable
+from splitbrain.search.campaign.explanations import NOT_RERUN
+from splitbrain.search.campaign.stored_failures import is_campaign_folder
 from splitbrain.search.shrinking.candidates import (
     CandidateRunner,
     Case,
@@ -30,15 +36,21 @@ from splitbrain.search.shrinking.output import (
     STORY,
     TEST,
     check_minimal,
+    kind_folder_name,
     render_minimal,
     write_minimal,
     write_output,
 )
 from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario, size_of
 from splitbrain.sim.notebook_html import render_key_value_table, render_preformatted, render_table
+from splitbrain.sim.validation import FieldError
 
 CACHE = "tries.jsonl"
 """The file that caches the outcome of each candidate, so that a search can be resumed."""
+_MAX_SEEDS_PER_KIND = 5
+"""How many of a kind's failing seeds are tried, since a code change may shift some schedules."""
+
+Failing = RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,15 +132,39 @@ class ShrinkResult:
         rows = [[name, f"{a:,}", f"{b:,}"] for name, (a, b) in self.sizes.items()]
         sizes = render_table(("", "before", "after"), rows)
         scenario = {name: value for name, value in self.raw.items() if name != "text"}
+        why = self.explanation
         return (
             render_key_value_table({"failure": self.kind, "seed": self.seed})
-            + render_preformatted(self.story)
+            + (why._repr_html_() if why else render_preformatted(self.story))
             + sizes
             + render_preformatted(yaml_text(scenario))
         )
 
 
 Shrunk = ShrinkResult
+
+
+@overload
+def shrink(
+    failing: Failing,
+    *,
+    runs: int | None = None,
+    time: TimeLimit | None = None,
+    seed: int | None = None,
+    kind: str | None = None,
+    each_kind: Literal[False] = False,
+    other_seeds: int = 5,
+    out: str | Path | None = None,
+    fresh: bool = False,
+    trust: bool = False,
+    **changes: Any,
+) -> ShrinkResult: ...
+
+
+@overload
+def shrink(
+    failing: CampaignResult | str | Path, *, each_kind: Literal[True], **options: Any
+) -> dict[str, ShrinkResult]: ...
 
 
 def shrink(
@@ -138,31 +174,37 @@ def shrink(
     time: TimeLimit | None = None,
     seed: int | None = None,
     kind: str | None = None,
+    each_kind: bool = False,
     other_seeds: int = 5,
     out: str | Path | None = None,
     fresh: bool = False,
     trust: bool = False,
     **changes: Any,
-) -> ShrinkResult:
+) -> ShrinkResult | dict[str, ShrinkResult]:
     """Minimize a failing run by delta debugging.
 
     Removes faults, operations and nodes for as long as the same kind of failure still occurs.
 
     Args:
-        failing: A failing run, a campaign result, a run folder, a trace file or a scenario.
+        failing: A failing run, a campaign result, the folder of either, a trace or a scenario.
         runs: The maximum number of candidate runs. Unlimited by default.
         time: A wall-clock limit: seconds, or a string like ``"10m"``.
         seed: The seed to use with a scenario or campaign. Defaults to the first that fails.
         kind: The failure kind to preserve. Defaults to the run's earliest failure.
+        each_kind: Shrink one failure of each kind that a campaign found, as the command does. Each
+            gets its own budget and its own subfolder of ``out``. A kind that cannot be shrunk is
+            left out with a warning.
         other_seeds: The number of other seeds to try when a change shifts the random draws.
         out: A folder for ``minimal.yaml``, ``test_minimal.py``, ``story.txt`` and
             ``explanation.json``. Repeating the call resumes a search that was stopped.
         fresh: Ignore the progress stored in ``out``.
-        trust: Allow importing Python modules from the stored run's own folder.
+        trust: Allow importing Python modules from the stored run's own folder, or from the other
+            directory in which a stored campaign was started.
         **changes: Scenario overrides, as for `load`. Not allowed with a finished run.
 
     Returns:
         The smallest failing scenario found. `ShrinkResult.save_test` saves it as a pytest file.
+        With ``each_kind``, a dict of these by failure kind.
 
     Raises:
         NoFailureError: If there is no matching failure, or it does not reproduce.
@@ -174,10 +216,77 @@ def shrink(
         >>> minimal.save_test("test_regression.py").name
         'test_regression.py'
     """
-    budget = {"seeds": other_seeds, "runs": runs, "seconds": seconds(time)}
-    with guarded_imports(failing, trust=trust):
-        source = select_run(failing, seed, kind, dotted(changes))
-        return minimize(source, kind, None if out is None else Path(out), fresh=fresh, **budget)
+    options = {"seeds": other_seeds, "runs": runs, "seconds": seconds(time), "fresh": fresh}
+    folder, overrides, cwd = None if out is None else Path(out), dotted(changes), Path.cwd()
+    is_stored = is_campaign_folder(failing)
+    if not (each_kind or is_stored):
+        with guarded_imports(failing, trust=trust):
+            return minimize(select_run(failing, seed, kind, overrides), kind, folder, **options)
+    if not (is_stored or isinstance(failing, CampaignResult)):
+        raise ArgumentError(f"each_kind=True needs a campaign's result or folder, got {failing!r}")
+    assert isinstance(failing, CampaignResult | str | Path)
+    with campaign_failures(failing, overrides, trust=trust) as found:
+        folder, chosen = folder and seen_from(cwd, folder), found.select(kind, seed)
+        if not each_kind:
+            first = min(min(seeds) for seeds in chosen.values())
+            return minimize(RunInputs(found.scenario, None, first), kind, folder, **options)
+        outcomes = dict(minimize_each(found, chosen, folder, **options))
+    results = {name: one for name, one in outcomes.items() if isinstance(one, ShrinkResult)}
+    skipped = [f"{name}: {one}" for name, one in outcomes.items() if name not in results]
+    if not results:
+        raise NoFailureError("\n".join(("no failure of the campaign could be shrunk", *skipped)))
+    for reason in skipped:
+        warnings.warn(f"not shrunk: {reason}", stacklevel=2)
+    return results
+
+
+def seen_from(cwd: Path, path: Path) -> Path:
+    """Return a path that was given in ``cwd``, made absolute if that directory has been left."""
+    return path if Path.cwd() == cwd else cwd / path
+
+
+def minimize_each(
+    campaign: CampaignFailures,
+    chosen: Mapping[str, Sequence[int]],
+    out: Path | None,
+    *,
+    starting: Callable[[str], None] = lambda kind: None,
+    **options: Any,
+) -> Iterator[tuple[str, ShrinkResult | str]]:
+    """Shrink one of the ``chosen`` seeds of each kind, into a subfolder of ``out``.
+
+    Yields each kind with its result, or with the reason why it has none.
+    """
+    for kind, seeds in chosen.items():
+        starting(kind)
+        folder = out and out / kind_folder_name(kind, campaign.seeds)
+        yield kind, _minimize_kind(campaign.scenario, kind, seeds, folder, options)
+
+
+def _minimize_kind(
+    scenario: Scenario, kind: str, seeds: Sequence[int], out: Path | None, options: dict[str, Any]
+) -> ShrinkResult | str:
+    if kind in NOT_RERUN:
+        return f"a run that hangs or kills its worker is not repeated; run seed {seeds[0]} alone"
+    tried, reason = seeds[:_MAX_SEEDS_PER_KIND], ""
+    for seed in tried:
+        try:
+            return minimize(RunInputs(scenario, None, seed), kind, out, **options)
+        except NoFailureError:
+            continue
+        except ArgumentError as error:
+            reason = reason or f"seed {seed}: {error}"
+        except FieldError as error:  # a file in ``out`` is in the way of every seed
+            return str(error)
+        except Exception as error:
+            if not (isinstance(error, ProtocolError) or error_location(error)):
+                raise
+            reason = reason or f"seed {seed}: a check raised {type(error).__name__}: {error}"
+    which = f"seed{'s' if tried[1:] else ''} {', '.join(map(str, tried))}"
+    return reason or (
+        f"it no longer reproduces with {which}; if the code has changed, "
+        "verify the fix with `splitbrain fixed`, or run a new campaign"
+    )
 
 
 def minimize(

@@ -99,6 +99,9 @@ def command(
 ) -> None:
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
 
+    One seed of each kind of failure is run again with a trace, and explained. To minimize them,
+    pass the campaign's folder to splitbrain shrink.
+
     In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. The
     files do not depend on the number of workers. Ctrl-C keeps the completed seeds; --resume
     continues, with more seeds if you like.
@@ -124,5 +127,7 @@ def command(
     pool, quiet = pool_of(on, workers), quiet or as_json
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
     summary, notes = folder.finish(), client_links(campaign.scenario)
+    if ended:
+        folder.add_explanations(summary, more["seed_s"])
     print_result(as_json, {**summary, "folder": str(path)}, report(summary, path, notes))
     ctx.exit(worst_exit_code([summary["verdict"]]) if ended else INTERRUPTED)

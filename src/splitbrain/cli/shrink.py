@@ -14,43 +14,50 @@ from splitbrain.cli.common import (
     json_option,
     note,
     override_options,
+    print_json,
     print_result,
+    print_text,
     quiet_option,
     recorded_run,
     scenario_argument,
     trust_option,
     with_examples,
 )
+from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.options import out_option, parse_overrides, time_option
 from splitbrain.cli.progress import end_status, status
+from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import table
 
 if TYPE_CHECKING:
+    from splitbrain._api.shrinking import ShrinkResult
     from splitbrain.scenarios.model import Scenario
     from splitbrain.search.shrinking.candidates import Case
     from splitbrain.sim.faults.plan import Plan
 
 SCHEMA = "splitbrain.shrink/1"
+CAMPAIGN_SCHEMA = "splitbrain.shrink-campaign/1"
 TRIES = "tries.jsonl"
 
 
 @with_examples(
     "splitbrain shrink runs/my-scenario-seed7-1a2b3c4d",
+    "splitbrain shrink runs/my-scenario-campaign-1a2b3c4d",
     "splitbrain shrink my-scenario.yaml --seed 7",
     "splitbrain shrink my-scenario.yaml --seed 7 --time 5m --out smallest",
     "splitbrain shrink raft-figure-8 --mistake commits-old-terms",
 )
-@scenario_argument("run", "RUNDIR|TRACE|NAME|FILE")
+@scenario_argument("run", "RUNDIR|CAMPAIGN|TRACE|NAME|FILE")
 @click.option(
     "--seed",
     type=click.IntRange(0),
     metavar="N",
-    help="Seed to use with a scenario. [default: its first failing seed]",
+    help="Seed to use with a scenario or a campaign. [default: a failing one]",
 )
 @click.option(
     "--kind",
     metavar="KIND",
-    help="Failure kind to preserve. [default: the run's earliest]",
+    help="Failure kind to preserve. [default: the run's earliest; each kind of a campaign]",
 )
 @override_options
 @click.option(
@@ -69,7 +76,7 @@ TRIES = "tries.jsonl"
     help=f"Discard the cached results of earlier shrinking attempts (the file {TRIES}) and start "
     "over.",
 )
-@out_option("DIR", "Folder for the result. [default: minimal/ in the run's folder, or in runs/]")
+@out_option("DIR", "Folder for the result. [default: minimal/ in the given folder, or in runs/]")
 @trust_option
 @json_option
 @quiet_option
@@ -92,27 +99,86 @@ def command(
     Writes minimal.yaml, test_minimal.py, story.txt and explanation.json. Repeat the command to
     resume a stopped search.
 
-    Exits with 0 if the run was shrunk, with 2 if it does not fail.
+    Given a campaign's folder, shrinks one failure of each kind into a subfolder of its own. The
+    limits --runs and --time apply to each kind.
+
+    Exits with 0 if a failure was shrunk, with 2 if there is none.
     """
     from splitbrain._api.failing_runs import RunInputs, guarded_imports
     from splitbrain._api.shrinking import minimize
+    from splitbrain.search.campaign.stored_failures import is_campaign_folder
 
+    progress = _Progress(quiet or as_json)
     options: dict[str, Any] = {"seeds": other_seeds, "runs": runs, "seconds": time_s}
-    if not (quiet or as_json):
-        options["smaller"] = _show_progress
-    with guarded_imports(run, trust=trust, announce=announce_file):
-        scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "minimal")
-        try:
-            result = minimize(
-                RunInputs(scenario, plan, seed), kind, out or folder, fresh=fresh, **options
+    options |= {"fresh": fresh, "smaller": progress.update}
+    try:
+        if is_campaign_folder(run):
+            out = out or Path(run, "minimal")
+            return _shrink_campaign(
+                run, kind, seed, changes, out, trust, as_json, progress, options
             )
-        except KeyboardInterrupt as error:
-            for text in getattr(error, "__notes__", ()):
-                note(f"\n{text}")
-            raise
-    if not (quiet or as_json):
-        end_status()
-    data = {
+        with guarded_imports(run, trust=trust, announce=announce_file):
+            scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "minimal")
+            result = minimize(RunInputs(scenario, plan, seed), kind, out or folder, **options)
+    except KeyboardInterrupt as error:
+        for text in getattr(error, "__notes__", ()):
+            note(f"\n{text}")
+        raise
+    progress.end()
+    _print(result, as_json)
+
+
+def _shrink_campaign(
+    folder: str,
+    kind: str | None,
+    seed: int | None,
+    changes: tuple[str, ...],
+    out: Path,
+    trust: bool,
+    as_json: bool,
+    progress: _Progress,
+    options: dict[str, Any],
+) -> None:
+    """Shrink each kind of failure, and print each result as soon as it is known."""
+    from splitbrain._api.campaign_failures import campaign_failures
+    from splitbrain._api.shrinking import minimize_each, seen_from
+
+    shrunk: list[dict[str, Any]] = []
+    skipped: list[dict[str, str]] = []
+    cwd, overrides = Path.cwd(), parse_overrides(changes)
+    with campaign_failures(folder, overrides, trust=trust, announce=announce_file) as found:
+        chosen = found.select(kind, seed)
+        options = {**options, "starting": lambda name: progress.begin(name, [*chosen])}
+        for name, result in minimize_each(found, chosen, seen_from(cwd, out), **options):
+            progress.end()
+            if isinstance(result, str):
+                skipped.append({"kind": name, "why": result})
+                note(f"not shrunk: {one_line(name)}: {result}")
+                continue
+            shrunk.append(_data(result))
+            if not as_json:
+                _print(result, as_json)
+                print_text()
+    if as_json:
+        data = {"schema": CAMPAIGN_SCHEMA, "campaign": folder, "folder": str(out)}
+        print_json({**data, "results": shrunk, "skipped": skipped})
+    if not shrunk:
+        raise CommandError(f"{folder}: no failure could be shrunk")
+    if not as_json:
+        print_text(f"{len(shrunk)} of {len(chosen)} kinds of failure shrunk into {out}")
+        # pytest's default import mode rejects test files that have the same name.
+        print_text(f"test all: python -m pytest --import-mode=importlib {shell.quote(str(out))}")
+
+
+def _print(result: ShrinkResult, as_json: bool) -> None:
+    data = _data(result)
+    print_result(as_json, data, _lines(data))
+    if not (result.complete or as_json):
+        note(f"budget exhausted ({result.stopped_by}); repeat with a larger --runs or --time")
+
+
+def _data(result: ShrinkResult) -> dict[str, Any]:
+    return {
         "schema": SCHEMA,
         "kind": result.kind,
         "seed": result.seed,
@@ -126,9 +192,6 @@ def command(
         "explanation": result.explanation and result.explanation.to_json(),
         "files": result.files,
     }
-    print_result(as_json, data, _lines(data))
-    if not (result.complete or as_json):
-        note(f"budget exhausted ({result.stopped_by}); repeat with a larger --runs or --time")
 
 
 def resolve_run_argument(
@@ -149,15 +212,33 @@ def resolve_run_argument(
     return *inputs, runs_folder() / f"{inputs.scenario.name}{number}-{what}"
 
 
-def _show_progress(asked: int, case: Case) -> None:
-    """Show the size of the smallest failing scenario so far in the status line."""
-    from splitbrain.scenarios.loader import from_value
+class _Progress:
+    """Shows the size of the smallest failing scenario in the status line, when it changes."""
 
-    scenario = from_value(case.raw)
-    calls = len(scenario.traffic.calls) if scenario.traffic is not None else 0
-    left = {"fault": len(scenario.faults), "call": calls, "node": len(scenario.nodes)}
-    words = [f"{many} {what}{'s' if many > 1 else ''}" for what, many in left.items() if many]
-    status(f"{'1 try' if asked == 1 else f'{asked:,} tries'}: {', '.join(words)} left")
+    def __init__(self, quiet: bool) -> None:
+        self._quiet, self._shown = quiet, ""
+
+    def begin(self, kind: str, kinds: list[str]) -> None:
+        if not self._quiet:
+            note(f"shrinking {kinds.index(kind) + 1} of {len(kinds)}: {one_line(kind)}")
+
+    def update(self, asked: int, case: Case) -> None:
+        from splitbrain.scenarios.loader import from_value
+
+        if self._quiet:
+            return
+        scenario = from_value(case.raw)
+        calls = len(scenario.traffic.calls) if scenario.traffic is not None else 0
+        left = {"fault": len(scenario.faults), "call": calls, "node": len(scenario.nodes)}
+        size = ", ".join(f"{n} {what}{'s' if n > 1 else ''}" for what, n in left.items() if n)
+        if size != self._shown:
+            self._shown = size
+            status(f"{'1 try' if asked == 1 else f'{asked:,} tries'}: {size} left")
+
+    def end(self) -> None:
+        if self._shown:
+            end_status()
+        self._shown = ""
 
 
 def _lines(result: dict[str, Any]) -> Iterator[str]:

@@ -7,11 +7,14 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evidence_lines
 from splitbrain.report.number_format import label_with_unit, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.reading.overrides import format_settings
 
+MAX_EXPLAINED_KINDS = 3
+"""The number of failure kinds that a report of many seeds explains in full."""
 _MAX_METRICS = 24
 _MAX_POINTS = 8
 
@@ -19,16 +22,20 @@ _MAX_POINTS = 8
 def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) -> Iterator[str]:
     """Yield the report lines for the summary of a campaign stored in ``folder``."""
     yield from _head(summary)
+    explained = [kind for kind in summary["failures"] if "explanation" in kind]
     for kind in summary["failures"]:
         yield ""
         yield f"{coloured('violated', kind['kind'])}: {_format_seeds(kind, len(kind['seeds']))}"
-        yield f"  {kind['why']}"
-        yield from (f"  at {place}" for place in kind.get("traceback", ())[-3:])
+        why = kind["explanation"] if kind in explained[:MAX_EXPLAINED_KINDS] else {}
+        if why:
+            yield from explanation_lines(f"  seed {kind['seeds'][0]}:", why, "    ")
+        else:
+            yield f"  {kind['why']}"
+        if not why.get("frames"):
+            yield from (f"  at {place}" for place in kind.get("traceback", ())[-3:])
         if "drawn" in kind:
             yield f"  seed {kind['seeds'][0]} drew: {format_settings(kind['drawn'])}"
         yield f"  repeat: {kind['run']}"
-        if "shrink" in kind:
-            yield f"  shrink: {kind['shrink']}"
         if "decided" in kind:  # since 0.2
             yield f"  root cause: {kind['decided']}"
     for reason in summary["unknown"]:
@@ -40,9 +47,18 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     yield from _coverage(summary["coverage"])
     yield from notes
     yield ""
+    yield f"folder: {folder}"
     if summary["failures"]:
         yield f"verify a fix: {shell.join(('splitbrain', 'fixed', str(folder)))}"
-    yield f"folder: {folder}"
+    if explained or any("shrink" in kind for kind in summary["failures"]):
+        yield f"shrink each kind: {shell.join(('splitbrain', 'shrink', str(folder)))}"
+
+
+def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> Iterator[str]:
+    """Yield a stored explanation, indented under ``heading``, and then an empty line."""
+    yield heading
+    yield from (line and indent + line for line in Explanation.from_json(stored).lines())
+    yield ""
 
 
 def _head(summary: Mapping[str, Any]) -> Iterator[str]:

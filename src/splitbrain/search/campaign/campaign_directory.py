@@ -4,7 +4,7 @@ runs/raft-split-brain-campaign-1a2b3c4d/
     campaign.json   the scenario and code digest, which must match on resume
     seeds.jsonl     one result row per seed, sorted by seed when the campaign finishes
     inputs.json     digests of the user's other modules and data files, if there are any
-    summary.json    statistics over all rows
+    summary.json    statistics over all rows, and the explanation of one seed per failure kind
 
 The files contain no wall-clock times or worker identities, so they are reproducible.
 """
@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.runs.run_directory import runs_folder
 from splitbrain.search.campaign.errors import CampaignError, check_empty
+from splitbrain.search.campaign.explanations import explain_failures
 from splitbrain.search.campaign.seed_job import WORKER_DIED, Campaign
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.summary import summarise
@@ -134,9 +135,23 @@ class Folder:
         """Rewrite the rows sorted by seed, then write and return the summary."""
         self._rows.write(self._sorted_lines())
         summary = {**self.summary(), "started_in": _relative_cwd(self.path)}
+        self._write_summary(summary)
+        return summary
+
+    def add_explanations(self, summary: dict[str, Any], limit_s: float) -> None:
+        """Give each failure kind in the result of `finish` an ``explanation``, and store it.
+
+        This reruns one seed per kind in the calling process, each for at most ``limit_s`` seconds.
+        """
+        if found := explain_failures(self._campaign.scenario, summary["failures"], limit_s):
+            for failure in summary["failures"]:
+                if failure["kind"] in found:
+                    failure["explanation"] = found[failure["kind"]]
+            self._write_summary(summary)
+
+    def _write_summary(self, summary: Mapping[str, Any]) -> None:
         text = json.dumps(summary, ensure_ascii=False, indent=2, allow_nan=False)
         write_bytes_atomically(self.path / SUMMARY, text.encode() + b"\n")
-        return summary
 
     def summary(self) -> dict[str, Any]:
         """Summarize all rows, with schema ``splitbrain.campaign/1``."""

@@ -140,9 +140,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         frozenset(row["seed"] for row in rows),
         command,
         identity["code"],
-        _working_directory(
-            folder.resolve(), summary.get("started_in") or _DEFAULT_WORKING_DIRECTORY, command[0]
-        ),
+        working_directory(folder, summary, command[0]),
         identity["raw"],
         tuple(sorted(rows[place - 1]["seed"] for place in places[kind])),
         "" if "traceback" in firsts[kind] else firsts[kind].get("check", kind.partition(": ")[0]),
@@ -151,14 +149,15 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
     )
 
 
-def _working_directory(folder: Path, relative_path: str, scenario: str) -> Path | None:
+def working_directory(folder: Path, summary: Mapping[str, Any], scenario: str) -> Path | None:
     """Locate the directory in which the campaign was started.
 
     Return None if that directory does not contain the scenario file.
 
     Directories inside the campaign folder are rejected, so code shipped with results never runs.
     """
-    home = (folder / relative_path).resolve()
+    folder = folder.resolve()
+    home = (folder / (summary.get("started_in") or _DEFAULT_WORKING_DIRECTORY)).resolve()
     return home if (home / scenario).is_file() and not home.is_relative_to(folder) else None
 
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
 import textwrap
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any, NamedTuple
 from unicodedata import east_asian_width
@@ -27,6 +29,7 @@ from splitbrain.search.shrinking.candidates import NOT_REPEATED, Case, explain_c
 MINIMAL, TEST, STORY = "minimal.yaml", "test_minimal.py", "story.txt"
 EXPLANATION = "explanation.json"
 
+_MAX_FOLDER_NAME = 60
 _MAX_LINE_LENGTH = 88  # the default of ruff and black
 
 _TEST = '''"""{docstring}
@@ -100,6 +103,17 @@ def write_minimal(case: Case, kind: str, folder: Path) -> tuple[str, dict[str, s
     """Render and write the results of shrinking. Return the explanation's text and the paths."""
     output = render_minimal(case, kind)
     return output.texts[STORY].rstrip("\n"), write_output(output, folder)
+
+
+def kind_folder_name(kind: str, kinds: Collection[str]) -> str:
+    """Return a portable folder name for a failure kind, unique among those of ``kinds``."""
+    name = _slug(kind)
+    is_unique = name and all(_slug(other) != name for other in kinds if other != kind)
+    return name if is_unique else f"{name or 'kind'}-{digest_of(ascii(kind).encode())[:8]}"
+
+
+def _slug(kind: str) -> str:
+    return "-".join(re.findall("[a-z0-9_]+", kind.lower()))[:_MAX_FOLDER_NAME].rstrip("-")
 
 
 def check_minimal(folder: Path) -> None:

@@ -1,0 +1,96 @@
+"""Opening a campaign's result or folder to repeat its failures."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, chdir, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from splitbrain._api.campaigns import CampaignResult
+from splitbrain._api.errors import ArgumentError, NoFailureError
+from splitbrain._api.failing_runs import guarded_imports
+from splitbrain._api.loading import load_with
+from splitbrain.scenarios.checks.violation_kinds import current_kind
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.search.campaign.stored_failures import (
+    StoredCampaign,
+    read_campaign,
+    seeds_by_kind,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class CampaignFailures:
+    """A campaign's scenario, and its failing seeds by kind, the cheapest to shrink first."""
+
+    scenario: Scenario
+    seeds: Mapping[str, list[int]]
+
+    def select(self, kind: str | None, seed: int | None) -> dict[str, list[int]]:
+        """Return the failures of ``kind`` and ``seed``, where given, or raise NoFailureError."""
+        kind = kind and current_kind(kind)
+        if kind is not None and kind not in self.seeds:
+            raise NoFailureError(f"no failure of kind {kind!r}; found: {', '.join(self.seeds)}")
+        chosen = {
+            name: seeds if seed is None else [seed]
+            for name, seeds in self.seeds.items()
+            if kind in (None, name) and (seed is None or seed in seeds)
+        }
+        if not chosen:
+            of_kind = "" if kind is None else f" with {kind!r}"
+            raise NoFailureError(f"seed {seed} did not fail{of_kind} in this campaign")
+        return chosen
+
+
+@contextmanager
+def campaign_failures(
+    campaign: CampaignResult | str | Path,
+    overrides: Mapping[str, Any],
+    *,
+    trust: bool,
+    announce: Callable[[str], None] = lambda file: None,
+) -> Iterator[CampaignFailures]:
+    """Yield a campaign's failures, with its code importable.
+
+    With ``trust``, the ``with`` block runs in the directory where a stored campaign was started.
+    Otherwise the code of a campaign from another directory, or in its folder, is not imported.
+
+    Raises:
+        NoFailureError: If no seed failed.
+    """
+    if isinstance(campaign, CampaignResult):
+        if not campaign.failing_seeds:
+            raise NoFailureError(f"the campaign found no failure: {campaign.verdict.why}")
+        yield CampaignFailures(
+            load_with(campaign.scenario, overrides), seeds_by_kind(campaign.rows)
+        )
+        return
+    stored = read_campaign(Path(campaign))
+    if not stored.failures:
+        raise NoFailureError(
+            f"{campaign}: none of its {stored.seeds:,} seeds failed, so there is nothing to "
+            "shrink; run the campaign with more seeds or more faults"
+        )
+    with guarded_imports(campaign, trust=trust, announce=announce), ExitStack() as stack:
+        if trust and stored.home is not None:
+            stack.enter_context(chdir(stored.home))
+        yield CampaignFailures(_load(stored, overrides), stored.failures)
+
+
+def _load(stored: StoredCampaign, overrides: Mapping[str, Any]) -> Scenario:
+    at_home = stored.home == Path.cwd()
+    if at_home and (beside := str(Path(stored.scenario_file).parent.resolve())) not in sys.path:
+        sys.path.append(beside)
+    try:
+        return load_with(stored.raw, overrides)
+    except ScenarioError as error:
+        if at_home or stored.home is None:
+            raise
+        raise ArgumentError(
+            f"{error}\nthe campaign was started in {stored.home}: run this command there, or add "
+            "--trust (in Python, trust=True) to allow running the code in that folder"
+        ) from None

@@ -1,0 +1,80 @@
+"""Reads the scenario and the failing seeds from a campaign folder of any release."""
+
+from __future__ import annotations
+
+import json
+import math
+import shlex
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from splitbrain._runtime.hash_seed import pin_hash_seed
+from splitbrain.scenarios.checks.violation_kinds import current_kind
+from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
+from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.fix_confidence import working_directory
+from splitbrain.sim.campaign.result_store import Row, Rows, decode_row
+
+
+@dataclass(frozen=True, slots=True)
+class StoredCampaign:
+    """What is needed to repeat the failures of a campaign.
+
+    Attributes:
+        raw: The scenario as it was when the campaign ran.
+        seeds: The number of seeds that have a result.
+        failures: The failing seeds, as `seeds_by_kind` returns them.
+        home: The campaign's working directory, if the scenario file is still there.
+        scenario_file: That file, relative to ``home``.
+    """
+
+    raw: Mapping[str, Any]
+    seeds: int
+    failures: Mapping[str, list[int]]
+    home: Path | None
+    scenario_file: str
+
+
+def is_campaign_folder(source: object) -> bool:
+    """Return whether ``source`` is the path of a campaign's folder."""
+    return (
+        isinstance(source, str | Path) and Path(source).is_dir() and Path(source, IDENTITY).exists()
+    )
+
+
+def read_campaign(folder: Path) -> StoredCampaign:
+    """Read a campaign's folder, finished or not. Raises CampaignError if it is damaged."""
+    try:
+        identity = json.loads((folder / IDENTITY).read_bytes())
+        raw, lines = dict(identity["raw"]), Rows(folder / SEEDS, "seed").read().values()
+        failures = seeds_by_kind(map(decode_row, lines))
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise CampaignError(
+            f"{folder}: {IDENTITY} or {SEEDS} is damaged; run the campaign again"
+        ) from None
+    pin_hash_seed(identity.get("hash_seed"))
+    home, file = None, ""
+    with suppress(OSError, ValueError, LookupError, TypeError):  # a killed campaign has no summary
+        summary = json.loads((folder / SUMMARY).read_bytes())
+        file = shlex.split(summary["command"])[0]
+        home = working_directory(folder, summary, file)
+    return StoredCampaign(raw, len(lines), failures, home, file)
+
+
+def seeds_by_kind(rows: Iterable[Row]) -> dict[str, list[int]]:
+    """Group the failing seeds by kind, with the most frequent kind first.
+
+    Within a kind, the seeds that are cheapest to shrink come first: those with the earliest
+    violation, and then those with the fewest faults.
+    """
+    costs: dict[str, dict[int, tuple[float, int, int]]] = {}
+    for row in rows:
+        for failure in row["failures"]:
+            faults = sum(planned for planned, *_ in row.get("faults", {}).values())
+            cost = failure.get("time_us", math.inf), faults, row["seed"]
+            costs.setdefault(current_kind(failure["kind"]), {}).setdefault(row["seed"], cost)
+    kinds = sorted(costs, key=lambda kind: (-len(costs[kind]), kind))
+    return {kind: [seed for *_, seed in sorted(costs[kind].values())] for kind in kinds}
