@@ -75,6 +75,7 @@ def test_diagram_has_the_nodes_that_are_used_and_the_events_in_time_order():
             step(2000, "drop", ("n10", "n2"), "Put(1) is lost", sender="n1"),
             step(3000, "message", ("n2",), "receives", "Get()", sender="c1", effects=("replies",)),
             step(4000, "crash", ("n1",), "crashes", effects=("loses x=1",)),
+            step(5000, "recover", ("n1",), "restarts", location=Location("kv/node.py", 7)),
         ),
     )
     untimed = re.sub(r"\d+\.\d+ ?m?s ?", "", to_mermaid(why))
@@ -88,11 +89,12 @@ def test_diagram_has_the_nodes_that_are_used_and_the_events_in_time_order():
         "Note over p1,p4: Fault: cut n2",
         "Note over p1,p4: cut begins",
         "p2-xp4: Put(1) is lost",
-        "p2-xp3: Put(1) is lost",
+        "p2-xp3: likewise",
         "p1->>p3: Get()",
         "Note over p3: replies",
         "Note over p1: to <br/>get(k) → 0<br/>(expected 1)",
         "Note over p2: crashes<br/>loses x=1",
+        "Note over p2: restarts<br/>[node.py#58;7]",
         "rect rgba(255, 0, 0, 0.15)",
         "Note over p1,p4: Violated at : H",
         "end",

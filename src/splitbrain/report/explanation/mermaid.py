@@ -50,14 +50,18 @@ def to_mermaid(explanation: Explanation) -> str:
 
 def _step(step: Step, ids: dict[str, str]) -> Iterator[str]:
     time = format_timestamp(step.time_us)
-    details = [*step.effects, *([f"[{step.location}]"] if step.location else [])]
+    details = [*step.effects]
+    if step.location:  # without its folders, which would not fit on a line
+        details.append(f"[{str(step.location).rpartition('/')[2]}]")
     if step.sender is None or not step.nodes:
         details.insert(0, f"{time} {step.action}")
     else:
         arrow = {"message": "->>", "drop": "-x"}.get(step.kind, "-->>")
         # Only the action says what the network did to a message, and why.
         label = _text([f"{time} {step.label if step.kind == 'message' else step.action}"], _WIDTH)
-        yield from (f"{ids[step.sender]}{arrow}{ids[node]}: {label}" for node in step.nodes)
+        for node in step.nodes:
+            yield f"{ids[step.sender]}{arrow}{ids[node]}: {label}"
+            label = "likewise"
     if details:
         yield _note(ids[step.nodes[0]], details) if step.nodes else _banner(ids, details)
 
