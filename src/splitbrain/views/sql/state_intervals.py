@@ -60,8 +60,12 @@ class FieldTracker:
     def change(self, field: str, change: Any, at_s: float, event: int) -> None:
         """Apply a state delta to one field."""
         fields = self._replay.fields(self._node)
-        value = fields[field] = apply_delta_in_place(fields.get(field), change)
-        self._update(field, value, change, at_s, event)
+        if isinstance(change, dict):
+            value = fields[field] = apply_delta_in_place(fields.get(field), change)
+            self._update(field, value, change, at_s, event)
+        else:  # the usual case
+            fields[field] = change
+            self._replace(field, change, at_s, event)
 
     def _update(self, field: str, value: Any, change: Any, at_s: float, event: int) -> None:
         """Begin new intervals for the parts of a field's new ``value`` that ``change`` names."""
