@@ -13,6 +13,7 @@ from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
+from splitbrain.sim.history.operations import stable_repr
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -85,7 +86,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         evidence.count(ACKNOWLEDGED_UPDATES)
     for problem in problems or ():
         why = f"all live nodes agree, but {problem}"
-        return evidence.violate(ACKNOWLEDGED_UPDATES, why, up, run.end_us)
+        return evidence.violate(ACKNOWLEDGED_UPDATES, why, up, run.end_us, fields=[field])
     if why := _describe_inactivity(run, values, field, differ=found is not None):
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
     stable_us = stable_from(run)
@@ -97,7 +98,11 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         return evidence.undecided(EQUAL_REPLICAS, why)
     evidence.count(EQUAL_REPLICAS, len(up))
     if found is not None:
-        return evidence.violate(EQUAL_REPLICAS, found[1], found[0], run.end_us)
+        pair, why = found
+        keys, disputed = _disputed(*(_without_tombstones(values[node]) for node in pair))
+        return evidence.violate(
+            EQUAL_REPLICAS, why, pair, run.end_us, fields=[field], keys=keys, values=disputed
+        )
     verified = "" if problems is None else ", which matches the acknowledged updates"
     return evidence.verdict(f"{len(values)} nodes hold the same {field}{verified}")
 
@@ -165,8 +170,16 @@ def _is_tombstone(entry: object) -> bool:
 
 
 def _first_difference(a: str, one: object, b: str, other: object) -> str:
+    keys, values = _disputed(one, other)
+    return f"; {keys[0]}: {values[0]!r} at {a}, {values[1]!r} at {b}" if keys else ""
+
+
+def _disputed(one: object, other: object) -> tuple[list[Any], list[Any]]:
+    """Return the first key at which two maps differ and its values, or one element of two sets."""
     if isinstance(one, Mapping) and isinstance(other, Mapping):
         for key in dict.fromkeys((*one, *other)):
             if one.get(key) != other.get(key):
-                return f"; {key}: {one.get(key)!r} at {a}, {other.get(key)!r} at {b}"
-    return ""
+                return [key], [one.get(key), other.get(key)]
+    if isinstance(one, frozenset) and isinstance(other, frozenset):
+        return [], sorted(one ^ other, key=stable_repr)[:1]
+    return [], [one, other]

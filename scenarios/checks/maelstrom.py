@@ -16,7 +16,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import (
 )
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.linearizable import Budget, ModelError, check
+from splitbrain.sim.check.linearizable import Budget, ModelError, analyse_history
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.workloads import final_reads, offset_logs
 from splitbrain.sim.check.workloads.final_reads import check_final_counter, check_final_set
@@ -44,8 +44,8 @@ _NOT_SUPPORTED = "not-supported"
 
 _WORKLOAD = Obligation("workload")
 _ECHOES = Obligation("echoes", "echoes", if_none="the run ended before an echo was due")
-_NO_ECHO = define_anomaly("no echo", liveness=True)
-_WRONG_ECHO = define_anomaly("wrong echo")
+_NO_ECHO = define_anomaly("no echo", "every echo request is answered", liveness=True)
+_WRONG_ECHO = define_anomaly("wrong echo", "an echo returns its payload unchanged")
 _IDS = Obligation("returned-ids", "ids", if_none="no id was returned")
 _REPLIES = Obligation("replies", "successful replies", if_none="no request succeeded")
 NO_VALID_REPLY = define_anomaly("no valid reply")
@@ -124,7 +124,9 @@ def _check_workload(
     if workload == "lin-kv":
         if any(spec.id == "linearizable" for spec in run.scenario.checks):
             return {}
-        return {workload: check(History.of(history), REGISTERS, budget)}
+        analysis = analyse_history(History.of(history), REGISTERS, budget)
+        run.attached[f"maelstrom[{workload}]"] = analysis
+        return {workload: analysis.result}
     if workload == "echo":
         return {workload: _check_echoes(run, history)}
     if workload == "unique-ids":

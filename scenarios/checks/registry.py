@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.contract import declaration_of
+from splitbrain.protocols.contract import declaration_of, field_of, kind_of
 from splitbrain.scenarios.checks import convergence, leadership, maelstrom, training
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import (
@@ -59,9 +59,9 @@ from splitbrain.sim.check import (
     snapshots,
 )
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
-from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.evidence import Evidence, to_trace_form
 from splitbrain.sim.check.liveness import PROGRESS, check_bounded_progress
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.check.transactions.checker import isolation_obligations
 
@@ -187,6 +187,16 @@ def _check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]
         )
         for rumor, informed in rumor_arrivals(run).items()
     }
+    for rumor, found in results.items():
+        if isinstance(found, Violated):
+            *_, seen, event = next(
+                one
+                for one in run.settled
+                if kind_of(one[2]) == "Learned" and str(field_of(one[2], "rumor")) == rumor
+            )
+            values, events = (to_trace_form(field_of(seen, "rumor")),), (event,) * (event >= 0)
+            shown = replace(found.counterexample, event_ids=events, values=values)
+            results[rumor] = replace(found, counterexample=shown)
     if not results:
         why = "no rumor was published, so there is no delivery to check"
         return Evidence().lacks(gossip.DELIVERY, why)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.contract import kind_of
 from splitbrain.sim.check.all_reduce import check_all_reduce_results, mean_time_in_collectives
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
@@ -41,7 +42,8 @@ def check_training_goodput(run: RunResult, p: Mapping[str, Any]) -> Result:
     if found["goodput"] < goal:
         largest = max(found["lost"], key=found["lost"].get)
         why = f"{why}, below {goal:.1%}; the largest loss is {largest}"
-        return evidence.violate(GOODPUT, why, (), run.end_us)
+        reporters = {node: None for _, node, seen, _ in run.settled if kind_of(seen) == "JobPhase"}
+        return evidence.violate(GOODPUT, why, reporters, run.end_us)
     for op in run.history:
         if type(op.call).__name__ == "FailMachines" and op.outcome and op.outcome.kind != "ok":
             evidence.undecided(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping
 from inspect import Parameter, signature
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Self
 
 from splitbrain._runtime.error_attribution import RunError, definition, error_location
 from splitbrain.scenarios.process.class_loading import import_object
@@ -15,6 +15,17 @@ from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+
+
+class WitnessedMessage(str):
+    """A check's message that also has a witness, given as arguments of `Evidence.violate`."""
+
+    witness: dict[str, Any]
+
+    def __new__(cls, text: str, **witness: Any) -> Self:
+        message = super().__new__(cls, text)
+        message.witness = witness
+        return message
 
 
 class RunFunction:
@@ -51,6 +62,8 @@ class RunFunction:
         evidence = Evidence(rule)
         if result is True:
             evidence.count(rule)
+        elif isinstance(result, WitnessedMessage):
+            evidence.violate(rule, str(result), **{"time_us": run.end_us, **result.witness})
         elif result is False or (isinstance(result, str) and result):
             evidence.violate(rule, result or f"{self.name} returned False", (), run.end_us)
         else:

@@ -84,6 +84,7 @@ class AcceptorMonitor:
         self.cluster = cluster
         self.votes: dict[Any, dict[str, Any]] = {}  # ballot → server → value
         self.chosen: dict[Any, Any] = {}  # value → the first ballot in which a majority accepted it
+        self._accepted_in: dict[tuple[Any, str], int] = {}  # (ballot, server) → event
         self.broken: Violated | None = None
         self.evidence = Evidence()
         self.needs = _ACCEPTORS  # what the rules lack, while `servers` is 0
@@ -174,7 +175,14 @@ class AcceptorMonitor:
         if ballot is None and before is not None and before[0] not in (None, ()):
             ballot = before[0]  # the promise still binds the node
             if self.servers and must_keep(field):
-                self._violate(_PROMISES, node, event, f"went back from ballot {ballot} to None")
+                self._violate(
+                    _PROMISES,
+                    node,
+                    event,
+                    f"went back from ballot {ballot} to None",
+                    field,
+                    [ballot],
+                )
         if self.servers and not _is_acceptor_state(ballot, accepted):
             self.servers = 0  # majorities cannot be counted without this acceptor
             self.needs += f"; {node.id} had {field}={ballot!r} and accepted={accepted!r}"
@@ -185,10 +193,10 @@ class AcceptorMonitor:
             self.evidence.count(_PROMISES)
             if _has_ballot_decreased(before[0], ballot):
                 what = f"went back from ballot {before[0]} to {ballot}"
-                self._violate(_PROMISES, node, event, what)
+                self._violate(_PROMISES, node, event, what, field, [before[0], ballot])
         if accepted is None and before and before[1] is not None and must_keep("accepted"):
             what = f"forgot the value that it accepted in ballot {before[1][0]}"
-            self._violate(_PROMISES, node, event, what)
+            self._violate(_PROMISES, node, event, what, "accepted", [before[1][0]])
         if accepted is not None and (before is None or accepted is not before[1]):
             self._record_acceptance(node, event, *accepted)
         self._record_first_learning()
@@ -196,22 +204,44 @@ class AcceptorMonitor:
     def _record_acceptance(self, node: Node, event: int, ballot: Any, proposal: Any) -> None:
         votes = self.votes.setdefault(ballot, {})
         votes[node.id] = accepted = _proposed_value(proposal)
+        if event >= 0:
+            self._accepted_in[ballot, node.id] = event
         self.evidence.count(_ONE_VALUE, int(len(votes) > 1))
         other = next((name for name, value in votes.items() if value != accepted), None)
         if other is not None:
             what = f"and {other} accepted different values in ballot {ballot}"
-            self._violate(_ONE_VALUE, node, event, what, other)
+            self._violate(_ONE_VALUE, node, event, what, "accepted", [ballot], other)
         elif len(votes) > self.servers // 2:
             self.chosen.setdefault(accepted, ballot)
             if len(self.chosen) > 1:
                 both = " and ".join(f"{value!r} in {b}" for value, b in self.chosen.items())
                 what = f"completes a second majority: the chosen values are {both}"
-                self._violate(_ONE_VALUE, node, event, what)
+                self._violate(_ONE_VALUE, node, event, what, "accepted", [*self.chosen.values()])
 
-    def _violate(self, rule: Obligation, node: Node, event: int, what: str, *others: str) -> None:
+    def _violate(
+        self,
+        rule: Obligation,
+        node: Node,
+        event: int,
+        what: str,
+        field: str,
+        ballots: list[Any],
+        *others: str,
+    ) -> None:
         if self.broken is None:
             nodes, now = (*others, node.id), self.cluster.now
-            found = self.evidence.violate(rule, f"{node.id} {what}", nodes, now, (event,))
+            votes = {(b, n): v for b in ballots for n, v in self.votes.get(b, {}).items()}
+            earlier = {self._accepted_in.get(vote, -1) for vote in votes if rule is _ONE_VALUE}
+            found = self.evidence.violate(
+                rule,
+                f"{node.id} {what}",
+                nodes,
+                now,
+                (*sorted(earlier - {event}), event),
+                fields=[field],
+                keys=ballots,
+                values=votes.values(),
+            )
             self.broken = found if isinstance(found, Violated) else None
 
 
@@ -297,14 +327,17 @@ def check_agreement_and_validity(
             evidence.count(_VALIDITY)
             if value not in proposed:
                 why = f"{node} chose {value!r}, which nobody proposed"
-                return evidence.violate(_VALIDITY, why, (node,), at, (event,))
+                return evidence.violate(_VALIDITY, why, (node,), at, (event,), values=[value])
         if first is None:
             first = (at, node, value, event)
             continue
         evidence.count(_AGREEMENT, int(node != first[1]))
         if first[2] != value:
             why = f"{first[1]} chose {first[2]!r}, {node} chose {value!r}"
-            return evidence.violate(_AGREEMENT, why, (first[1], node), at, (first[3], event))
+            nodes, events, values = (first[1], node), (first[3], event), (first[2], value)
+            return evidence.violate(
+                _AGREEMENT, why, nodes, at, events, fields=["accepted"], values=values
+            )
     if acceptors is not None and acceptors.broken is not None:
         evidence.include(acceptors.broken, acceptors.broken.obligation or _PROMISES)
         return evidence.verdict()
@@ -319,7 +352,7 @@ def check_agreement_and_validity(
         evidence.count(_ONE_VALUE)
         if other not in (value, _proposed_value(value)):
             why = f"{node} learned {value!r}, but a majority accepted {other!r}"
-            return evidence.violate(_ONE_VALUE, why, (node,), at, (event,))
+            return evidence.violate(_ONE_VALUE, why, (node,), at, (event,), values=[value, other])
     has_witnesses = acceptors is not None and acceptors.servers and acceptors.names != {node}
     if servers > 1 and not (evidence[_AGREEMENT] or has_witnesses or chosen):
         return evidence.lacks(_AGREEMENT, _NOT_COMPARED.format(node=node))
@@ -344,4 +377,4 @@ def _check_majority(
     chosen = acceptors.chosen if then is None else then
     if value not in chosen and _proposed_value(value) not in chosen:
         why = f"{node} learned {value!r}, but no majority had accepted it in one ballot"
-        evidence.violate(_MAJORITY, why, (node,), at, (event,))
+        evidence.violate(_MAJORITY, why, (node,), at, (event,), values=[value])

@@ -61,10 +61,14 @@ def check_all_reduce_results(
             evidence.count(CONTRIBUTIONS)
             if absent := [rank for rank in ranks if rank not in given]:
                 why = f"{left} before {', '.join(absent)} contributed"
-                return evidence.violate(CONTRIBUTIONS, why, (node,), at_us, (event,))
+                return evidence.violate(
+                    CONTRIBUTIONS, why, (node,), at_us, (event,), keys=[seen.collective]
+                )
             evidence.count(SUM, int(len(ranks) > 1 or single_node))
             if error := _describe_wrong_result(ranks, seen.values, given):
-                return evidence.violate(SUM, f"{left} {error}", (node,), at_us, (event,))
+                joined = [e for _, _, one, e in stream if one is given.get(node)]
+                why, keys = f"{left} {error}", [seen.collective]
+                return evidence.violate(SUM, why, (node,), at_us, (*joined, event), keys=keys)
     if bound_us:
         _check_deadlines(evidence, stream, bound_us, end_us)
     results = evidence[CONTRIBUTIONS]
@@ -122,7 +126,8 @@ def _check_deadlines(evidence: Evidence, stream: list[Record], bound_us: int, en
     if hung:
         nodes = sorted({node for _, node, _, _ in hung})
         why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
-        evidence.violate(DEADLINE, why, nodes, hung[0][0] + bound_us, (hung[0][3],))
+        at_us, _, seen, event = hung[0]
+        evidence.violate(DEADLINE, why, nodes, at_us + bound_us, (event,), keys=[seen.collective])
 
 
 def mean_time_in_collectives(records: Iterable[Record]) -> dict[str, Any]:

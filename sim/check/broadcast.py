@@ -87,7 +87,8 @@ class Step(NamedTuple):
 def _violate(evidence: Evidence, rule: Obligation, why: str, step: Step, *others: Step) -> Result:
     nodes = dict.fromkeys(one.node for one in (step, *others) if not one.sent or one is step)
     events = (one.event for one in (*others, step))
-    return evidence.violate(rule, f"{step.node} {why}", nodes, step.at_us, events)
+    values = (one.message.content for one in (*others, step))
+    return evidence.violate(rule, f"{step.node} {why}", nodes, step.at_us, events, values=values)
 
 
 def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> list[Step]:
@@ -173,7 +174,17 @@ def check_all_correct_deliver(
         start_us = min(max(sent_at.get(message, 0), stable_us), end_us)
         due = delivery_deadlines(nodes, start_us, bound_us, end_us, downs)
         have = deliveries[message]
-        check_deadlines(evidence, ALL_DELIVER, have, due, start_us, end_us, f"{message}: ", [event])
+        check_deadlines(
+            evidence,
+            ALL_DELIVER,
+            have,
+            due,
+            start_us,
+            end_us,
+            f"{message}: ",
+            [event],
+            [message.content],
+        )
     count = len(required)
     return evidence.verdict(f"all correct nodes delivered {count} messages", {"messages": count})
 

@@ -74,6 +74,7 @@ class Transaction:
     recovered: dict[str, int] = field(default_factory=dict)
     # participant → its number of crashes and the event, at a no vote that it has not forgotten
     refused: dict[str, tuple[int, int]] = field(default_factory=dict)
+    counted_in: list[int] = field(default_factory=list)  # trace events, before the first decision
 
     @property
     def outcome(self) -> bool | None:
@@ -152,6 +153,8 @@ def collect_transactions(
                 found[tx].recovered[node] = len(found[tx].decided)
         elif kind == "Counted":
             found[tx].counted.setdefault(one.participant, at)
+            if event >= 0 and not found[tx].decided:
+                found[tx].counted_in.append(event)
         elif kind == "Decided" and node not in byzantine:
             found[tx].decided.append((at, node, bool(parse_vote_or_decision(one.commit)), event))
     return found
@@ -195,7 +198,16 @@ def check_commit_properties(
         for rule, why, at, nodes, events in _safety_violations(
             evidence, one, refused, failure_free
         ):
-            return evidence.violate(rule, _with_tx(why, one), nodes, at, events)
+            detail, summary = _with_tx(why, one), ""
+            if one.outcome and (refused or _without_yes(one)):
+                # The commit is the wrong decision, so show the votes on which it was based.
+                commit = one.decided[0][3]
+                causes = {*one.counted_in, *(event for _, event in refused.values()), *events}
+                events = (*sorted(causes - {commit}), commit)
+                if rule is AC1:
+                    against = ", ".join(sorted({*refused, *_without_yes(one)}))
+                    summary = f"{detail}; {against} had not voted yes before the commit"
+            return evidence.violate(rule, detail, nodes, at, events, keys=[one.tx], summary=summary)
     committed = sum(one.outcome is True for one in decided)
     facts: dict[str, object] = {
         "transactions": len(found),
@@ -214,6 +226,12 @@ def check_commit_properties(
 
 def _with_tx(why: str, one: Transaction) -> str:
     return f"{why} (transaction {format_tx_id(one.tx)})"
+
+
+def _without_yes(one: Transaction) -> list[str]:
+    """Return the participants that had not voted yes by the first decision."""
+    first_us = one.decided[0][0]
+    return [p for p in one.participants if one.yes.get(p, first_us + 1) > first_us]
 
 
 def _decision_name(commit: bool) -> str:
@@ -241,13 +259,12 @@ def _safety_violations(
             yield AC2, why, at, (node,), (first_event, event)
     if outcome:
         evidence.count(AC3, int(bool(one.participants)))
-        if without := [p for p in one.participants if one.yes.get(p, first_us + 1) > first_us]:
+        if without := _without_yes(one):
             why = f"{first} decided commit, but {', '.join(without)} had not voted yes"
             yield AC3, why, first_us, (first, *without), (first_event,)
         if against := sorted(refused):  # even if Began does not list them
             why = f"{first} decided commit, but {', '.join(against)} had voted no"
-            votes = (refused[p][1] for p in against)
-            yield AC3, why, first_us, (first, *against), (*votes, first_event)
+            yield AC3, why, first_us, (first, *against), (first_event,)
     # A vote that arrives after the first decision counts as a failure, and so permits an abort.
     arrived = all(one.counted.get(p, first_us + 1) <= first_us for p in one.participants)
     if failure_free and not one.no and (outcome or arrived):
@@ -321,7 +338,7 @@ def _check_termination(
                 slowest = max(slowest, at - start)
             elif not survivors.may_have_forgotten(one, node):
                 why = f"{node} had not decided {format_duration(bound_us)} after the failures"
-                evidence.violate(AC5, _with_tx(why, one), (node,), start + bound_us)
+                evidence.violate(AC5, _with_tx(why, one), (node,), start + bound_us, keys=[one.tx])
     if not evidence[AC5]:
         why = "no decision was due before the end of the run, so termination cannot be checked"
         evidence.undecided(AC5, AC5.render(why))

@@ -401,7 +401,9 @@ def _record_failure(
     if isinstance(decisive, _PairViolation):
         record, (at_us, _, event), what = decisive.record, decisive.change, decisive.what
         nodes = (record.monitor, record.target)
-        evidence.violate(rule, prefix + what, nodes, at_us, (event,), explanation=what)
+        evidence.violate(
+            rule, prefix + what, nodes, at_us, (event,), explanation=what, keys=[record.target]
+        )
     elif isinstance(decisive, _Pending):
         due = [answer.due_us for answer in answers if isinstance(answer, _Pending)]
         why = (

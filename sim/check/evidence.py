@@ -78,6 +78,7 @@ class Evidence:
         fields: Iterable[str] = (),
         keys: Iterable[object] = (),
         values: Iterable[object] = (),
+        summary: str = "",
     ) -> Result:
         """Record a violation, and return the verdict. The earliest violation is the one kept.
 
@@ -98,6 +99,7 @@ class Evidence:
             fields: The names of the state fields whose values are wrong.
             keys: The keys, transactions, log indexes or ballots concerned.
             values: The values that were lost, duplicated or disputed.
+            summary: What the explanation says happened, if ``detail`` lacks the values concerned.
         """
         why, ids = obligation.render(detail), tuple(event for event in events if event >= 0)
         witness = Counterexample(
@@ -110,6 +112,7 @@ class Evidence:
             tuple(fields),
             tuple(map(to_trace_form, keys)),
             tuple(map(to_trace_form, values)),
+            summary,
         )
         self.count(obligation, int(not self[obligation]))
         self._keep_earliest(Violated(why, witness, obligation=obligation, detail=detail))
@@ -230,6 +233,13 @@ def to_trace_form(value: object) -> Any:
         return to_json_data(frozenset(value) if isinstance(value, set) else value)
     except TypeError:  # a repr may contain an address, which differs between runs
         return f"<{type(value).__name__}>"
+
+
+def format_trace_value(value: object) -> str:
+    """Format any value as a trace shows it, such as ``c1.72`` or ``Vote(yes=False)``."""
+    from splitbrain.sim.trace.format_events import format_value
+
+    return format_value(to_trace_form(value)) or "''"
 
 
 def _as_operations(given: Iterable[Any]) -> tuple[Operation, ...]:

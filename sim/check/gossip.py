@@ -194,6 +194,7 @@ def check_deadlines(
     end_us: int,
     prefix: str = "",
     events: Iterable[int] = (),
+    values: Iterable[object] = (),
 ) -> None:
     """Record whether each node in ``due`` got an update in time; ``have`` says when it did."""
     waiting = {node: at for node, at in due.items() if _lacks_update(have, node, start_us)}
@@ -206,7 +207,7 @@ def check_deadlines(
         got = f"got it only at {shown(have[node])}" if node in have else "never got it"
         why = f"{prefix}{node} should have had the update by {shown(at)} and {got}"
         share = "" if prefix else f" ({len(late)} of {len(waiting)} nodes were late)"
-        evidence.violate(rule, why + share, (node,), at, events, explanation=why)
+        evidence.violate(rule, why + share, (node,), at, events, explanation=why, values=values)
     elif pending:
         why = (
             f"{prefix}the run ended at {shown(end_us)}, while {len(pending)} of {len(waiting)} "

@@ -8,6 +8,7 @@ liveness into a safety property, which a finite run can violate.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import is_dataclass
 from typing import TYPE_CHECKING
 
 from splitbrain.sim.check.evidence import Evidence
@@ -44,7 +45,10 @@ def check_bounded_progress(
         if failure := _describe_failed_or_late_op(record, bound_us):
             text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
             at_us = min(record.invoked_us + bound_us, end_us)
-            return evidence.violate(PROGRESS, text, (record.node,), at_us)
+            calls = [record] if is_dataclass(record.call) else []
+            return evidence.violate(
+                PROGRESS, text, (record.node,), at_us, operations=calls, roles=[failure]
+            )
     stable_time = format_duration(stable_us)
     if not checked:
         return evidence.lacks(

@@ -140,6 +140,7 @@ class Counterexample:
         fields: The names of the state fields whose values are wrong.
         keys: The keys, transactions, log indexes or ballots concerned, as JSON data.
         values: The values that were lost, duplicated or disputed, as JSON data.
+        summary: What happened, with the values concerned, if the verdict only names the anomaly.
     """
 
     nodes: tuple[str, ...]
@@ -151,6 +152,7 @@ class Counterexample:
     fields: tuple[str, ...] = field(default=(), repr=False, compare=False)
     keys: tuple[Any, ...] = field(default=(), repr=False, compare=False)
     values: tuple[Any, ...] = field(default=(), repr=False, compare=False)
+    summary: str = field(default="", repr=False, compare=False)
 
     def to_json(self) -> dict[str, object]:
         """Return the counterexample as a JSON-serializable dict."""

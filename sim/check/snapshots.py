@@ -52,7 +52,8 @@ def check_snapshot_totals(
                 f"snapshot {format_snapshot_id(observation.snapshot)} sums to {found} instead of "
                 f"{total}: {off}"
             )
-            return evidence.violate(CONSERVATION, why, nodes, at, (event for *_, event in taken))
+            events, keys = [event for *_, event in taken], [observation.snapshot]
+            return evidence.violate(CONSERVATION, why, nodes, at, events, keys=keys)
     complete = evidence[CONSERVATION]
     if not complete:
         why = f"nothing to check: no snapshot was completed ({len(parts)} started)"

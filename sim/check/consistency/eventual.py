@@ -17,7 +17,7 @@ from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.final_values import find_wrong_final_value
 from splitbrain.sim.check.consistency.registers import THIN_AIR_READ
 from splitbrain.sim.check.consistency_models import MODELS
-from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.evidence import Evidence, format_trace_value
 from splitbrain.sim.check.linearizable.activity import measure_activity
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.model import Model
@@ -170,4 +170,6 @@ class _ObjectHistory:
 def _describe_reads(rule: Obligation, why: str, reads: Sequence[Task]) -> Finding:
     named = "; ".join(str(task.operation) for task in reads[:_MAX_LISTED])
     operations = tuple(task.operation for task in reads)
-    return Finding(rule, why, operations, named, max(task.end or 0 for task in reads))
+    results = ", ".join(f"{o.client} read {format_trace_value(o.result)}" for o in operations[:2])
+    time_us = max(task.end or 0 for task in reads)
+    return Finding(rule, why, operations, named, time_us, f"{why}: {results}")

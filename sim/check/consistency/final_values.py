@@ -55,7 +55,8 @@ def _find_lost_or_extra_elements(
         else:
             return build_finding(LIST_RESULT, "a read did not return a list", read.operation)
         if lost:
-            return build_finding(LOST, format_elements(lost), read.operation)
+            found = build_finding(LOST, format_elements(lost), read.operation)
+            return found.about_lost(next(iter(lost)))
         if extra := [element for element, count in present.items() if count > allowed[element]]:
-            return build_finding(UNEXPECTED, format_elements(extra), read.operation)
+            return build_finding(UNEXPECTED, format_elements(extra), read.operation).about(extra[0])
     return None

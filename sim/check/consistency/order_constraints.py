@@ -161,7 +161,8 @@ class Order:
         )
         if registers.tasks[source] is not None:
             text += f", which came after {registers.describe_operation(source)}"
-        return registers.build_finding(rule, why, [source, newer, read], text)
+        found = registers.build_finding(rule, why, [source, newer, read], text)
+        return registers.name_missed_write(found, newer, read)
 
     def build_cycle_violation(self, rule: Obligation, why: str) -> Finding:
         """Build a violation that describes the ordering cycle, abbreviating a long cycle."""

@@ -15,6 +15,7 @@ from splitbrain.sim.check.consistency.program_order import (
     UncheckableHistory,
     format_operation_briefly,
 )
+from splitbrain.sim.check.evidence import format_trace_value
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Obligation
@@ -62,7 +63,21 @@ class Registers:
         """Describe a violation with the given witness operations and explanation."""
         tasks = [task for n in shown if (task := self.tasks[n]) is not None]
         time = max(task.start if task.end is None else task.end for task in tasks)
-        return Finding(rule, why, tuple(task.operation for task in tasks), text, time)
+        return Finding(rule, why, tuple(task.operation for task in tasks), text, time, text)
+
+    def name_missed_write(self, found: Finding, write: int, read: int) -> Finding:
+        """Note in a violation that ``read`` had to see ``write``, and returned an older value."""
+        missed, stale = self.tasks[write], self.tasks[read]
+        if missed is None or stale is None or stale.operation != found.operations[-1]:
+            return found
+        value = missed.operation.value
+        roles = {
+            **{one: "saw that write" for one in found.operations if one.result == value},
+            missed.operation: "the write that it missed",
+            stale.operation: f"expected {format_trace_value(value)} or a later value",
+        }
+        named = tuple(roles.get(one, "") for one in found.operations)
+        return found.about(value, key=stale.operation.key, roles=named)._replace(summary="")
 
 
 def build_register_history(programs: Programs, model: Model) -> Registers:

@@ -128,4 +128,4 @@ def _describe_dead_end(search: Search, programs: Programs, of: str = "") -> Find
     named += [f"{len(tasks) - _MAX_LISTED} more"] if len(tasks) > _MAX_LISTED else []
     text = f"at most {placed} can be ordered; none of these can come next: {'; '.join(named)}"
     operations = tuple(task.operation for task in tasks)
-    return Finding(_RULE, _WHY, operations, text, min(task.end or 0 for task in tasks))
+    return Finding(_RULE, _WHY, operations, text, min(task.end or 0 for task in tasks), text)

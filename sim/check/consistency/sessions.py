@@ -90,7 +90,8 @@ def _with_premises(found: Finding, registers: Registers, bad: list[RequiredWrite
     tasks = (registers.tasks[n] for known in bad for n in (known.write, known.by))
     premises = {task.operation: None for task in tasks if task is not None}
     earlier = (operation for operation in premises if operation not in found.operations)
-    return found._replace(operations=(*earlier, *found.operations))
+    found = found._replace(operations=(*earlier, *found.operations))
+    return registers.name_missed_write(found, bad[0].write, bad[0].read) if len(bad) == 1 else found
 
 
 def _describe_operations(registers: Registers, known: RequiredWrite) -> dict[str, str]:

@@ -185,6 +185,8 @@ def _check_state_machine_safety(s: Step) -> str | None:
     if commit > known.highest:
         known.highest = commit
         known.committed_in[s.now.term] = commit
+        if s.event >= 0:
+            known.committed_by[commit] = s.event
     return None
 
 

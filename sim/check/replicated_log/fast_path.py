@@ -85,6 +85,8 @@ def passes_fast_path(
         known.compared[node] = commit
         if commit > known.highest:
             known.highest = known.committed_in[term] = commit
+            if event >= 0:
+                known.committed_by[commit] = event
     known.count_step_and_prune(kind)
     return True
 

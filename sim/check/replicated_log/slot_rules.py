@@ -122,7 +122,7 @@ class ChosenLogInvariants:
             self._log_changes += 1
             if forgotten is not None:
                 why = f"has forgotten the value chosen for slot {forgotten} (§2.3)"
-                self._violate(_FINAL, why, (node,), (event,))
+                self._violate(_FINAL, why, (node,), (event,), forgotten)
         for slot, value in learned:
             first, by, then = self._chosen.setdefault(slot, (value, node, event))
             self._values_compared += by != node
@@ -130,18 +130,27 @@ class ChosenLogInvariants:
                 self.place = slot
                 here, there = _describe_conflicting_values(value, first)
                 why = f"learned {here} for slot {slot}, but {by} learned {there} (§2.1)"
-                self._violate(_ONE_VALUE, why, (by, node), (then, event))
+                self._violate(_ONE_VALUE, why, (by, node), (then, event), slot, first, value)
 
     def _compare_machines(self, record: MachineRecord, slot: int, state: Applied) -> None:
         if other := record.find_conflict(slot, state):
             why = f"has a state machine that differs from another server's at slot {slot} (§3)"
-            self._violate(MACHINES, why, (other.node, state.node), (other.event, state.event))
+            self._violate(MACHINES, why, (other.node, state.node), (other.event, state.event), slot)
 
     def _violate(
-        self, rule: Obligation, what: str, nodes: tuple[str, ...], events: tuple[int, ...]
+        self,
+        rule: Obligation,
+        what: str,
+        nodes: tuple[str, ...],
+        events: tuple[int, ...],
+        slot: int,
+        *values: Any,
     ) -> None:
         why, now = f"{nodes[-1]} {what}", self._cluster.now
-        found = Evidence().violate(rule, why, dict.fromkeys(nodes), now, events)
+        fields = ["machine" if rule is MACHINES else "chosen"]
+        found = Evidence().violate(
+            rule, why, dict.fromkeys(nodes), now, events, fields=fields, keys=[slot], values=values
+        )
         if self.broken is None and isinstance(found, Violated):
             self.broken = found
 

@@ -74,6 +74,7 @@ class ClusterRecord:
         committed: Committed entries by index.
         highest: The highest committed index.
         committed_in: The highest index first committed in each term.
+        committed_by: The trace event that raised ``highest`` to each index.
         places: Index → term → the entry and the term of its predecessor.
         machines: The state machine and sessions after each sampled index.
         latest: Each node's state after its last step.
@@ -89,6 +90,7 @@ class ClusterRecord:
         self.committed: dict[int, Any] = {}
         self.highest = 0
         self.committed_in: dict[int, int] = {}
+        self.committed_by: dict[int, int] = {}
         self.places: dict[int, dict[int, tuple[Any, int]]] = {}
         self.machines = MachineRecord()
         self.latest: dict[str, Values] = {}
@@ -119,6 +121,10 @@ class ClusterRecord:
                 return index
         return None
 
+    def find_first_commit(self, index: int) -> int:
+        """Return the trace event in which ``index`` was first committed, or -1."""
+        return next((event for last, event in self.committed_by.items() if last >= index), -1)
+
     def count_step_and_prune(self, kind: int = 0) -> None:
         """Count a checked step, and periodically forget log entries compacted by all nodes."""
         self.tally[kind] += 1
@@ -133,6 +139,7 @@ class ClusterRecord:
         for index in range(self._forgotten, min(low, self.highest)):
             self.committed.pop(index, None)
             self.places.pop(index, None)
+            self.committed_by.pop(index, None)
         self._forgotten = max(self._forgotten, min(low, self.highest))
 
 
@@ -146,7 +153,7 @@ class Step:
     """
 
     __slots__ = (
-        "_kept", "before", "earlier", "event", "index", "known", "node", "now", "other",
+        "_kept", "before", "earlier", "entry", "event", "index", "known", "node", "now", "other",
         "supporters",
     )  # fmt: skip
 
@@ -159,6 +166,7 @@ class Step:
         self.earlier = earlier
         self.before = earlier if earlier is not None and earlier[0] is now[0] else None
         self.index: int | None = None
+        self.entry: Any = None
         self._kept: int | None = None
 
     @property
@@ -193,8 +201,8 @@ class Step:
         return now.is_leader and (before is None or not before.is_leader or before.term != now.term)
 
     def cite_entry(self, index: int, entry: Any) -> None:
-        """Set ``index``, and ``other`` to a node whose log has ``entry`` there, if any does."""
-        self.index = index
+        """Set ``index`` and ``entry``, and ``other`` to a node that has it there, if any does."""
+        self.index, self.entry = index, entry
         for node, state in self.known.latest_states.items():
             log = state.log
             if node != self.node.id and index in range(log.first, log.last_index + 1):

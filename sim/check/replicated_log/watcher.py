@@ -213,6 +213,7 @@ class _Failure(NamedTuple):
     log_index: int | None
     states: dict[str, State]
     supporters: frozenset[str]
+    entries: tuple[Any, ...]
 
 
 class ReplicatedLogInvariants:
@@ -328,8 +329,18 @@ class ReplicatedLogInvariants:
         witnesses = [*filter(None, [step.other]), (node, step.event)]
         nodes, events = zip(*witnesses, strict=True)
         nodes, supporters = tuple(dict.fromkeys(nodes)), frozenset(step.supporters)
+        index, log = step.index, step.now.log
+        if index in self.known.committed and step.entry == self.known.committed[index]:
+            events = (self.known.find_first_commit(index), *events)
+        own = log[index] if index in range(log.first, log.last_index + 1) else None
+        # An adapter's entry wraps the one that the trace shows.
+        entries = tuple(
+            getattr(e, "source", e) if node in self._adapters else e
+            for e in (step.entry, own)
+            if e is not None
+        )
         failure = _Failure(
-            rule, f"{node} {what}", nodes, now, events, step.index, states, supporters
+            rule, f"{node} {what}", nodes, now, events, index, states, supporters, entries
         )
         is_declared = declaration_of(type(step.now.process)).membership is not None
         if "members" in rule.needs and node in self._adapters and not is_declared:
@@ -440,4 +451,12 @@ class ReplicatedLogInvariants:
 
 
 def _violate(evidence: Evidence, obligation: Obligation, found: _Failure) -> Result:
-    return evidence.violate(obligation, found.detail, found.nodes, found.time_us, found.events)
+    fields, keys = found.rule.about, []
+    if found.log_index is not None:
+        fields, keys = (*fields, "log"), [found.log_index]
+    elif "current_term" in fields:
+        keys = [found.states[found.nodes[-1]].term]
+    where = found.nodes, found.time_us, found.events
+    return evidence.violate(
+        obligation, found.detail, *where, fields=fields, keys=keys, values=found.entries
+    )

@@ -234,6 +234,8 @@ class IsolationChecker:
             operations,
             format_anomaly(anomaly, self._version_index, self._history.unit),
             max(operation.end or operation.start for operation in operations),
+            f"{anomaly.name}: {'; '.join(anomaly.text.splitlines())}",
+            tuple(f"T{place}" for place in range(1, len(operations) + 1)),
         ).record(evidence)
 
     def decide_linearizability(self) -> Result | None:

@@ -58,7 +58,7 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Finding | st
         if not (_is_number(read.result) and low <= read.result <= high):
             expected = low if low == high else f"{low} to {high}"
             why = f"a read returned {read.result!r}; the adds total {expected}"
-            return build_finding(COUNTER_BOUNDS, why, read)
+            return build_finding(COUNTER_BOUNDS, why, read).about(roles=(f"expected {expected}",))
     if reads:
         return None
     return "the counter was never read, so its value cannot be checked; end the history with a read"

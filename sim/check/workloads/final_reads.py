@@ -32,7 +32,9 @@ _FINAL_READS = Obligation(
 )
 _ELEMENTS = Obligation("added-elements", "elements", if_none="no element was added")
 _ADDS = Obligation("acknowledged-adds", "adds", if_none="no add succeeded")
-_WRONG_TOTAL = define_anomaly("wrong total", liveness=True)
+_WRONG_TOTAL = define_anomaly(
+    "wrong total", "every final read returns the sum of the adds", liveness=True
+)
 OBLIGATIONS = (_FINAL_READS, _ELEMENTS, _ADDS, LOST, UNEXPECTED, _WRONG_TOTAL)
 
 
@@ -83,7 +85,9 @@ def check_final_set(operations: Sequence[Operation], final_from: int) -> Result:
         present = frozenset(_elements_of_read(read))
         if lost := sorted(element for element in known if element not in present):
             why = f"the final read of {read.client} lacks {format_elements(lost)}"
-            return build_finding(LOST, why, known[lost[0]], read).record(evidence)
+            return (
+                build_finding(LOST, why, known[lost[0]], read).about_lost(lost[0]).record(evidence)
+            )
     summary = f"every final read has all {len(known):,} elements"
     return evidence.verdict(summary, {"final_reads": len(final)})
 
@@ -132,5 +136,11 @@ def check_final_counter(operations: Sequence[Operation], final_from: int) -> Res
     for read in final:
         if not (low <= read.result <= high and sums >> (read.result - low) & 1):
             why = f"the final read of {read.client} returned {read.result}; expected {expected}"
-            return build_finding(_WRONG_TOTAL, why, read).record(evidence)
+            off = abs(low - read.result) if low == high else None
+            adds = [o for o in operations if o.op == "add" and o.value == off and o.kind == "ok"]
+            found = build_finding(_WRONG_TOTAL, why, read)
+            if len(adds) == 1:
+                found = found._replace(operations=(adds[0], read))
+            roles = "the only add that equals the difference", f"expected {expected}"
+            return found.about(read.result, roles=roles).record(evidence)
     return evidence.verdict(f"every final read returned {expected}", {"final_reads": len(final)})

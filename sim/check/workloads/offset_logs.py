@@ -23,14 +23,16 @@ from splitbrain.sim.check.workloads.reporting import (
 from splitbrain.sim.history.operations import Operation
 
 _SENDS = Obligation("acknowledged-sends", "sends", if_none="no send succeeded")
-UNEXPECTED_MESSAGE = define_anomaly("unexpected message")
-_ABORTED_READ = define_anomaly("aborted read")
-_INCONSISTENT = define_anomaly("inconsistent offsets")
-_DUPLICATE = define_anomaly("duplicate")
-_SEND_ORDER = define_anomaly("nonmonotonic send")
-POLL_ORDER = define_anomaly("nonmonotonic poll")
-POLL_SKIP = define_anomaly("poll skip")
-_UNSEEN = define_anomaly("unseen", liveness=True)
+UNEXPECTED_MESSAGE = define_anomaly(
+    "unexpected message", "polls return only messages that were sent"
+)
+_ABORTED_READ = define_anomaly("aborted read", "no poll returns a message whose send failed")
+_INCONSISTENT = define_anomaly("inconsistent offsets", "an offset holds one message")
+_DUPLICATE = define_anomaly("duplicate", "a message has one offset")
+_SEND_ORDER = define_anomaly("nonmonotonic send", "a client's sends get increasing offsets")
+POLL_ORDER = define_anomaly("nonmonotonic poll", "a poll returns increasing offsets")
+POLL_SKIP = define_anomaly("poll skip", "a poll skips no message")
+_UNSEEN = define_anomaly("unseen", "every acknowledged message is polled in the end", liveness=True)
 OBLIGATIONS = (
     *(_SENDS, UNEXPECTED_MESSAGE, _ABORTED_READ, _INCONSISTENT, _DUPLICATE),
     *(_SEND_ORDER, POLL_ORDER, POLL_SKIP, _UNSEEN),
@@ -87,19 +89,22 @@ def _record_and_yield_conflicts(
         for key, offset, message in _sent_or_polled_entries(o):
             send = attempts.get((key, message))
             if send is None or send.start > end_time_or_start(o):
-                yield build_finding(UNEXPECTED_MESSAGE, f"{message!r} was not sent to key {key}", o)
+                why = f"{message!r} was not sent to key {key}"
+                yield build_finding(UNEXPECTED_MESSAGE, why, o).about(message, key=key)
             elif send.kind == "fail":
-                yield build_finding(
-                    _ABORTED_READ, f"the send of {message} to key {key} failed", send, o
-                )
+                why = f"the send of {message} to key {key} failed"
+                yield build_finding(_ABORTED_READ, why, send, o).about(message, key=key)
             other, first = logs.setdefault(key, {}).setdefault(offset, (message, o))
             if other != message:
                 why = f"offset {offset} of key {key} holds both {other} and {message}"
-                yield build_finding(_INCONSISTENT, why, first, o)
+                found = build_finding(_INCONSISTENT, why, first, o)
+                roles = f"{other} at offset {offset}", f"{message} at offset {offset}"
+                yield found.about(other, message, key=key, roles=roles)
             other, first = offsets.setdefault((key, message), (offset, o))
             if other != offset:
                 why = f"message {message} of key {key} has the offsets {other} and {offset}"
-                yield build_finding(_DUPLICATE, why, first, o)
+                roles = f"{message} at offset {other}", f"{message} at offset {offset}"
+                yield build_finding(_DUPLICATE, why, first, o).about(message, key=key, roles=roles)
 
 
 def _check_send_order(sends: Sequence[Operation]) -> Iterator[Finding]:
@@ -108,7 +113,7 @@ def _check_send_order(sends: Sequence[Operation]) -> Iterator[Finding]:
         before = latest.get((send.client, send.key))
         if before and end_time_or_start(before) <= send.start and send.result < before.result:
             why = f"{send.client} got offset {send.result} of key {send.key} after {before.result}"
-            yield build_finding(_SEND_ORDER, why, before, send)
+            yield build_finding(_SEND_ORDER, why, before, send).about(before.value, send.value)
         latest[send.client, send.key] = send
 
 
@@ -120,10 +125,13 @@ def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Findi
             position = positions.get(key, offset)
             if offset < position:
                 why = f"a poll of key {key} returned offset {offset}; expected at least {position}"
-                yield build_finding(POLL_ORDER, why, poll)
+                yield build_finding(POLL_ORDER, why, poll).about(key=key)
             elif (skipped := ordered[key][bisect_left(ordered[key], position)]) < offset:
                 why = f"a poll of key {key} returned offset {offset} but not {skipped}"
-                yield build_finding(POLL_SKIP, why, logs[key][skipped][1], poll)
+                message, shown_by = logs[key][skipped]
+                roles = f"{message} at offset {skipped}", f"skips offset {skipped}"
+                found = build_finding(POLL_SKIP, why, shown_by, poll)
+                yield found.about(message, key=key, roles=roles)
             positions[key] = offset + 1
 
 
@@ -133,4 +141,4 @@ def _find_lost_sends(unseen: Sequence[Operation], final: Sequence[Operation]) ->
     for send in unseen:
         if (poll := empty.get(send.key)) and poll.value[send.key] <= send.result:
             why = f"no poll returned offset {send.result} of key {send.key}, not even a final one"
-            yield build_finding(_UNSEEN, why, send, poll)
+            yield build_finding(_UNSEEN, why, send, poll).about_lost(send.value)

@@ -5,37 +5,59 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.evidence import Evidence, format_trace_value
 from splitbrain.sim.check.linearizable import ModelError
+from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value
 from splitbrain.sim.check.result import Obligation, Result, Violated
-from splitbrain.sim.history.operations import Operation, stable_repr
+from splitbrain.sim.history.operations import READS, Operation, stable_repr
 
 _MAX_LISTED = 8
 _MAX_WIDTH = 160
 
 
 class Finding(NamedTuple):
-    """A violation of ``rule`` that ``operations`` witness, before a check records it."""
+    """A violation of ``rule`` that ``operations`` witness, before a check records it.
+
+    The other fields are as in `Evidence.violate`.
+    """
 
     rule: Obligation
     detail: str
     operations: tuple[Operation, ...]
     explanation: str
     time_us: int
+    summary: str = ""
+    roles: tuple[str, ...] = ()
+    keys: tuple[Any, ...] = ()
+    values: tuple[Any, ...] = ()
 
     @classmethod
     def of(cls, found: Violated) -> Finding:
         """Return the violation that another check of the history recorded."""
         assert found.obligation is not None
         shown = found.counterexample
-        return cls(
-            found.obligation, found.happened, shown.operations, shown.explanation, shown.time_us
-        )
+        witness = shown.operations, shown.explanation, shown.time_us, shown.summary, shown.roles
+        return cls(found.obligation, found.happened, *witness, shown.keys, shown.values)
 
     @property
     def message(self) -> str:
         """The rule's title and the detail."""
         return self.rule.render(self.detail)
+
+    def about(self, *values: Any, key: Any = None, roles: tuple[str, ...] = ()) -> Finding:
+        """Name the values in dispute, their key, and the roles of the last operations."""
+        unnamed = ("",) * (len(self.operations) - len(roles))
+        return self._replace(
+            roles=(*unnamed, *roles[-len(self.operations) :]),
+            keys=() if key is None else (key,),
+            values=to_plain_value(values),
+        )
+
+    def about_lost(self, element: Any) -> Finding:
+        """Name one element that the last operation lacks, and that the one before it showed."""
+        text = format_trace_value(to_plain_value(element))
+        verb = "returned" if self.operations[0].op in READS else "added"
+        return self.about(element, roles=(f"{verb} {text}", f"lacks {text}"))
 
     def under(self, title: str, kind: str = "") -> Finding:
         """Present this violation as the reason for a broader one, which has the given title."""
@@ -50,19 +72,24 @@ class Finding(NamedTuple):
             self.time_us,
             operations=self.operations,
             explanation=self.explanation,
+            roles=self.roles,
+            keys=self.keys,
+            values=self.values,
+            summary=self.summary,
         )
 
 
-def define_anomaly(title: str, *, liveness: bool = False) -> Obligation:
+def define_anomaly(title: str, text: str = "", *, liveness: bool = False) -> Obligation:
     """Define a rule whose violations have ``title`` as their prefix and their failure kind."""
     name = title.replace(" ", "-")
-    return Obligation(name, title=title, kind=title, liveness=liveness)
+    return Obligation(name, title=title, kind=title, text=text, liveness=liveness)
 
 
 def build_finding(rule: Obligation, detail: str, *operations: Operation) -> Finding:
     """Describe a violation with an explanation that lists ``operations``."""
     text = "\n  ".join([rule.render(detail), *map(_describe_operation, operations)])
-    return Finding(rule, detail, operations, text, max(map(end_time_or_start, operations)))
+    time_us = max(map(end_time_or_start, operations))
+    return Finding(rule, detail, operations, text, time_us, rule.render(detail))
 
 
 def invalid_operation_error(operation: Operation, expected: str) -> ModelError:

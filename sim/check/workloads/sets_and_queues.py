@@ -18,9 +18,11 @@ from splitbrain.sim.check.workloads.reporting import (
 )
 from splitbrain.sim.history.operations import Operation
 
-LOST = define_anomaly("lost elements", liveness=True)
-UNEXPECTED = define_anomaly("unexpected elements")
-DUPLICATE_ID = define_anomaly("duplicate id")
+LOST = define_anomaly(
+    "lost elements", "every acknowledged element is in the final reads", liveness=True
+)
+UNEXPECTED = define_anomaly("unexpected elements", "reads return only elements that were added")
+DUPLICATE_ID = define_anomaly("duplicate id", "no id is returned twice")
 _DUPLICATES = define_anomaly("duplicate elements")
 
 
@@ -44,7 +46,7 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Findin
         if (found := check_no_unexpected_elements(read, elements, attempted)) is not None:
             return found
         if twice := [element for element, count in Counter(elements).items() if count > 1]:
-            return build_finding(_DUPLICATES, format_elements(twice), read)
+            return build_finding(_DUPLICATES, format_elements(twice), read).about(twice[0])
         if end_time_or_start(read) < final.start:
             required.update(dict.fromkeys(elements, read))
     acknowledged = [o for o in adds if o.kind == "ok"]
@@ -53,8 +55,9 @@ def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Findin
     )
     present = frozenset(_returned_elements(final))
     if lost := [e for e in dict.fromkeys([*required, *initial]) if e not in present]:
-        evidence = sorted((required[e] for e in lost if e in required), key=lambda o: o.start)
-        return build_finding(LOST, format_elements(lost), *evidence[:1], final)
+        first = sorted((e for e in lost if e in required), key=lambda e: required[e].start)[:1]
+        found = build_finding(LOST, format_elements(lost), *(required[e] for e in first), final)
+        return found.about_lost([*first, *lost][0])
     if unread := [o.value for o in acknowledged if to_strict_booleans(o.value) not in present]:
         return (
             f"no read began after the add of {format_elements(unread)}; end with a read of "
@@ -97,7 +100,8 @@ def check_queue(operations: Sequence[Operation], initial: Iterable[Any]) -> Find
             "unknown), so a loss cannot be proved"
         )
     evidence = [o for o in due if to_strict_booleans(o.value) in lost]
-    return build_finding(LOST, format_elements(lost), *evidence[:1], drains[-1])
+    found = build_finding(LOST, format_elements(lost), *evidence[:1], drains[-1])
+    return found.about_lost(evidence[0].value if evidence else next(iter(lost)))
 
 
 def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Finding | str | None:
@@ -111,7 +115,8 @@ def check_unique_ids(operations: Sequence[Operation], initial: Any) -> Finding |
                 first := seen.setdefault(to_strict_booleans(operation.result), operation)
             ) is not operation:
                 twice = format_elements([operation.result])
-                return build_finding(DUPLICATE_ID, twice, first, operation)
+                found = build_finding(DUPLICATE_ID, twice, first, operation)
+                return found.about(operation.result, roles=("first", "the same id again"))
     too_few = "only one id was returned, but checking uniqueness needs at least two"
     return None if len(seen) > 1 else too_few
 
@@ -143,5 +148,6 @@ def check_no_unexpected_elements(
     """Find elements that a read returned before anybody attempted to add them."""
     end = end_time_or_start(read)
     if found := [element for element in elements if attempted.get(element, inf) > end]:
-        return build_finding(UNEXPECTED, format_elements(found), read)
+        finding = build_finding(UNEXPECTED, format_elements(found), read)
+        return finding.about(found[0], roles=("has an element that was not added",))
     return None

@@ -254,7 +254,9 @@ class _RunReplay:
                 else "had different effects"
             )
             why = f"{line.node}: {record.event!r:.200} {what} on replay"
-            self.evidence.violate(SAME_STEPS, why, (line.node,), line.at_us, (event,))
+            self.evidence.violate(
+                SAME_STEPS, why, (line.node,), line.at_us, (event,), fields=fields
+            )
             self.diverged = True
 
 

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from operator import itemgetter
 from typing import Any
 
 from splitbrain.report.explanation.model import WitnessOperation
-from splitbrain.sim.check.evidence import to_trace_form
+from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.check.linearizable import Failure
 from splitbrain.sim.check.result import Counterexample
-from splitbrain.sim.history.operations import READS, TRANSACTION, Operation
-from splitbrain.sim.trace.format_events import format_value
+from splitbrain.sim.history.operations import READS, TRANSACTION, Operation, is_micro_operation
 from splitbrain.sim.trace.validate import Event
 
 MAX_OPERATIONS = 6
@@ -46,17 +46,19 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
             for reader in [one for one in after if _occurrences(missed, one.result, keys)][:1]:
                 roles[reader] = "saw that write"
     if not roles:
-        updates = [one for one in prefix if wrong.op == "transact" and may_conflict(one)]
+        updates = [one for one in prefix if _is_transact(wrong) and may_conflict(one)]
         roles = dict.fromkeys(updates[-2:] or shown.operations[:-1], "an earlier update")
     for source in [one for one in earlier if surplus(one) > 0][-1:]:
         twice = _occurrences(source, expected, keys) > 0
-        roles[source] = "took effect twice" if twice else "wrote the value that it returned"
-        roles[source] += ", but was reported as failed" * (source.kind == "fail")
+        roles[source] = "took effect twice" if twice else _source_role(source)
     if not any(map(surplus, roles)):
         updates = [one for one in failure.concurrent if may_conflict(one) and one not in roles]
         roles |= dict.fromkeys(updates[-2:], "concurrent")
     valid = " or ".join(format_data(one, wrong) for one in failure.possible[:2])
     roles[wrong] = f"expected {valid}" if valid else "no order of the operations explains this"
+    roles[wrong] += (
+        "" if failure.certain else " (or a later result is wrong: the search was cut off)"
+    )
     written = [_writes(one).get(key) for one in roles if surplus(one) for key in keys]
     return replace(
         shown,
@@ -67,9 +69,51 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
     )
 
 
+def add_sources(shown: Counterexample, history: Iterable[Operation]) -> Counterexample:
+    """Add the write whose value each of the last two reads returned, unless it is there already."""
+    roles = dict(enumerate(shown.roles))
+    sources: dict[int, Operation] = {}
+    for read in shown.operations[-2:]:
+        if read.op in READS and read.kind == "ok" and read.result is not None:
+            earlier = (one for one in history if one.start <= (read.end or 0))
+            writes = [one for one in earlier if _writes(one) == {read.key: read.result}]
+            if writes := [one for one in writes if one.op != "add"]:
+                sources[writes[-1].id] = next(
+                    (w for w in writes if w in shown.operations), writes[-1]
+                )
+    added = [one for one in sources.values() if one not in shown.operations]
+    notes = [
+        roles.get(n) or (_source_role(one) if one in sources.values() else "")
+        for n, one in enumerate(shown.operations)
+    ]
+    return replace(
+        shown,
+        operations=(*added, *shown.operations),
+        roles=(*map(_source_role, added), *notes),
+        values=(*shown.values, *(to_trace_form(_writes(one)[one.key]) for one in sources.values())),
+    )
+
+
+def _source_role(write: Operation) -> str:
+    return f"wrote the value that was read{', but was reported as failed' * (write.kind == 'fail')}"
+
+
+def _is_transact(one: Operation) -> bool:
+    """Recognize the bundled ``Transact``. A user's operation may have only its name."""
+    match one.op, one.value:
+        case "transact", (tuple(), Mapping(), Mapping()):
+            return True
+    return False
+
+
+def _is_micro_transaction(one: Operation) -> bool:
+    is_list = one.op == TRANSACTION and isinstance(one.value, tuple)
+    return is_list and all(map(is_micro_operation, one.value))
+
+
 def _differing_keys(wrong: Operation, expected: Any) -> list[Any]:
-    if wrong.op != "transact" or not isinstance(expected, tuple):
-        return keys_of(wrong) or [None]
+    if not _is_transact(wrong) or not isinstance(expected, tuple):
+        return _keys(wrong) or [None]
     actual = wrong.result or ()
     pairs = (pair for pair in (*actual, *expected) if (pair in actual) != (pair in expected))
     return [*dict.fromkeys(key for key, _ in pairs)]
@@ -77,7 +121,7 @@ def _differing_keys(wrong: Operation, expected: Any) -> list[Any]:
 
 def _writes(one: Operation) -> dict[Any, Any]:
     """Return the value that an operation writes to each key; None if it adds to a number."""
-    if one.op == "transact":
+    if _is_transact(one):
         return {**dict.fromkeys(one.value[2]), **one.value[1]}
     swaps = one.op == "cas" and isinstance(one.value, tuple)
     return {} if one.result is False else {one.key: one.value[-1] if swaps else one.value}
@@ -90,7 +134,7 @@ def _occurrences(update: Operation, result: Any, keys: Sequence[Any]) -> int:
         if key not in keys or value is None:
             continue
         if isinstance(result, tuple | frozenset) and result != value:
-            count += [*result].count((key, value) if update.op == "transact" else value)
+            count += [*result].count((key, value) if _is_transact(update) else value)
         elif isinstance(result, str) and isinstance(value, str) and value:
             count += result.count(value) if update.op == "append" else result == value
         else:
@@ -98,11 +142,17 @@ def _occurrences(update: Operation, result: Any, keys: Sequence[Any]) -> int:
     return count
 
 
-def keys_of(one: Operation) -> list[Any]:
+def shared_keys(operations: Sequence[Operation]) -> list[Any]:
+    """Return the keys that several of the operations access, or else all their keys."""
+    counts = Counter(key for one in operations for key in dict.fromkeys(_keys(one)))
+    return [key for key, count in counts.items() if count > 1] or [*counts]
+
+
+def _keys(one: Operation) -> list[Any]:
     """Return an operation's key, or all keys that a transaction reads and writes."""
-    if one.op == "transact":
+    if _is_transact(one):
         return [key for part in one.value for key in part]
-    if one.op == TRANSACTION:
+    if _is_micro_transaction(one):
         return [key for _, key, _ in one.value]
     return [] if one.key is None else [one.key]
 
@@ -151,12 +201,12 @@ def _response(one: Operation, events: Sequence[Event], invoked: int) -> int | No
 
 def format_request(one: Operation) -> str:
     """Format a call, such as ``put(k1, c1.72)`` or ``transact(read a, b=2, c-5)``."""
-    if one.op == "transact":
+    if _is_transact(one):
         read, write, add = one.value
         parts = [f"read {key}" for key in read]
         parts += [f"{key}={format_data(value)}" for key, value in write.items()]
         parts += [f"{key}{value:+}" for key, value in add.items()]
-    elif one.op == TRANSACTION:
+    elif _is_micro_transaction(one):
         parts = [_format_micro_operation(step) for step in one.value]
     else:
         values = one.value if one.op in ("cas", "transfer") and type(one.value) is tuple else ()
@@ -169,10 +219,10 @@ def format_result(one: Operation) -> str:
     """Format what an operation returned: a value, ``ok``, ``failed`` or ``unknown``."""
     if one.kind != "ok":
         return "failed" if one.kind == "fail" else "unknown"
-    if one.op == TRANSACTION:
+    if _is_micro_transaction(one):
         reads = [(key, value) for name, key, value in one.result or () if name.lstrip(":") == "r"]
         return ", ".join(f"{key}={format_data(value)}" for key, value in reads) or "ok"
-    reads_keys = one.op in READS or (one.op == "transact" and one.value[0])
+    reads_keys = one.op in READS or (_is_transact(one) and one.value[0])
     if one.result in (None, ()) and not reads_keys:
         return "ok"
     return format_data(one.result, one)
@@ -185,9 +235,9 @@ def _format_micro_operation(step: tuple[str, Any, Any]) -> str:
 
 def format_data(value: Any, of: Operation | None = None) -> str:
     """Format an argument, or a result ``of`` an operation, as a trace shows it."""
-    if of is not None and of.op == "transact" and isinstance(value, tuple):
+    if of is not None and _is_transact(of) and isinstance(value, tuple):
         return ", ".join(f"{key}={format_data(one)}" for key, one in value) or "nothing"
-    text = format_value(to_trace_form(value)) or "''"
+    text = format_trace_value(value)
     if len(text) <= _MAX_LENGTH:
         return text
     # Strings and lists that are built by appending differ at the end.

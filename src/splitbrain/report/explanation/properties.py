@@ -11,6 +11,7 @@ from typing import Any
 
 from splitbrain.protocols.step import field_names
 from splitbrain.scenarios.checks.registry import CHECKS, CUSTOM_INVARIANT, RAFT_CLAUSE
+from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.sim.validation import FieldError
 
@@ -19,11 +20,20 @@ CHECK_PROPERTIES = {
     "runs-unchanged": "a node behaves identically when its recorded inputs are replayed",
 }
 """The property that each check verifies, including the replay check that real runs add."""
+_ERROR_PROPERTIES = {
+    "error: ProgramError": "every program keeps running and follows the protocol",
+    "error: ": "no handler raises an exception",
+}
+"""The properties of the failure kinds that `error_kind` builds, by their prefix."""
 
 
 def describe_property(name: str, monitor: Any = None) -> str:
     """Return what the check ``name`` verifies, without importing a user's code."""
     check, _, about = name.partition("[")
+    if found := [text for kind, text in _ERROR_PROPERTIES.items() if name.startswith(kind)]:
+        return found[0]
+    if name == HUNG:
+        return "every handler returns, and time advances"
     text = CHECK_PROPERTIES.get(check, check)
     if check not in CHECK_PROPERTIES:
         with suppress(FieldError), without_user_imports():

@@ -4,25 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.step import Receive
+import msgspec
+
+from splitbrain.protocols.contract import declaration_of
+from splitbrain.protocols.step import Fire, Invoke, Receive, field_names
 from splitbrain.report.explanation.model import WitnessOperation
-from splitbrain.report.explanation.operations import keys_of, narrow, witness_operations
+from splitbrain.report.explanation.operations import (
+    add_sources,
+    narrow,
+    shared_keys,
+    witness_operations,
+)
 from splitbrain.report.explanation.properties import describe_property, fields_read
+from splitbrain.report.explanation.stored_violations import StoredCheck, recover_violation
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.checks.violation_kinds import HUNG
-from splitbrain.sim.check.evidence import to_trace_form
-from splitbrain.sim.cluster.step_events import build_step_event
+from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
+from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.history.from_simulation import history_from_records
-from splitbrain.sim.trace.format_events import format_value
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.check.linearizable import Failure
-    from splitbrain.sim.check.result import Counterexample, Violated
+    from splitbrain.sim.check.result import Violated
     from splitbrain.sim.history.operations import Operation
     from splitbrain.sim.trace.validate import Event
 
@@ -65,120 +70,137 @@ class Witness:
 def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -> Witness:
     """Describe one of a run's violations. ``events`` is empty if the run has no trace."""
     check = next(name for name, result in run.checks if result is found)
+    shown, monitor = found.counterexample, run.attached.get(check)
+    history = history_from_records(operations_of(run) if shown.operations else ())
+    failure = getattr(monitor, "failure", None)
+    if failure is not None and failure.operation in shown.operations:
+        found = replace(found, counterexample=narrow(shown, failure, history))
+    witness = _describe(check, kind, found, history, events, monitor)
     if run.error is not None:
-        return _error_witness(run, kind, found, events)
-    shown, rule, monitor = found.counterexample, found.obligation, run.attached.get(check)
-    own_text = rule.text if rule is not None else ""
-    witness = Witness(
-        check=check,
-        kind=kind,
-        property=own_text or describe_property(check, monitor),
-        happened=found.happened if own_text else found.message,
-        time_us=shown.time_us,
-        nodes=shown.nodes,
-        events=shown.event_ids,
-        fields=shown.fields,
-        liveness=rule is not None and rule.liveness,
-    )
+        return _with_failed_step(witness, run, events)
+    processes = {name: node.process for name, node in run.cluster.non_byzantine_nodes.items()}
     if (predicate := getattr(monitor, "predicate", None)) is not None:
-        processes = {name: node.process for name, node in run.cluster.non_byzantine_nodes.items()}
         fields = fields_read(predicate, processes.values())
         # The check names only the node that took the last step, but the invariant reads them all.
         holders = [n for n, one in processes.items() if any(hasattr(one, f) for f in fields)]
-        witness = replace(witness, nodes=_distinct([*shown.nodes, *holders]), fields=fields)
-    failure = getattr(monitor, "failure", None)
-    if failure is not None and failure.operation in shown.operations:
-        return _nonlinearizable(
-            witness, shown, failure, history_from_records(operations_of(run)), events
-        )
-    if shown.explanation and shown.explanation not in found.why and not shown.operations:
-        witness = replace(
-            witness, notes=(f"{shown.explanation[0].upper()}{shown.explanation[1:]}",)
-        )
-    return _with_operations(witness, shown, events)
+        nodes = _distinct([*shown.nodes, *(holders or run.scenario.nodes)])
+        witness = replace(witness, nodes=nodes, fields=fields)
+    else:
+        named = [one for name, one in processes.items() if name in shown.nodes]
+        witness = replace(witness, fields=_stored_names(shown.fields, named or processes.values()))
+    return _with_last_change(witness, events)
 
 
-def _with_operations(witness: Witness, shown: Counterexample, events: LazyEvents) -> Witness:
-    keys = [to_trace_form(key) for one in shown.operations for key in keys_of(one)]
-    return replace(
-        witness,
-        operations=witness_operations(shown, events),
-        keys=_distinct(shown.keys or keys),
-        values=_distinct(shown.values),
-    )
+def stored_witness(result: Mapping[str, Any], events: LazyEvents) -> Witness | None:
+    """Describe the earliest violation in a ``result.json`` that has no explanation."""
+    try:
+        checks = msgspec.convert(result.get("checks"), list[StoredCheck])
+    except msgspec.ValidationError:
+        return None
+    violated = [(at.time_us, n) for n, one in enumerate(checks) if (at := one.counterexample)]
+    if not violated:
+        return None
+    first = checks[min(violated)[1]]
+    found, history = recover_violation(first, events)
+    return _describe(first.check, failure_kind(first.check, found), found, history, events)
 
 
-def _nonlinearizable(
-    witness: Witness,
-    shown: Counterexample,
-    failure: Failure,
+def _describe(
+    check: str,
+    kind: str,
+    found: Violated,
     history: Iterable[Operation],
     events: LazyEvents,
+    monitor: Any = None,
 ) -> Witness:
-    witness = _with_operations(witness, narrow(shown, failure, history), events)
-    wrong = next(one for one in witness.operations if one.offending)
-    doubt = "The search ran out of steps, so the offending operation may be a later one"
-    return replace(
-        witness,
-        happened=f"{wrong.client}'s {wrong.request} returned {wrong.result}; {wrong.note}",
-        notes=() if failure.certain else (doubt,),
-    )
-
-
-def _error_witness(run: RunResult, kind: str, found: Violated, events: LazyEvents) -> Witness:
-    """Describe an exception or a hang. The trace ends before the step that failed."""
-    node = run.cluster.nodes.get(getattr(run.error, "node", ""))
-    happened, anchors, nodes = found.happened, [], () if node is None else (node.id,)
-    if node is not None and node.failure is not None:
-        what, trigger = node.failure
-        happened = f"{node.id} failed: {what}"
-        if trigger is not None:
-            step = build_step_event(trigger, 0, 0, node.id, -1, 0)
-            given = format_value(step.value) if step.kind != "start" else "its start"
-            sender = f" from {trigger.src}" if isinstance(trigger, Receive) else ""
-            verb = "hung" if kind == HUNG else "failed"
-            happened = f"{node.id} {verb} while handling {given}{sender}: {what}"
-        if isinstance(trigger, Receive):
-            sent = {"send": node.id, "value": step.value}
-            anchors = _last(
-                events, lambda one: one["node"] == trigger.src and sent in one.get("effects", ())
-            )
-    anchors += _last(events, lambda one: not nodes or one["node"] in nodes)
+    shown, rule = add_sources(found.counterexample, history), found.obligation
+    operations = witness_operations(shown, events)
+    happened, notes = shown.summary or found.happened, []
+    wrong = next((one for one in operations if one.offending), None)
+    if wrong is not None and not shown.summary:
+        call = f"{wrong.client}'s {wrong.request}"
+        if wrong.note:
+            returned = f" returned {wrong.result};" * (wrong.outcome == "ok")
+            happened = f"{call}{returned} {wrong.note}"
+        else:
+            happened = f"{found.message} ({call} → {wrong.result})"
+    elif wrong is None and (more := shown.explanation) not in found.why:
+        is_name = more.partition(" ")[0] in shown.nodes
+        notes.append(more if is_name else f"{more[0].upper()}{more[1:]}")
     return Witness(
-        check=kind,
+        check=check,
         kind=kind,
-        property="every handler returns, and time advances"
-        if kind == HUNG
-        else "no handler raises an exception",
+        property=(rule and rule.text) or describe_property(check, monitor),
         happened=happened,
-        time_us=found.counterexample.time_us,
-        nodes=nodes,
-        events=tuple(sorted({*anchors})),
+        time_us=shown.time_us,
+        nodes=shown.nodes,
+        events=_distinct(shown.event_ids[::-1])[::-1],
+        operations=operations,
+        keys=_distinct(shown.keys or map(to_trace_form, shared_keys(shown.operations))),
+        values=_distinct(value for value in shown.values if value is not None),
+        liveness=rule is not None and rule.liveness,
+        notes=tuple(notes),
     )
 
 
-def _last(events: LazyEvents, matches: Callable[[Event], bool]) -> list[int]:
-    return [*islice((event["id"] for event in reversed(events) if matches(event)), 1)]
+def _stored_names(roles: Iterable[str], processes: Iterable[Any]) -> tuple[str, ...]:
+    """Return the state fields that play the given roles, as ``@sb.contract`` declares them."""
+    names = []
+    for process in {type(one): one for one in processes}.values():
+        stored = {field.partition(".")[0] for field in field_names(process)}
+        declared = declaration_of(type(process)).fields
+        names += [name for role in roles if (name := declared.get(role, role)) in stored]
+    return _distinct(names)
+
+
+def _with_last_change(witness: Witness, events: LazyEvents) -> Witness:
+    """If a node's step contradicts its own state, add the step that last set those fields."""
+    if witness.liveness or not witness.fields or not len(witness.events) == len(witness.nodes) == 1:
+        return witness
+    change = _last(
+        events,
+        lambda one: (
+            one["node"] in witness.nodes
+            and any(field in one.get("delta", ()) for field in witness.fields)
+        ),
+        *witness.events,
+    )
+    return replace(witness, events=(*change, *witness.events))
+
+
+def _with_failed_step(witness: Witness, run: RunResult, events: LazyEvents) -> Witness:
+    """Add the node and input of an exception or a hang. The trace ends before that step."""
+    node = run.cluster.nodes.get(getattr(run.error, "node", ""))
+    if node is None:
+        return replace(witness, events=_last(events, lambda one: True))
+    anchors = _last(events, lambda one: one["node"] == node.id)
+    if node.failure is None:
+        # An external program's error quotes its output, whose stack traces have absolute paths.
+        logged = getattr(run.error, "stderr", ())[-1:]
+        notes = tuple(f"Its last line on stderr: {line}" for line in logged)
+        happened = witness.happened.partition("\n")[0]
+        return replace(witness, happened=happened, nodes=(node.id,), events=anchors, notes=notes)
+    (what, trigger), step = node.failure, ""
+    match trigger:
+        case Receive(src, message):
+            step = f" on {format_trace_value(message)} from {src}"
+            sent = {"send": node.id, "value": to_trace_form(message)}
+            anchors += _last(
+                events, lambda one: one["node"] == src and sent in one.get("effects", ())
+            )
+        case Fire(timer=value) | Invoke(operation=value):
+            step = f" on {format_trace_value(value)}"
+    happened = f"{node.id} {'hung' if witness.kind == HUNG else 'failed'}{step}: {what}"
+    return replace(witness, happened=happened, nodes=(node.id,), events=tuple(sorted({*anchors})))
+
+
+def _last(
+    events: LazyEvents, matches: Callable[[Event], bool], before: int | None = None
+) -> tuple[int, ...]:
+    earlier = reversed(range(len(events))[:before])
+    return next(((n,) for n in earlier if matches(events[n])), ())
 
 
 def _distinct(items: Iterable[Any]) -> tuple[Any, ...]:
     """Remove repetitions from JSON data, which may be unhashable."""
     return tuple({repr(one): one for one in items}.values())
-
-
-def stored_witness(result: Mapping[str, Any], events: LazyEvents) -> Witness | None:
-    """Describe the earliest violation in a ``result.json`` that has no explanation."""
-    violated = [one for one in result.get("checks", ()) if "counterexample" in one]
-    if not violated:
-        return None
-    first = min(violated, key=lambda one: one["counterexample"]["time_us"])
-    shown = first["counterexample"]
-    return Witness(
-        check=first["check"],
-        kind=first["check"],
-        property=describe_property(first["check"]),
-        happened=first["why"],
-        time_us=shown["time_us"],
-        nodes=tuple(shown.get("nodes", ())),
-        events=tuple(shown.get("event_ids", ())),
-    )
