@@ -216,7 +216,8 @@ def shrink(
         >>> minimal.save_test("test_regression.py").name
         'test_regression.py'
     """
-    options = {"seeds": other_seeds, "runs": runs, "seconds": seconds(time), "fresh": fresh}
+    options: dict[str, Any] = {"seeds": other_seeds, "runs": runs, "seconds": seconds(time)}
+    options["fresh"] = fresh
     folder, overrides, cwd = None if out is None else Path(out), dotted(changes), Path.cwd()
     is_stored = is_campaign_folder(failing)
     if not (each_kind or is_stored):
