@@ -198,7 +198,7 @@ def reports(request, tmp_path_factory):
 @pytest.mark.parametrize("name", VIOLATIONS)
 def test_first_line_names_the_kind_and_the_operations(reports, name):
     headline = reports[name][0].splitlines()[0]
-    assert "read-your-writes: " in headline
+    assert "read-your-writes: " in headline and "get(x)" in headline
     assert "not read-your-writes" in reports[name][1]
 
 

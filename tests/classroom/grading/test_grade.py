@@ -157,6 +157,7 @@ def test_every_output_shows_the_explanation_with_one_event_per_line():
     outcome = json.loads(cli("grade", "task", "mine.py", "--json").stdout)["grades"][0]["stages"][1]
     explanation = Explanation.from_json(outcome["outcome"]["explanation"])
     assert outcome["outcome"]["counterexample"] == str(explanation)
+    assert "gossip.py" in {step.location.file for step in explanation.steps if step.location}
     feedback = Path("grades/gossip/feedback/mine")
     gradescope = json.loads((feedback / "results.json").read_text())["tests"][1]["output"]
     junit = ElementTree.parse("grades/gossip/junit.xml").findtext(".//failure")
