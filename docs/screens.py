@@ -94,6 +94,22 @@ def views(browser: Any, folder: Path) -> Iterator[Path]:
         yield screenshot(page, folder / f"view-{panel}.png", f"#panel-{panel}")
     page.close()
     yield logical_order(browser, folder)
+    yield explanation(browser, folder)
+
+
+def explanation(browser: Any, folder: Path) -> Path:
+    """Capture the explanation of a write that Raft loses with a seeded bug."""
+    from splitbrain import run
+    from splitbrain.views.viewer.page import write_page
+
+    file = folder / "explanation.html"
+    write_page(run(SCENARIO, mistake="answers-before-commit"), file)
+    page = open_page(browser, file)
+    height = page.evaluate("document.querySelector('.sequence').getBoundingClientRect().bottom")
+    page.set_viewport_size({**SIZE, "height": round(height) + 20})
+    path = screenshot(page, folder / "view-explanation.png")
+    page.close()
+    return path
 
 
 def logical_order(browser: Any, folder: Path) -> Path:

@@ -24,7 +24,6 @@ def page(open_page: Open) -> Any:
 
 def test_non_linearizable_operation_links_to_its_event(page: Any) -> None:
     assert "✗ linearizable" in page.inner_text(".summary")
-    assert "operations can be linearized" in page.inner_text(".summary")
     culprit = page.locator(".summary .jump")
     words = culprit.inner_text()
     culprit.click()
@@ -37,9 +36,11 @@ def test_non_linearizable_operation_links_to_its_event(page: Any) -> None:
 
 def test_each_consistency_model_has_its_verdict(page: Any) -> None:
     """Replicas that never communicate are still causally consistent."""
-    reported = page.inner_text(".summary .models")
-    assert "✗ linearizable" in reported and "✓ causal" in reported
-    assert "? eventual: cannot check convergence: no read of 'k" in reported
+    reported = page.locator(".summary .verdict").all_inner_texts()
+    assert reported[0] == "✗ linearizable" and "✓ causal" in reported
+    reason = page.get_by_text("? eventual", exact=True).get_attribute("title")
+    assert "cannot check convergence: no read of 'k" in reason
+    assert "convergence" not in page.inner_text(".summary"), "reasons would crowd out the bars"
 
 
 def test_clicking_an_operation_goes_to_invocation_then_completion(page: Any) -> None:

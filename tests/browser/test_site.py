@@ -242,6 +242,24 @@ def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> Non
     assert editor_text(page, "protocol") == right
 
 
+@pytest.mark.slow
+def test_failing_run_is_explained_with_links_to_the_editor(page: Any) -> None:
+    open_item(page, "own")
+    wrong = OWN["mine.py"].replace("if number > self.highest:", "if self.highest == 0:")
+    type_text(page, wrong.replace("self.learn(op.number)", "self.highest = op.number"))
+    assert "Violated" in run_shown(page)
+    frame = page.frame_locator("#view")
+    assert "converged" in frame.locator(".violation h2").inner_text()
+    link = frame.locator(".steps code button").last
+    file, line = link.inner_text().split(":")
+    page.locator("#tab-scenario").click()
+    link.click()
+    assert file == "mine.py" and page.get_attribute("#tab-protocol", "aria-pressed") == "true"
+    active = ".editor:not([hidden]) .ace_gutter-cell.ace_gutter-active-line.ace_error"
+    until(page, f"document.querySelector('{active}')?.innerText.trim() === '{line}'")
+    page.get_by_role("button", name="Reset").click()
+
+
 SMALL = """\
 name: small
 title: Three servers, nothing goes wrong by itself

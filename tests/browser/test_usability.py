@@ -100,8 +100,8 @@ def test_the_node_panel_marks_what_a_step_changed(page: Any) -> None:
     assert "StillInDoubt" in page.inner_text(".part.timers")
 
 
-def test_page_opens_at_the_violation(open_page: Open) -> None:
-    page = open_page("mistake-never-trusts-again")
+def test_a_link_without_a_position_opens_at_the_violation(open_page: Open) -> None:
+    page = open_page("mistake-never-trusts-again", "#panels=diagram")
     ids = page.evaluate("splitbrain.run.result.checks.flatMap((c) => c.counterexample.event_ids)")
     assert cursor(page) in ids
     assert page.get_by_label("Go to the violation").is_visible()

@@ -157,11 +157,6 @@ def _failure(failure: Failure) -> dict[str, Any]:
         "key": to_json_data(failure.key),
         "state": _to_json(failure.state),
         "possible": [_to_json(answer) for answer in failure.possible],
-        "complete": failure.complete,
-        "certain": failure.certain,
-        "concurrent": [operation.id for operation in failure.concurrent],
-        "returned": failure.returned,
-        "count": failure.count,
     }
 
 

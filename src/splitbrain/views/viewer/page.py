@@ -35,11 +35,12 @@ _ORDER = """
     ring merkle quorum_votes quorums
     svg picture print export compare
     live answers join cut room inbox follow
+    explanation_bars explanation_diagram explanation
     page
 """
 SCRIPTS = tuple(_ORDER.split())
 """The viewer's scripts in load order. ``page`` is the entry point and must be last."""
-STYLES = ("style", "panels", "guide", "logs", "live", "print")
+STYLES = ("style", "panels", "guide", "logs", "live", "explanation", "print")
 
 
 def write_page(run: AnyRun | PageData, file: Path, **more: Any) -> PageData:

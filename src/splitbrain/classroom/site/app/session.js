@@ -100,9 +100,10 @@ const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
   if (lesson) return;
   viewer.on('ready', () => {
     viewer.setLesson(false); // the lab shows an exercise's task itself
-    viewer.openPanels(live ? ['topology', 'live'] : [picture, 'events', ...(viewer.run.story ? ['about'] : [])]);
+    viewer.openPanels(live ? ['topology', 'live'] : [picture, 'events']);
     if (viewer.now === 0) viewer.goTime(0); // after every node has started
     viewer.action({ on: 'run', label: 'Node state', run: () => viewer.toggle('node') });
+    if (!live && viewer.run.explanation) explain(viewer);
   });
   if (!exerciseOf) return;
   viewer.on('live', () => {
@@ -110,6 +111,18 @@ const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
     const final = finding && viewer.run.digest && !viewer.underWork();
     update({ verdict: final ? { verdict: finding.good ? 'solved' : 'not yet', label: finding.says, why: finding.why } : null });
   });
+};
+
+/** Shows why the run failed, and links the steps that ran the student's code to their lines. */
+const explain = (viewer) => {
+  const file = `${moduleName()}.py`;
+  const own = viewer.run.explanation.steps.flatMap(({ location, nodes, action }, at) => (location?.file === file ? [{ line: location.line, text: `Step ${at + 1}: ${nodes[0]} ${action}` }] : []));
+  editors.protocol.mark(own);
+  viewer.sourceOpener = (place) => place.file === file && (() => {
+    update({ side: 'write', tab: 'protocol' });
+    editors.protocol.go(place.line, 1);
+  });
+  viewer.explain();
 };
 
 const run = () => {

@@ -6,8 +6,9 @@ const draw = () => {
   const { header, result, story } = sb.run;
   body.replaceChildren(
     sb.recorded() ? '' : sb.el('p', { class: 'note' }, 'This run was not recorded: run it again with a trace to see its events.'),
+    result?.verdict === 'violated' ? verdicts() : '',
     paragraphs(header.scenario?.text ?? ''),
-    result ? verdicts(result) : '',
+    result && result.verdict !== 'violated' ? verdicts() : '',
     story ? sb.el('section', {}, sb.el('h3', {}, 'Failure summary'), sb.el('p', { class: 'text' }, story)) : '',
     sb.run.faults.length ? faults() : '',
     messages(result),
@@ -20,11 +21,18 @@ const paragraphs = (text) => sb.el('div', { class: 'text' }, text.trim().split(/
 
 const WORDS = { ok: '✓ holds', violated: '✗ violated', unknown: '? unknown' };
 
-const verdicts = (result) => {
+/** The results of the checks: the explained one, other violated ones, undecided ones, then the rest. */
+sb.checks = () => {
+  const rank = ({ check, verdict }) => (check === sb.run.explanation?.check ? -1 : ['violated', 'unknown', 'ok'].indexOf(verdict));
+  return (sb.run.result?.checks ?? []).toSorted((a, b) => rank(a) - rank(b));
+};
+
+const verdicts = () => {
   const found = sb.violations();
-  const rows = result.checks.map(({ check, verdict, why }) => {
-    const at = found.find((one) => one.check === check)?.event;
-    return sb.el('li', {}, sb.el('span', { class: `verdict ${verdict}` }, `${WORDS[verdict]} `), sb.el('b', {}, check), `: ${why} `, at === undefined ? '' : sb.jump(at, 'show it'));
+  const rows = sb.checks().map(({ check, verdict, why }) => {
+    const at = found.find((one) => one.check === check);
+    const link = check === sb.run.explanation?.check ? sb.el('button', { type: 'button', class: 'jump', onclick: () => sb.canExplain() && sb.explain() }, 'explain') : at && sb.jump(at.event, `at ${sb.time(at.at_us)}`);
+    return sb.el('li', {}, sb.el('span', { class: `verdict ${verdict}` }, `${WORDS[verdict]} `), sb.el('b', {}, check), `: ${why} `, link);
   });
   return sb.el('section', {}, sb.el('h3', {}, 'Checks'), sb.el('ul', {}, rows));
 };

@@ -11,6 +11,7 @@ let lanes = new Map(); // client → {at: first row, rows}
 let of = []; // by operation: its row
 let follows = []; // by operation: when the next one of its row begins, µs
 let key = null; // the object whose order is drawn
+let witnesses = new Map(); // operation → what the explanation says of it
 
 const judged = () => sb.run.judged;
 const hasHistory = () => sb.run?.history.length > 0;
@@ -23,7 +24,9 @@ const prepare = () => {
     for (const n of order) points[n] = us = Math.max(us, sb.run.history[n].from_us);
   }
   const keys = (judged()?.failures ?? judged()?.orders ?? []).map((one) => one.key);
-  key = keys[0] ?? judged()?.orders[0]?.key ?? null;
+  const named = new Map(sb.run.explanation?.operations.map((one) => [one.id, one]));
+  witnesses = new Map(sb.run.history.flatMap(({ id }, n) => (named.has(id) ? [[n, named.get(id)]] : [])));
+  key = judged()?.failures.find(({ operation }) => witnesses.has(operation))?.key ?? keys[0] ?? judged()?.orders[0]?.key ?? null;
   place();
 };
 
@@ -55,10 +58,14 @@ const place = () => {
 sb.on('load', () => hasHistory() && prepare());
 
 /** A call as people write it: put(k1, c2.62). */
-sb.call = ({ $: name, ...fields }) => `${name.toLowerCase()}(${Object.values(fields).map((one) => sb.short(one)).join(', ')})`;
+sb.call = (call) => {
+  const recorded = call.$ === 'RecordedCall'; // an asyncio program names its operations at run time
+  const parts = recorded ? [call.key, call.value].filter((one) => one !== null) : Object.entries(call).flatMap(([name, one]) => (name === '$' ? [] : [one]));
+  return `${recorded ? call.op : call.$.toLowerCase()}(${parts.map((one) => sb.short(one)).join(', ')})`;
+};
 
 /** What a call came to; one that changes something answers nothing but that it is done. */
-const answered = ({ call, outcome, value }) => ({ null: 'no response', ok: (value === null || value === true) && !/^(get|read)/i.test(call.$) ? '✓' : `→ ${sb.short(value ?? 'nothing', 60)}`, info: sb.short(value, 60) }[outcome] ?? `${outcome}: ${sb.short(value, 60)}`);
+const answered = ({ call, outcome, value }) => ({ null: 'no response', ok: (value === null || value === true) && !/^(get|read)/i.test(sb.call(call)) ? '✓' : `→ ${sb.short(value ?? 'nothing', 60)}`, info: sb.short(value, 60) }[outcome] ?? `${outcome}: ${sb.short(value, 60)}`);
 const words = (n) => {
   const one = sb.run.history[n];
   return `${one.node} ${sb.call(one.call)} ${answered(one)}${one.until_us === null ? '' : `, after ${sb.duration(one.until_us - one.from_us)}`}`;
@@ -89,6 +96,7 @@ const middle = (n) => h.top + (rowOf(n) + 0.5) * h.lane;
 const drawBars = (pen) => {
   const { from_us: from, until_us: until } = sb.span;
   const last = new Map(); // row → the last pixel drawn: what would cover it is left out
+  const reserved = new Set(culprits().map(({ n }) => rowOf(n))); // drawCulprits writes in these rows
   h.shown = [];
   pen.save();
   pen.beginPath();
@@ -101,7 +109,7 @@ const drawBars = (pen) => {
     const row = rowOf(n);
     if (one.outcome === 'ok' && x + wide < (last.get(row) ?? -1) + 0.5) return;
     last.set(row, x + wide);
-    drawBar(pen, n, x, wide);
+    drawBar(pen, n, x, wide, !reserved.has(row));
     h.shown.push([n, x, x + wide, row]);
   });
   pen.restore();
@@ -109,7 +117,7 @@ const drawBars = (pen) => {
 
 const COLORS = { ok: 'ok', fail: 'fail', info: 'info', null: 'muted' };
 
-const drawBar = (pen, n, x, wide) => {
+const drawBar = (pen, n, x, wide, labelled) => {
   const one = sb.run.history[n];
   const color = COLORS[one.outcome];
   const aside = key !== null && one.call.key !== undefined && one.call.key !== key;
@@ -120,7 +128,7 @@ const drawBar = (pen, n, x, wide) => {
   pen.fillRect(x, y, Math.min(wide, 1.5), high);
   if (one.outcome !== 'ok') sb.stroke(pen, [[x, y], [x + wide, y], [x + wide, y + high], [x, y + high]], sb.color(color), 1, one.outcome === 'fail' ? [] : [4, 3]);
   const left = Math.max(x, sb.px(sb.gutter)) + 5;
-  if (judged()?.failures.some((failure) => failure.operation === n && failure.key === key)) return; // drawCulprits names it
+  if (!labelled) return;
   const until = Math.min(sb.x(follows[n]), sb.x(sb.covered()), sb.px(sb.gutter) + sb.room());
   if (until - left < sb.px(30) || h.lane < sb.px(12)) return;
   pen.font = sb.font(12);
@@ -151,19 +159,32 @@ const drawOrder = (pen) => {
   }
 };
 
+/** The operations in view that the explanation names or that cannot be linearized, offending ones first. */
+const culprits = () => {
+  const failures = (judged()?.failures ?? []).filter((one) => one.key === key && !witnesses.has(one.operation));
+  return [
+    ...[...witnesses].map(([n, one]) => ({ n, offending: one.offending, text: sb.operationText(one), note: one.note })),
+    ...failures.map(({ operation: n }) => ({ n, offending: true, text: `${sb.call(sb.run.history[n].call)} ${answered(sb.run.history[n])}`, note: 'not linearizable' })),
+  ].filter(({ n }) => sb.run.history[n].from_us <= sb.span.until_us && end(sb.run.history[n]) >= sb.span.from_us).sort((a, b) => b.offending - a.offending);
+};
+
 const drawCulprits = (pen) => {
-  for (const { operation: n, key: about } of judged()?.failures ?? []) {
-    if (about !== key) continue;
+  const labels = sb.labels(pen, [sb.px(sb.gutter), 0, h.sheet.width, h.sheet.height]);
+  const marked = culprits().map((culprit) => {
+    const { n, offending } = culprit;
     const one = sb.run.history[n];
-    const [x, until] = [sb.x(one.from_us), sb.x(end(one))];
-    if (until < sb.px(sb.gutter) || x > h.sheet.width) continue;
+    const [x, until] = [Math.max(sb.px(sb.gutter), sb.x(one.from_us)), sb.x(end(one))];
     const [y, high] = [middle(n) - h.lane * 0.45, h.lane * 0.9];
-    sb.stroke(pen, [[x - 2, y], [until + 2, y], [until + 2, y + high], [x - 2, y + high], [x - 2, y - 1]], sb.color('fail'), 3);
-    const labels = sb.labels(pen, [sb.px(sb.gutter), 0, h.sheet.width, h.sheet.height]);
-    [`${sb.call(one.call)} ${answered(one)} ✗ not linearizable`, '✗ not linearizable', '✗'].some((text) => {
+    sb.stroke(pen, [[x - 2, y], [until + 2, y], [until + 2, y + high], [x - 2, y + high], [x - 2, y - 1]], sb.color(offending ? 'fail' : 'ink'), offending ? 3 : 2);
+    for (const edge of [x, until]) labels.take(edge - 3, y + 2, edge + 3, y + high - 2);
+    return { ...culprit, x, until };
+  });
+  for (const { n, offending, text, note, x, until } of marked) {
+    const label = offending ? `✗ ${text}` : text;
+    [note ? `${label} (${note})` : label, label, sb.short(label, 24), sb.short(label, 12)].some((one) => {
       pen.font = sb.font(12, 700);
-      const half = pen.measureText(text).width / 2 + 8;
-      return labels.write(text, [[until + half, middle(n)], [x - half, middle(n)]], { color: 'fail', weight: 700 });
+      const half = pen.measureText(one).width / 2 + 8;
+      return labels.write(one, [until + half, x - half, x + half].map((at) => [at, middle(n)]), { color: offending ? 'fail' : 'ink', weight: 700 });
     });
   }
 };
@@ -172,8 +193,9 @@ const drawCulprits = (pen) => {
 
 const tell = () => {
   const models = judged()?.consistency ?? [];
-  const others = (sb.run.result?.checks ?? []).filter(({ check }) => !models.some(({ name }) => name === check));
-  const checks = others.map(({ check, verdict, why }) => mark(check, verdict, why));
+  const others = sb.checks().filter(({ check }) => !models.some(({ name }) => name === check));
+  const checks = [...others.map(({ check, verdict, why }) => ({ name: check, verdict, why })), ...models]
+    .sort((a, b) => (b.verdict === 'violated') - (a.verdict === 'violated')).map(({ name, verdict, why }) => sb.checkMark(name, verdict, why));
   const objects = judged() ? [...judged().orders, ...judged().failures].map((one) => one.key) : [];
   const keys = objects.filter((one, at) => one !== null && objects.indexOf(one) === at);
   const failed = (name) => judged().failures.some((one) => one.key === name);
@@ -182,25 +204,20 @@ const tell = () => {
     tell();
     sb.draw();
   } }, keys.map((name, at) => sb.el('option', { value: at, selected: name === key }, `${failed(name) ? '✗ ' : ''}${sb.short(name, 30)}`)));
-  summary.replaceChildren(...checks, choice || '', sb.el('span', {}, explain()), ...consistency(models));
+  summary.replaceChildren(...checks, choice || '', sb.el('span', {}, explain()));
 };
 
-const mark = (name, verdict, why) => sb.el('span', { class: `verdict ${verdict}`, title: why }, `${{ ok: '✓', violated: '✗', unknown: '?' }[verdict]} ${name}`);
-
-/** A line with the verdict of each consistency model, and why unless it is ok; `explain` tells of the first. */
-const consistency = (models) => models.length === 0 ? [] : [sb.el('div', { class: 'models', style: { 'flex-basis': '100%' } }, models.map(({ name, verdict, why }) => {
-  const told = name === 'linearizable' || verdict === 'ok' ? '' : `: ${sb.short(why, 160)}`;
-  return sb.el('span', { title: why, style: { 'margin-right': '.9rem' } }, mark(name, verdict, why), told);
-}))];
+/** A check's verdict and name; the reason is its tooltip. */
+sb.checkMark = (name, verdict, why) => sb.el('span', { class: `verdict ${verdict}`, title: why }, `${{ ok: '✓', violated: '✗', unknown: '?' }[verdict]} ${name}`);
 
 const explain = () => {
   if (!judged()) return '';
   const failure = judged().failures.find((one) => one.key === key);
   if (!failure) return judged().verdict === 'unknown' ? judged().why : judged().orders.length ? 'The line shows a valid linearization.' : '';
-  const { operation, returned, count, state, possible } = failure;
+  const { operation, possible } = failure;
   const could = possible.length ? `; it could have returned ${possible.map((one) => sb.short(one, 40)).join(' or ')}` : '';
   const jump = sb.el('button', { type: 'button', class: 'jump', onclick: () => visit(operation) }, words(operation));
-  return [`${returned} of ${count} operations can be linearized; the value is then ${sb.short(state, 40)}. No linearization point exists for `, jump, could, '.'];
+  return ['Not linearizable: ', jump, could, '.'];
 };
 
 // -- the pointer and keys -------------------------------------------------------------------------

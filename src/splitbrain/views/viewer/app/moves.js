@@ -103,21 +103,15 @@ const lastFocus = () => {
   return 0;
 };
 
-/** Returns the last event up to a time, preferring the given nodes among simultaneous events. */
-const lastEventAt = (us, nodes) => {
-  const last = sb.lastAtMost(sb.t, us);
-  for (let i = last; i >= 0 && sb.t[i] === us; i -= 1) if (nodes.includes(sb.run.nodes[sb.node[i]])) return i;
-  return last;
-};
-
 /** The events that show a violation, the earliest first: {event, check, why}. */
 sb.violations = () =>
   (sb.run.result?.checks ?? [])
     .filter((check) => check.verdict === 'violated')
     .map((check) => {
-      const { event_ids: ids, time_us: us, nodes } = check.counterexample;
-      const known = ids.map((id) => id - (sb.run.first ?? 0)).filter((i) => i >= 0 && i < sb.run.count);
-      return { event: known.length ? known.at(-1) : lastEventAt(us, nodes ?? []), at_us: us, check: check.check, why: check.why };
+      const { event_ids: ids, time_us: us } = check.counterexample;
+      const named = check.check === sb.run.explanation?.check ? sb.violatingEvent() : undefined;
+      const place = sb.placeOfEvent(named ?? ids?.at(-1));
+      return { event: place < 0 ? sb.lastAtMost(sb.t, us) : place, at_us: us, check: check.check, why: check.why };
     })
     .sort((a, b) => a.at_us - b.at_us);
 

@@ -67,11 +67,11 @@ const WORDS = { ok: '✓ holds', violated: '✗ violated', unknown: '? unknown' 
 
 /** The verdict is not that of a lesson, whose claim may be that a property is violated. */
 const head = () => {
-  const { header, result, digest, guide } = sb.run;
+  const { header, result, digest, guide, explanation } = sb.run;
   const title = header.scenario?.title ?? header.name ?? 'A run';
   const about = [header.name, `seed ${header.seed}`, digest ? '' : sb.run.live ? 'in progress' : 'not recorded'].filter(Boolean).join(' · ');
   const verdict = result && !guide && sb.el('span', { class: `verdict ${result.verdict}`, title: result.why }, WORDS[result.verdict]);
-  const reason = verdict && result.verdict !== 'ok' && sb.el('p', { class: 'reason', title: result.why }, result.why);
+  const reason = verdict && result.verdict !== 'ok' && sb.el('p', { class: 'reason', title: result.why }, explanation ? `${explanation.check}: ${explanation.happened}` : result.why);
   document.getElementById('title').replaceChildren(sb.el('h1', {}, title), sb.el('p', {}, verdict, ' ', about, partly()), reason || '');
   document.documentElement.toggleAttribute('data-empty', !sb.recorded());
   document.title = `${title}, seed ${header.seed}`;
@@ -93,9 +93,20 @@ const firstOfNote = () => {
   return fault?.event ?? sb.run.leaders.find(([event, , role]) => event >= 0 && role === 'leader')?.[0] ?? -1;
 };
 
+/** Lessons, live runs, comparisons and links to a view have a subject of their own; so has a window elsewhere. */
+const opensOnExplanation = () => {
+  const { explanation, guide, live, compare, at, whole, end_us: end } = sb.run;
+  if (!explanation || guide || live || compare || at || sb.linksToView()) return false;
+  return whole || (sb.from_us <= explanation.time_us && explanation.time_us <= end);
+};
+
 /** Opens where the address or the page says, else at the first violation, else with all in view. */
 const begin = () => {
   if (sb.readLink()) return;
+  if (opensOnExplanation()) {
+    sb.explain();
+    return;
+  }
   const { event, us } = sb.run.at ?? {};
   const bad = sb.violations()[0]?.event;
   const first = firstOfNote();
@@ -104,7 +115,7 @@ const begin = () => {
     sb.visit(Math.min(event === undefined ? bad : event - sb.run.first, sb.run.count - 1));
     sb.closeUp(sb.cursor);
   } else if (first >= 0) {
-    sb.go(first);
+    sb.go(sb.t[first] === 0 ? sb.lastAtMost(sb.t, 0) : first); // a fault at 0 s precedes the start of the nodes
     sb.select({ event: first });
   } else sb.goTime(sb.from_us);
 };

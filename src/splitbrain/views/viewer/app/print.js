@@ -9,7 +9,7 @@ const arrange = () => {
 };
 
 addEventListener('beforeprint', () => {
-  if (!sb.run || figure) return;
+  if (!sb.run || figure || sb.isExplaining()) return;
   const root = document.documentElement;
   root.toggleAttribute('data-sheet', true); // panels.css: the size of the figure
   arrange();

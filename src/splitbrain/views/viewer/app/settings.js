@@ -69,11 +69,14 @@ sb.link = () => `${location.href.split('#')[0]}#${sb.view()}`;
 /** What the address says, behind "#" or "?". */
 sb.address = () => new URLSearchParams(`${location.hash.slice(1)}&${location.search.slice(1)}`);
 
+/** Whether the address says what to show, and not only how. */
+sb.linksToView = () => [...sb.address().keys()].some((name) => pieces.has(name) && name !== 'theme' && name !== 'text');
+
 /** Takes from the address what it remembers; whether it names a moment. */
 sb.readLink = () => {
   const parts = sb.address();
   sb.see(parts);
-  return parts.has('at');
+  return parts.has('at') || sb.isExplaining();
 };
 
 const share = async () => {

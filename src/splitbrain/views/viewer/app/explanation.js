@@ -1,0 +1,153 @@
+// The explanation of a failure, which replaces the panels until the reader asks for the whole run.
+// It is drawn from `sb.run.explanation` alone, because the page may hold only a part of the trace.
+
+const root = document.documentElement;
+const view = sb.el('div', { class: 'explanation', tabindex: 0, role: 'region', 'aria-label': 'Explanation of the failure' });
+let chosen = -1; // index of the selected step
+let moving = false; // whether this file is moving the cursor
+
+const steps = () => sb.run.explanation.steps;
+const sentence = (text) => `${text.replace(/\.+$/, '')}.`;
+
+/** Set by the lab: given a location, returns a function that shows it in an editor, or null. */
+sb.sourceOpener = () => null;
+
+sb.isExplaining = () => root.hasAttribute('data-explaining');
+
+/** Whether there is an explanation that gives away no answer of a lesson. */
+sb.canExplain = () => Boolean(sb.run?.explanation) && !sb.isLesson() && sb.covered() === Infinity;
+
+/** The page's index of the event with a trace id; -1 if the page does not hold it. */
+sb.placeOfEvent = (id) => (id != null && id >= sb.run.first && id < sb.run.first + sb.run.count ? id - sb.run.first : -1);
+
+/** The trace id of the event that shows the violation, if the explanation names one. */
+sb.violatingEvent = () => sb.run.explanation.operations.findLast(({ offending }) => offending)?.completed ?? steps().findLast(({ witness }) => witness)?.event;
+
+// -- the text -----------------------------------------------------------------------------------
+
+const source = (place) => {
+  const [text, open] = [`${place.file}:${place.line}`, sb.sourceOpener(place)];
+  return sb.el('code', { title: place.function }, open ? sb.el('button', { type: 'button', class: 'jump', onclick: open }, text) : text);
+};
+
+const fact = (name, lines) => lines.length > 0 && [sb.el('dt', {}, name), sb.el('dd', {}, lines.map((line) => sb.el('p', {}, line)))];
+
+const summary = ({ check, property, happened, time_us: us, faults, notes, state, frames }) => {
+  const others = sb.checks().filter((one) => one.check !== check);
+  return sb.el(
+    'section', { class: 'violation' },
+    sb.el('h2', { class: 'verdict violated' }, `✗ ${check} is violated`),
+    sb.el(
+      'dl', {},
+      fact('Property', [sentence(property)]),
+      fact(`At ${sb.time(us)}`, [sb.el('b', {}, sentence(happened))]),
+      fact(faults.length > 1 ? 'Faults' : 'Fault', faults.map(sentence)),
+      fact('State', state.map(([nodes, values]) => [sb.el('b', {}, nodes), ` ${values}`])),
+      fact('Stack', frames.map((frame) => [source(frame), ` ${frame.function}`])),
+      fact('Note', notes.map(sentence)),
+      fact('Checks', others.length ? [others.map((one) => [sb.checkMark(one.check, one.verdict, one.why), ' '])] : []),
+    ),
+  );
+};
+
+const stepItem = (step, at) => sb.el(
+  'li', { class: step.witness && 'witness', data: { step: at }, style: { 'grid-row': sb.stepRow(at) }, onclick: () => select(at) },
+  sb.stepNumber(step, at),
+  sb.el(
+    'div', {},
+    sb.el('button', { type: 'button', class: 'action', ondblclick: () => sb.showWholeRun() }, sb.el('b', {}, step.kind !== 'drop' && step.nodes[0]), ` ${step.action}`),
+    sb.el('p', {}, step.effects.map((effect) => [sb.el('span', { class: 'effect' }, effect), ' ']), step.location && source(step.location)),
+  ),
+  sb.el('span', { class: 'times' }, `#${step.event}`),
+);
+
+const limits = () => {
+  if (!sb.recorded()) return 'This run was not recorded, so the page has no other events.';
+  const missing = steps().flatMap(({ event }, at) => (sb.placeOfEvent(event) < 0 ? at + 1 : []));
+  return missing.length > 0 && `Steps outside the part of the run that this page holds: ${missing.join(', ')}. To see one in context, use splitbrain view --at with its time.`;
+};
+
+const draw = () => {
+  const { explanation } = sb.run;
+  const note = limits();
+  view.replaceChildren(
+    sb.el('div', { class: 'columns' }, summary(explanation), explanation.operations.length > 0 && sb.operationBars(explanation.operations, showOperation)),
+    sb.el('div', { class: 'columns sequence' }, steps().length > 0 && [
+      sb.el('section', { class: 'steps', style: { '--rows': sb.stepRow(steps().length - 1) } }, sb.el('h3', {}, 'Steps'), sb.el('ol', {}, steps().map(stepItem))),
+      sb.stepDiagram(steps(), select),
+    ]),
+    note ? sb.el('p', { class: 'note' }, note) : '',
+  );
+};
+
+// -- moving -------------------------------------------------------------------------------------
+
+const select = (at) => {
+  chosen = Math.max(Math.min(0, steps().length - 1), Math.min(steps().length - 1, at));
+  const step = steps()[chosen];
+  const place = sb.placeOfEvent(step?.event);
+  for (const row of view.querySelectorAll('[data-step]')) row.setAttribute('aria-current', String(Number(row.dataset.step) === chosen));
+  moving = true;
+  if (place >= 0) sb.visit(place);
+  else {
+    sb.goTime(step?.time_us ?? sb.run.explanation.time_us);
+    sb.select(null);
+  }
+  moving = false;
+};
+
+const setExplaining = (on) => {
+  root.toggleAttribute('data-explaining', on);
+  sb.fire('actions');
+};
+
+/** Shows the explanation, at a step; by default the one that was selected before, or the last. */
+sb.explain = (at = chosen < 0 ? Infinity : chosen) => {
+  if (!view.isConnected) document.getElementById('work').prepend(view);
+  sb.play(false);
+  setExplaining(true);
+  draw();
+  select(at);
+};
+
+/** Shows the panels at the cursor, with the conflicting operations in view. */
+sb.showWholeRun = () => {
+  const { operations } = sb.run.explanation;
+  setExplaining(false);
+  if (!sb.recorded()) return;
+  if (!operations.length) {
+    sb.closeUp(Math.max(0, sb.cursor));
+    sb.reveal(sb.now);
+    return;
+  }
+  const times = [sb.now, ...operations.flatMap(({ start_us: start, end_us: end }) => [start, end ?? start])];
+  const [from, until] = [Math.min(...times), Math.max(...times)];
+  if (!sb.openPanels().includes('history')) sb.open('history');
+  sb.setSpan(from - (until - from) * 0.15, until + (until - from) * 0.15);
+};
+
+const showOperation = ({ invoked, start_us: us }) => {
+  if (!sb.recorded()) return;
+  if (sb.placeOfEvent(invoked) >= 0) sb.visit(sb.placeOfEvent(invoked));
+  else sb.goTime(us);
+  sb.showWholeRun();
+};
+
+// Whatever else moves the cursor or opens a panel, such as a link or a key, is about the whole run.
+for (const name of ['cursor', 'panels']) sb.on(name, () => sb.isExplaining() && !moving && setExplaining(false));
+sb.on('load', () => {
+  chosen = -1;
+});
+
+const move = (label, key, target) => sb.action({ on: 'run', hidden: true, label, key, when: sb.isExplaining, run: () => {
+  select(target());
+  view.querySelector('.steps [aria-current=true] .action')?.focus();
+} });
+move('Next step', ['ArrowDown', 'ArrowRight'], () => chosen + 1);
+move('Previous step', ['ArrowUp', 'ArrowLeft'], () => chosen - 1);
+move('First step', 'Home', () => 0);
+move('Last step', 'End', () => Infinity);
+sb.action({ on: 'run', label: 'Whole run', key: 'V', when: sb.isExplaining, run: sb.showWholeRun });
+sb.action({ on: 'run', label: 'Explanation', key: 'V', when: () => sb.canExplain() && !sb.isExplaining(), run: () => sb.explain() });
+
+sb.remember('step', () => (sb.isExplaining() ? String(Math.max(0, chosen) + 1) : ''), (text) => sb.canExplain() && sb.explain((parseInt(text, 10) || 1) - 1));
