@@ -36,7 +36,7 @@ def describe_property(name: str, monitor: Any = None) -> str:
         return "every handler returns, and time advances"
     text = CHECK_PROPERTIES.get(check, check)
     if check not in CHECK_PROPERTIES:
-        with suppress(FieldError), without_user_imports():
+        with suppress(FieldError, KeyError), without_user_imports():
             text = CHECKS[check].text
     if not hasattr(monitor, "states"):  # only Raft's monitor has them
         text = text.removesuffix(RAFT_CLAUSE)
