@@ -231,6 +231,8 @@ def test_a_folder_without_a_stored_explanation_gets_one(open_page, tmp_path):
     (tmp_path / "result.json").write_text(json.dumps(result))
     page = open_page(tmp_path)
     assert "linearizable is violated" in page.inner_text(".violation")
+    assert page.locator(".steps li").count() > 0
+    assert page.locator(".operations .offending").count() == 1
 
 
 def test_violated_checks_are_listed_first(open_page, stale_read):

@@ -33,7 +33,7 @@ const source = (place) => {
 const fact = (name, lines) => lines.length > 0 && [sb.el('dt', {}, name), sb.el('dd', {}, lines.map((line) => sb.el('p', {}, line)))];
 
 const summary = ({ check, property, happened, time_us: us, faults, notes, state, frames }) => {
-  const others = sb.checks().filter((one) => one.check !== check);
+  const checks = sb.checks();
   return sb.el(
     'section', { class: 'violation' },
     sb.el('h2', { class: 'verdict violated' }, `✗ ${check} is violated`),
@@ -45,7 +45,7 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
       fact('State', state.map(([nodes, values]) => [sb.el('b', {}, nodes), ` ${values}`])),
       fact('Stack', frames.map((frame) => [source(frame), ` ${frame.function}`])),
       fact('Note', notes.map(sentence)),
-      fact('Checks', others.length ? [others.map((one) => [sb.checkMark(one.check, one.verdict, one.why), ' '])] : []),
+      fact('Checks', checks.some((one) => one.check !== check) ? [checks.map((one) => [sb.checkMark(one.check, one.verdict, one.why), ' '])] : []),
     ),
   );
 };

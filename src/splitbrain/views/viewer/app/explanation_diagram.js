@@ -101,7 +101,7 @@ const row = (step, at, lanes, select) => {
   return sb.el(
     'div', { class: [nodes.length ? '' : 'everywhere', step.witness ? 'witness' : ''].join(' '), data: { step: at, kind }, style: { 'grid-row': sb.stepRow(at) }, onclick: () => select(at) },
     sb.el('span', { class: 'when' }, sb.stepNumber(step, at), sb.time(us)),
-    sb.labelAt(middle, label, kind === 'drop' && sb.el('b', { class: 'wrong' }, ` ✕ not delivered to ${nodes.join(', ')}`)),
+    sb.labelAt(middle, label, ' ', kind === 'drop' && sb.el('b', { class: 'wrong' }, `✕\u00a0not delivered to ${nodes.join(', ')}`)),
   );
 };
 
