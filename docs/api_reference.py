@@ -25,8 +25,8 @@ SECTIONS = {
         Delay US MS SECOND MINUTE Signed inner inner_context Inner""",
     "Running and fuzzing": """load Scenario run RunResult campaign CampaignResult sweep SweepResult
         BatchResult set_limits __version__""",
-    "Debugging": """shrink ShrinkResult decided RootCauseResult fixed FixResult ask QueryResult plot
-        PlotResult""",
+    "Debugging": """explain Explanation shrink ShrinkResult decided RootCauseResult fixed FixResult
+        ask QueryResult plot PlotResult""",
     "Verdicts": "Result Ok Violated Unknown Counterexample Evidence Obligation",
     "Clients": """Request Response NOT_LEADER NO_QUORUM OVERLOADED SESSION_EXPIRED SHUTTING_DOWN
         STEPPED_DOWN TRY_AGAIN""",

@@ -275,3 +275,9 @@ def test_colours_are_for_terminals_that_want_them(tiny: Path) -> None:
     assert click.unstyle(shown(TERM="dumb")) == shown(TERM="dumb")
     piped = CliRunner().invoke(main, ["run", str(tiny)]).stdout
     assert click.unstyle(piped) == piped
+
+
+def test_unrecorded_seeds_are_explained_once_per_kind(splitbrain):
+    done = splitbrain("run", VIOLATED, "--seeds", "1..2", "--no-trace", "--json")
+    first, second = (run["explanation"] for run in json.loads(done.stdout)["runs"])
+    assert first["steps"] and not second["steps"]

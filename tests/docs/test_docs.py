@@ -76,7 +76,7 @@ def test_readme_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
     result = run_pytest(tmp_path, "test_election.py")
     (story,) = blocks("README", "text")
     assert result.returncode == 1
-    assert "n1 and n2 won" in story and "n1 and n2 won" in result.stdout
+    assert story in result.stdout
 
 
 @pytest.mark.slow
@@ -174,8 +174,17 @@ def check_command(line: str, output: str, folder: Path) -> None:
     if redirect:
         (folder / redirect.strip()).write_text(result.stdout, encoding="utf-8")
     assert result.returncode == shown_exit_code(line), (line, result.stdout, result.stderr)
-    printed = {"", "…", *result.stdout.splitlines()}
-    assert [shown for shown in output.splitlines() if shown not in printed] == [], result.stdout
+    assert missing_lines(output, result.stdout) == [], result.stdout
+
+
+def missing_lines(shown, printed):
+    """Return the lines of an example that were not printed. In a line, "…" stands for any text."""
+    patterns = {line: ".*".join(map(re.escape, line.split("…"))) for line in shown.splitlines()}
+    return [
+        line
+        for line, pattern in patterns.items()
+        if line.strip("… ") and not re.search(f"^{pattern}$", printed, re.MULTILINE)
+    ]
 
 
 def test_documented_commands_and_options_exist() -> None:

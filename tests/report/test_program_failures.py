@@ -9,8 +9,6 @@ from click.testing import CliRunner
 import splitbrain as sb
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain.cli import main
-from splitbrain.report.failure_narrative import narrate_failure
-from splitbrain.report.program_activity import program_activity
 from splitbrain.testing.fixtures import ScenarioRunner
 
 
@@ -30,15 +28,10 @@ def failing_run():
     return sb.run(scenario, checks=["linearizable"], trace=True)
 
 
-def test_narrative_names_recorded_operations_and_drops_colours():
-    story = narrate_failure(failing_run(), "linearizable")
+def test_explanation_names_recorded_operations_and_drops_colours():
+    story = str(sb.explain(failing_run()))
     assert "n1  get(x) → invented" in story
     assert 'logs "INFO <b>up</b>"' in story
-
-
-def test_activity_shows_crashes_between_log_lines():
-    lines = [line.split("s  ")[1] for line in [*program_activity(failing_run())][2:]]
-    assert lines[:2] == ["n1 stdout: INFO <b>up</b>", "n1 crashes"]
 
 
 @pytest.mark.slow

@@ -297,9 +297,11 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     raised after the summary.
     """
     from splitbrain._api.single_run import new_run_folder
+    from splitbrain.report.explanation import explain
     from splitbrain.report.many_runs import overall_doubt
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
+    from splitbrain.scenarios.checks.violation_kinds import failures
     from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
     from splitbrain.search.campaign.tally import Tally, evidence_fields
     from splitbrain.views.artifacts import check_folder
@@ -307,6 +309,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     check_writable(settings.out or runs_folder())
     results: list[dict[str, Any]] = []
     stopped: dict[int, RunStopped] = {}
+    explained: set[str] = set()
     scenario = with_single_run_metrics(scenario)
     start, timed_out, tally = monotonic(), False, Tally()
     for number, seed in enumerate(seeds):
@@ -321,6 +324,9 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         try:
             run = run_one(scenario, seed, settings)
             folder = folder or new_run_folder(run, overridden=settings.overridden)
+            for kind, _ in failures(run)[:1]:  # without a trace, repeat only one seed of each kind
+                explain(run, rerun=kind not in explained)
+                explained.add(kind)
             results.append(store_run(run, folder, view=not settings.no_trace))
             tally.add({"seed": seed, **evidence_fields(run)})
         except KeyboardInterrupt:

@@ -29,4 +29,9 @@ def counterexample(run: RunResult, name: str, found: Violated, folder: str = "")
     yield from narrate_failure(run, kind).splitlines()
 
 
+def program_activity(run: RunResult) -> Iterator[str]:
+    """Yield the lines that explain a program's failure."""
+    yield from narrate_failure(run).splitlines()
+
+
 timeline = counterexample

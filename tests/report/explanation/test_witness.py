@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.classroom.grading.checks import few_suspicions
 from splitbrain.protocols.commit.messages import Began, Counted, Decided, Voted
 from splitbrain.protocols.detectors.observations import Suspect, Trust
@@ -133,16 +134,15 @@ VIOLATIONS = {
         "checks=[{delivered-to-all: {bound: 1us}}]",
         "faults=[]",
     ),
-    "maelstrom": ("maelstrom.yaml", 1),
 }
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("check", [name for name in CHECKS if ":" not in name])
-def test_every_check_gives_a_witness(check, tmp_path, monkeypatch):
-    (tmp_path / "maelstrom.yaml").write_text(json.dumps(LOSSY_BROADCAST))
-    monkeypatch.chdir(tmp_path)
-    run = recorded(*VIOLATIONS[check])
+def test_every_check_gives_a_witness(check, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    is_program = check == "maelstrom"
+    run = sb.run(LOSSY_BROADCAST, seed=1) if is_program else recorded(*VIOLATIONS[check])
     name, found = next(
         (name, found)
         for name, found in run.checks

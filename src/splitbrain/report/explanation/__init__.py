@@ -29,20 +29,21 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 _MAX_OTHER_FAULTS = 3
-_NO_TRACE = "The steps are not known: the run has no trace, and could not be repeated with one"
+_MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
+_NO_TRACE = "The steps are not known, because there is no trace of this failure"
 
 
-def explain(run: RunResult, kind: str | None = None) -> Explanation | None:
+def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> Explanation | None:
     """Explain a run's earliest failure, or the one of ``kind``; return None if there is none.
 
-    A run without a trace is repeated with one. The result is cached with the run.
+    A run without a trace is repeated with one, if ``rerun`` allows it. The result is cached.
     """
     failure = next((one for one in failures(run) if kind in (None, one[0])), None)
     if failure is None:
         return None
     kind, found = failure
     if (Explanation, kind) not in run.known:
-        recorded = _recorded(run, kind)
+        recorded = _recorded(run, kind) if rerun else run
         events = events_with_failed_step(recorded)
         found = next(result for name, result in failures(recorded) if name == kind)
         witness = witness_of(recorded, kind, found, events)
@@ -71,7 +72,8 @@ def explain_stored(
 
 def _recorded(run: RunResult, kind: str) -> RunResult:
     """Return a recorded run with the same failure, or ``run`` if there is none."""
-    if run.cluster.recorder is None and run.on == "simulator" and kind != HUNG:
+    affordable = kind != HUNG and run.cluster.delivered_count <= _MAX_RERUN_MESSAGES
+    if run.cluster.recorder is None and run.on == "simulator" and affordable:
         with warnings.catch_warnings(action="ignore"), suppress(CannotRun):
             bare = replace(run.scenario, metrics=())
             again = run_scenario(bare, run.seed, trace=True, raises=False)
@@ -96,7 +98,18 @@ def explain_witness(
     )
     if not events:
         return msgspec.structs.replace(explanation, notes=(*witness.notes, _NO_TRACE))
-    found = Candidates(witness, events, initial_states)
+    try:
+        return _with_steps(explanation, Candidates(witness, events, initial_states), initial_states)
+    except Exception as error:  # a trace holds arbitrary values, and the verdict must not be lost
+        why = f"The steps are not known: selecting them failed with {error!r}; please report this"
+        warnings.warn(why, RuntimeWarning, stacklevel=2)
+        return msgspec.structs.replace(explanation, notes=(*witness.notes, why))
+
+
+def _with_steps(
+    explanation: Explanation, found: Candidates, initial_states: Mapping[str, Any]
+) -> Explanation:
+    events = found.events
     chosen = select_steps(found)
     changes, state = replay_steps(found, chosen, initial_states)
     causes = [found.fault_behind(events[number]) for number in chosen]
@@ -107,7 +120,7 @@ def explain_witness(
         steps=tuple(map(StepWriter(found, changes).step, chosen)),
         faults=tuple(faults),
         state=offending_state(found, state),
-        notes=(*witness.notes, *_caveats(found, chosen, faults, others)),
+        notes=(*explanation.notes, *_caveats(found, chosen, faults, others)),
     )
 
 
@@ -115,16 +128,17 @@ def _caveats(
     found: Candidates, chosen: list[int], faults: list[str], others: list[str]
 ) -> Iterator[str]:
     """Say what is not known about the cause, and which faults the steps do not show."""
+    steps = [found.pool[number] for number in chosen if number in found.pool]
     if not chosen:
         yield "The cause is not known: no event of the trace concerns this violation"
-    elif not found.named and not found.operation_ends:
+    elif not (found.named or found.operation_ends or any(map(found.changes_field, steps))):
         yield "The cause is not known: the check names no event, so these steps are a best guess"
     if len(others) > _MAX_OTHER_FAULTS:
         yield f"{len(others)} earlier faults do not appear in these steps"
     elif others:
         yield f"Earlier faults that do not appear in these steps: {'; '.join(others)}"
     elif not faults:
-        shown = [found.events[number] for number in chosen]
+        shown = [one.event for one in steps]
         noisy = any(one.get("reason") == "loss" or found.earlier_fates(one) for one in shown)
         noise = ", but the scenario's links lose or duplicate messages at random" * noisy
         yield f"No injected fault preceded the violation{noise}"

@@ -9,7 +9,14 @@ from collections.abc import Collection, Mapping
 from statistics import median
 from typing import Any
 
-from splitbrain.report.explanation.facts import HOST_STATES, EventFacts, Fact, canonical, facts_in
+from splitbrain.report.explanation.facts import (
+    HOST_STATES,
+    Cell,
+    EventFacts,
+    Fact,
+    canonical,
+    facts_in,
+)
 from splitbrain.report.explanation.faults import FaultIndex
 from splitbrain.report.explanation.values import INCIDENTAL
 from splitbrain.report.explanation.witness import Witness
@@ -45,12 +52,16 @@ class Candidates:
         ends = (number for one in witness.operations for number in (one.invoked, one.completed))
         self.operation_ends = sorted({n for n in ends if n is not None and n in valid})
         anchors = [*self.operation_ends, *self.named]
-        self.end = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
+        until_us = max(witness.time_us, witness.until_us)
+        self.end = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
         # A check that waits for a deadline or for the end of the run has no event at that time.
-        is_late = witness.liveness or not anchors or events[max(anchors)]["t"] < witness.time_us
+        is_late = witness.liveness or not anchors or events[max(anchors)]["t"] < until_us
         if not is_late:
             self.end = max(anchors)
-        changes = [*anchors, *(e["id"] for e in events.of_kinds(("recover", "resume"), self.end))]
+        changes = [
+            *anchors,
+            *(e["id"] for e in events.of_kinds(("crash", "recover", "resume"), self.end)),
+        ]
         self.stalled_since = max(changes, default=0) if is_late else self.end
         joined = (event["node"] for event in events.of_kinds(("join",), self.end))
         fields = {node: state["fields"].keys() for node, state in initial_states.items()}
@@ -70,9 +81,13 @@ class Candidates:
                 latencies.append(event["t"] - self.pool[event["cause"]].event["t"])
         self.late_us = 5 * median(latencies or [0]) + 1000
 
-    def changes_subject(self, one: EventFacts) -> bool:
-        """Return whether a step changes the entry of a map or log that the violation is about."""
-        return any(key and canonical(key) in self.central for _, key in one.cells)
+    def changes_field(self, one: EventFacts) -> bool:
+        """Return whether a step changes one of the witness's fields."""
+        return any(path.partition(".")[0] in self.witness.fields for path, _ in one.cells)
+
+    def subject_cells(self, one: EventFacts) -> list[Cell]:
+        """Return the entries of maps and logs that a step changes and the violation is about."""
+        return [cell for cell in one.cells if cell[1] and canonical(cell[1]) in self.central]
 
     def earlier_fates(self, event: Event) -> list[Event]:
         """Return what happened to a delivered message before: delays, or another delivery."""

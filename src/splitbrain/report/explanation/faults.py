@@ -12,7 +12,7 @@ from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.validate import NODE, Event
 
-_INDEX = re.compile(r"(\d+)\)$")  # a drop's reason is "partition (0)" or "loss (fault 2)"
+_INDEX = re.compile(r"\((\d+)\)")  # a drop's reason is "partition (0)" or "loss (fault (2))"
 _PLAN_KEYS = {
     "delay": {"delay", "jitter", "reorder"},
     "duplicate": {"duplicate"},
@@ -71,7 +71,8 @@ def _tidy(text: str) -> str:
 def describe_fault(fault: Event) -> str:
     """Describe a ``fault`` event, with the nodes that a partition separated."""
     text = _tidy(fault["text"])
-    return f"{text} ({blocked_links(fault)})" if fault.get("cut") else text
+    links = blocked_links(fault) if fault.get("cut") else ""
+    return text if links in text else f"{text} ({links})"
 
 
 def blocked_links(fault: Event) -> str:

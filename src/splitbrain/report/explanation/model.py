@@ -175,6 +175,12 @@ class Explanation(Struct, frozen=True, kw_only=True):
     def __str__(self) -> str:
         return "\n".join(self.lines())
 
+    def to_mermaid(self) -> str:
+        """Return the source of a Mermaid sequence diagram, without a code fence."""
+        # Imported lazily because that module depends on this one.
+        diagram: str = import_module("splitbrain.report.explanation.mermaid").to_mermaid(self)
+        return diagram
+
     def _repr_html_(self) -> str:
         """Render the explanation as HTML for Jupyter notebooks."""
         # Imported lazily because the views package depends on this one.

@@ -12,6 +12,7 @@ import math
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator
+from itertools import takewhile
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts, Fact
@@ -26,12 +27,10 @@ _LAST_EVENTS = {"wrote subject": 0.85, "observed": 0.6, "step": 0.45, "missed": 
 def score_events(found: Candidates) -> dict[int, float]:
     """Return the relevance, about 1 at most, of each candidate that has any."""
     seeds = _mentions(found)
-    for number, score in _fault_effects(found).items():
-        seeds[number] = max(score, seeds.get(number, 0))
     # The last witness event is the wrong one. The others are what it contradicts.
     anchors = {**dict.fromkeys(found.named, 0.8), **dict.fromkeys(found.named[-1:], 1.0)}
     for age, one in enumerate(reversed(found.witness.operations)):
-        ends = (end for end in (one.invoked, one.completed) if end in found.pool)
+        ends = found.pool.keys() & (one.invoked, one.completed)
         anchors |= dict.fromkeys(ends, 1.0 if one.offending or age < 2 else 0.6)
     graph = _Dependencies(found)
     causal, topical = _propagate(graph, anchors), _propagate(graph, seeds)
@@ -77,11 +76,11 @@ def _mentions(found: Candidates) -> dict[int, float]:
         node, about = one.event["node"], subject.keys() & one.facts
         weights = sorted((subject[fact] for fact in about), reverse=True)[:3]
         central = frozenset(about & found.central)
-        if any(path.partition(".")[0] in witness.fields for path, _ in one.cells):
+        if found.changes_field(one):
             weights.append(0.6 if central or not witness.keys else 0.25)
         if node in found.suspects:
             weights.append(0.4)
-        if one.observed and not (witness.nodes or witness.operations):  # there is no better lead
+        if one.observed and not (found.suspects or witness.operations):  # there is no better lead
             weights.append(0.5)
         if weights:
             sort = node, one.signature, central
@@ -95,19 +94,6 @@ def _mentions(found: Candidates) -> dict[int, float]:
     return scores
 
 
-def _fault_effects(found: Candidates) -> dict[int, float]:
-    """Score the first message that each fault affected, and the last one to a witness node."""
-    affected: defaultdict[int, list[Event]] = defaultdict(list)
-    for event in (one.event for one in found.pool.values() if one.trigger):
-        if event["kind"] in ("drop", "message") and (fault := found.fault_behind(event)):
-            affected[fault["id"]].append(event)
-    scores: dict[int, float] = {}
-    for events in affected.values():
-        at_witness = [event for event in events if event["node"] in found.suspects]
-        scores |= {events[0]["id"]: 0.2} | {event["id"]: 0.45 for event in at_witness[-1:]}
-    return scores
-
-
 def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float]:
     """Score a crash or pause by what its node had to lose, and by what it did afterwards."""
     before, result = defaultdict[str, float](float), dict[int, float]()
@@ -116,7 +102,11 @@ def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float
         node, kind = one.event["node"], one.event["kind"]
         if kind in STEPS and not is_relay(found, one):
             before[node] = max(before[node], scores.get(number, 0))
-        elif kind in DISRUPTIONS and node in found.servers:
+        elif kind in DISRUPTIONS and (
+            node not in found.servers or _is_idle_pause(found, one.event)
+        ):
+            result[number] = 0
+        elif kind in DISRUPTIONS:
             named = node in found.suspects
             later = (n for n in scores if n > number and found.pool[n].event["node"] == node)
             after = max((0.9 if named else 0.4, *(scores[n] for n in later)))
@@ -127,6 +117,17 @@ def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float
                     result[earlier] *= 0.6
                 previous[node] = [*previous[node][-4:], number]
     return result
+
+
+def _is_idle_pause(found: Candidates, event: Event) -> bool:
+    """Return whether a pause delayed nothing, so that its node had no step to take on resuming."""
+    resumes = found.events.of_kinds(("resume",), found.end) if event["kind"] == "pause" else ()
+    end = next((e for e in resumes if e["node"] == event["node"] and e["id"] > event["id"]), None)
+    if end is None:
+        return False
+    later = (found.events[number] for number in range(end["id"] + 1, len(found.events)))
+    at_once = takewhile(lambda other: other["t"] == end["t"], later)
+    return not any(other["node"] == end["node"] for other in at_once)
 
 
 class _Dependencies:
@@ -144,7 +145,7 @@ class _Dependencies:
                 keys += [("step", node), ("handled", node, one.trigger)]
                 keys += [("wrote", node, part) for cell in one.cells for part in (cell, cell[0])]
                 keys += [("observed", node)] * bool(one.observed)
-                if found.changes_subject(one):
+                if found.subject_cells(one):
                     keys.append(("wrote subject", node))
                 self._paths[node].update(dict.fromkeys(path for path, _ in one.cells))
             elif kind == "drop" and one.trigger and {node, event["src"]} <= found.servers:
@@ -162,7 +163,7 @@ class _Dependencies:
             for effect in self._index.get(("caused", number), ()):
                 kind = self._pool[effect].event["kind"]
                 if kind in ("message", "drop"):
-                    yield effect, 0.7 if kind == "drop" else 0.95 if relays else 0.5
+                    yield effect, 0.7 if kind == "drop" else 0.95 if relays else 0.4
             if not relays:
                 yield from self._local_edges(one)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts
@@ -18,33 +18,57 @@ _MAX_PARTITIONS = 2
 
 def select_steps(found: Candidates) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
-    pool, worth = found.pool, _worth(found)
-    faults = {
-        n: fault for n in (*worth, *found.named) if (fault := found.fault_behind(pool[n].event))
-    }
-    required = found.named[:1] + found.named[1:][1 - MAX_STEPS :]
+    pool, effects = found.pool, _fault_effects(found)
+    worth = dict.fromkeys(effects, 0.0) | _worth(found)
+    # If a run has only a few faults, as after shrinking, each one probably matters.
+    least = 0.7 if len(found.faults.began) <= 3 else 0.3
+    required = [*dict.fromkeys((*found.named, *_answering_steps(found)))]
+    if required and found.stalled_since == found.end:  # nothing after the wrong result caused it
+        worth = {number: value for number, value in worth.items() if number <= max(required)}
+    required = required[:1] + required[1:][1 - MAX_STEPS :]
+    required = [*(n for n in _last_changes(found) if n not in required), *required]
+    faults = {n: fault for n in (*worth, *required) if (fault := found.fault_behind(pool[n].event))}
     chosen: list[int] = []
     blamed: set[int] = set()
     partitions: list[int] = []
 
     def value(number: int) -> tuple[float, int]:
-        is_new = number in faults and faults[number]["id"] not in blamed
-        return worth[number] * (_NEW_FAULT if is_new else 1), number
+        if number not in faults or faults[number]["id"] in blamed:
+            return worth[number], number
+        return max(worth[number] * _NEW_FAULT, least * (number in effects)), number
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
-        best = required.pop() if required else max(worth, key=value)
-        if best not in found.named and value(best)[0] < 2 * MIN_SCORE:
+        if required:
+            best = required.pop()
+        elif value(best := max(worth, key=value))[0] < 2 * MIN_SCORE:
             break
         chosen.append(best)
         worth.pop(best, None)
         for number in worth:
-            worth[number] *= _novelty(pool[number], pool[best])
+            worth[number] *= _novelty(found, pool[number], pool[best])
         if (fault := faults.get(best)) and fault["id"] not in blamed:
             blamed.add(fault["id"])
             room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
             if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
                 partitions.append(fault["id"])
     return sorted(chosen + partitions)
+
+
+def _answering_steps(found: Candidates) -> Iterator[int]:
+    """Yield the steps in which servers produced the results of the last conflicting operations."""
+    operations = found.witness.operations
+    for one in operations:
+        is_central = one.offending or one in operations[-2:]
+        if is_central and one.completed is not None and one.completed in found.pool:
+            step = found.pool[one.completed]
+            while (
+                is_relay(found, step) and "src" in step.event and step.event["cause"] in found.pool
+            ):
+                step = found.pool[step.event["cause"]]
+            if not is_relay(found, step):
+                yield step.event["id"]
+            elif one.outcome == "ok":  # the caller answered by itself
+                yield one.completed
 
 
 def _worth(found: Candidates) -> dict[int, float]:
@@ -57,12 +81,41 @@ def _worth(found: Candidates) -> dict[int, float]:
     for number, score in score_events(found).items():
         one = pool[number]
         rarity = 1.2 - 0.8 * math.log(frequency[one.signature], len(pool) + 30)
-        worth[number] = score * rarity * _interest(found, one) * (1 if number >= start else 0.4)
+        worth[number] = score * rarity * _interest(found, one) * (1 if number >= start else 0.3)
+        if (
+            one.event["kind"] in STEPS
+            and found.named
+            and found.named[-1] < number < max(found.named)
+        ):
+            worth[number] *= 0.4  # the wrong step had been taken already
         if central and central.isdisjoint(one.facts):
             worth[number] *= 0.85 if names.isdisjoint(one.facts.values()) else 0.3
-    for number in _missed_chances(found):
-        worth[number] = max(worth.get(number, 0), 0.5)
-    return worth
+    return worth | {number: max(worth.get(number, 0), 0.5) for number in _missed_chances(found)}
+
+
+def _last_changes(found: Candidates) -> list[int]:
+    """Return the steps in which the suspects last changed the offending state."""
+    last = {
+        one.event["node"]: number
+        for number, one in found.pool.items()
+        if one.event["node"] in found.suspects and found.changes_field(one)
+        if found.subject_cells(one) or not found.witness.keys
+    }
+    return sorted(last.values())[-3:]
+
+
+def _fault_effects(found: Candidates) -> list[int]:
+    """Return the last message to a suspect that each of the latest faults dropped or delayed."""
+    last: dict[int, int] = {}
+    for number, one in found.pool.items():
+        event = one.event
+        to_suspect = event["node"] in found.suspects or not (
+            found.suspects or found.witness.operations
+        )
+        is_message = event["kind"] in ("drop", "message") and one.trigger
+        if is_message and to_suspect and (fault := found.fault_behind(event)):
+            last[fault["id"]] = number
+    return sorted(last.values())[-2:]
 
 
 def _missed_chances(found: Candidates) -> Iterable[int]:
@@ -85,6 +138,8 @@ def _start_of_story(found: Candidates) -> int:
     subject = found.central - found.servers
     mentions = (n for n, one in found.pool.items() if not subject.isdisjoint(one.facts))
     faults = (fault["id"] for fault in found.faults.began)
+    if not subject:
+        mentions = (number for number, one in found.pool.items() if found.changes_field(one))
     return min((*found.named, *found.operation_ends, *mentions, *faults), default=0)
 
 
@@ -95,14 +150,15 @@ def _interest(found: Candidates, one: EventFacts) -> float:
     if kind in DISRUPTIONS:
         return 1
     if kind == "drop":
-        return 0.85 if one.trigger else 0.2
+        carries_value = any(found.subject.get(fact, 0) > 0.8 for fact in one.facts)
+        return 1.6 if carries_value else 0.85 if one.trigger else 0.2
     if kind not in STEPS or one.trigger == "Shutdown":  # the crash that follows shows its effects
         return 0
     if is_relay(found, one):  # the list of operations shows how they begin and end
         return 0.12 if one.trigger and event["id"] not in found.operation_ends else 0
     if kind == "start" and event["cause"] is None:
         return 0.4 if one.cells or one.observed else 0
-    if one.observed or found.changes_subject(one):
+    if one.observed or found.subject_cells(one) or (found.changes_field(one) and not found.central):
         return 1.2
     if one.cells or one.logged:
         return 0.85
@@ -118,17 +174,24 @@ def _is_redirect(message: object) -> bool:
     return False
 
 
-def _novelty(one: EventFacts, chosen: EventFacts) -> float:
+def _novelty(found: Candidates, one: EventFacts, chosen: EventFacts) -> float:
     """Return the share of an event's worth that remains once another one is chosen."""
     if is_same_drop(one.event, chosen.event):
         return 0
     if one.event["kind"] in DISRUPTIONS:
         return 0.6 if one.signature == chosen.signature else 1
+    elsewhere = one.event["node"] != chosen.event["node"]
+    if elsewhere and found.subject_cells(one) and _stored(found, one) == _stored(found, chosen):
+        return 0.4  # another replica stores the same
     if one.signature == chosen.signature:
-        return 0.8 - 0.4 * one.overlap(chosen)
+        return 0.85 - 0.55 * one.overlap(chosen)
     if one.event["kind"] == chosen.event["kind"] == "drop":
         return 0.7
     return 1 - 0.25 * one.overlap(chosen)
+
+
+def _stored(found: Candidates, one: EventFacts) -> object:
+    return found.subject_cells(one), found.central & one.facts.keys(), bool(one.observed)
 
 
 def is_same_drop(one: Event, other: Event) -> bool:

@@ -152,8 +152,8 @@ class StepWriter:
                 continue
             if lost or change.old is ABSENT or (rank(change)[0] == 0 and len(old + new) > _VALUE):
                 texts.append(f"{change.name}={old if lost else new}")
-            else:
-                texts.append(f"{change.name} {old} → {new}")
+            else:  # the texts are equal if the difference is in a part that they omit
+                texts.append(f"{change.name} {'changes' if old == new else f'{old} → {new}'}")
         return ", ".join(texts + ["…"] * (len(texts) < len(changes)))
 
     def _outage(self, event: Event) -> str:

@@ -113,11 +113,13 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
 
 
 def _unwrap(value: Any) -> Any:
-    """Reduce a nested request to its command, and a wrapper to the collection that it holds."""
+    """Reduce a nested request to its command, and a wrapper to the value that it holds."""
     match value:
         case {"$": "Request", "session": _, "sequence": _, "command": command}:
             return command
-        case {"$": _, **fields} if len(fields) == 1:
+        case {"$": "Signed", "by": _, "value": content}:
+            return content
+        case {"$": _, **fields} if len(fields) == 1 and not compound_ids(value):
             (only,) = fields.values()
             return only if isinstance(only, list | dict) else value
     return value

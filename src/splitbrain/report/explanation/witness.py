@@ -49,6 +49,7 @@ class Witness:
         keys: The keys, transactions or log indexes concerned, as they appear in the trace.
         values: The values that were lost, duplicated or disputed, as they appear in the trace.
         liveness: Whether something failed to happen, so that no event is the violation itself.
+        until_us: The later time whose state ``happened`` describes, if the violation persisted.
         notes: Further sentences for the reader.
     """
 
@@ -64,6 +65,7 @@ class Witness:
     keys: tuple[Any, ...] = ()
     values: tuple[Any, ...] = ()
     liveness: bool = False
+    until_us: int = 0
     notes: tuple[str, ...] = ()
 
 
@@ -84,7 +86,8 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         # The check names only the node that took the last step, but the invariant reads them all.
         holders = [n for n, one in processes.items() if any(hasattr(one, f) for f in fields)]
         nodes = _distinct([*shown.nodes, *(holders or run.scenario.nodes)])
-        witness = replace(witness, nodes=nodes, fields=fields)
+        until_us = run.end_us if check.partition("[")[0] == "eventually-always" else 0
+        witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us)
     else:
         named = [one for name, one in processes.items() if name in shown.nodes]
         witness = replace(witness, fields=_stored_names(shown.fields, named or processes.values()))

@@ -1,0 +1,261 @@
+"""Which events an explanation selects, and how it words them."""
+
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import splitbrain as sb
+from splitbrain.report import explanation as explaining
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.facts import facts_in
+from splitbrain.report.explanation.model import MAX_STEPS, Explanation
+from splitbrain.report.explanation.values import format_payload
+from splitbrain.report.failure_narrative import counterexample, narrate_failure, summarize_violation
+
+
+@sb.message
+class Copy:
+    key: str
+    value: str
+
+
+@sb.operation
+class Store:
+    key: str
+    value: str
+
+
+@sb.process
+class Replica:
+    """Sends each write once, and keeps it only in memory."""
+
+    peers: tuple[sb.NodeId, ...]
+    data: sb.Map[str, str] = sb.volatile(sb.Map())
+
+    @sb.on_operation(Store)
+    def store(self, ctx, operation_id, call):
+        self.data = self.data.set(call.key, call.value)
+        for peer in self.peers:
+            ctx.send(peer, Copy(call.key, call.value))
+        ctx.reply(operation_id, sb.ok())
+
+    @sb.on(Copy)
+    def receive_copy(self, ctx, src, copy):
+        self.data = self.data.set(copy.key, copy.value)
+
+
+def replicas(*faults, value="lost", **options):
+    """Write ``target`` at 1 s, and forty other keys afterwards."""
+    writes = [("target", value), *((f"other{n}", f"v{n}") for n in range(40))]
+    operations = [
+        {
+            "at": f"{1000 + 100 * n}ms",
+            "node": "n1",
+            "invoke": "Store",
+            "with": {"key": key, "value": text},
+        }
+        for n, (key, text) in enumerate(writes)
+    ]
+    scenario = {
+        "protocol": Replica,
+        "nodes": 3,
+        "workload": operations,
+        "faults": [*faults],
+        "checks": [{"converged": {"field": "data"}}],
+        "duration": "8s",
+    }
+    return sb.run(scenario, **options)
+
+
+CUT = {"at": "950ms", "for": "100ms", "partition": {"isolate": "n3"}}
+HARMLESS = {"at": "3020ms", "for": "20ms", "pause": "n1"}
+
+
+def test_dropped_message_and_its_fault_are_preferred_to_recent_events():
+    found = explain(replicas(CUT, HARMLESS))
+    texts = [step.text for step in found.steps]
+    assert "partition: n1, n2 | n3" in texts or "partition: n3 | n1, n2" in texts
+    assert "Copy(key=target, value=lost) from n1 to n3 is dropped (partition)" in texts
+    assert sum("other" in text for text in texts) <= 1
+    assert [fault.partition(" is ")[0] for fault in found.faults] == ["from 950ms to 1.05s n3"]
+    assert "n1 pauses" in found.notes[-1]
+    assert ("n3", "data[target]=absent") in found.state
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"link": {"from": "n1", "to": "n3"}, "loss": "100%"},
+        {"message": {"from": "n1", "to": "n3"}, "does": "drop"},
+        {"crash": "n3"},
+    ],
+    ids=["loss", "message", "crash"],
+)
+def test_every_kind_of_drop_names_its_fault(fault):
+    found = explain(replicas({"at": "950ms", "for": "100ms", **fault}))
+    assert [step.label for step in found.steps if step.kind == "drop"] == [
+        "Copy(key=target, value=lost)"
+    ]
+    assert len(found.faults) == 1 and not found.notes
+
+
+def test_crash_shows_the_state_that_it_erased():
+    found = explain(replicas({"at": "1050ms", "for": "20ms", "crash": "n3"}))
+    (crash,) = [step for step in found.steps if step.kind == "crash"]
+    assert crash.text == "crashes for 20ms: loses data[target]=lost"
+
+
+def test_steps_are_in_time_order_and_one_line_each():
+    found = explain(replicas(CUT, value="two\nlines \x1b[31m"))
+    assert [step.event for step in found.steps] == sorted({step.event for step in found.steps})
+    section = str(found).partition("\nsteps\n")[2].partition("\n\n")[0].splitlines()
+    assert [int(line.split()[0][1:]) for line in section] == [step.event for step in found.steps]
+    assert "two lines \\x1b[31m" in str(found) and "\x1b" not in str(found)
+
+
+def test_unrecorded_failure_is_repeated_once_with_a_trace(monkeypatch):
+    run, reruns, rerun = replicas(CUT, trace=False), [], explaining.run_scenario
+    monkeypatch.setattr(
+        explaining, "run_scenario", lambda *args, **more: reruns.append(1) or rerun(*args, **more)
+    )
+    assert explain(run) == explain(run) == explain(replicas(CUT))
+    assert len(reruns) == 1
+
+
+def test_run_that_is_too_long_to_repeat_says_that_its_steps_are_not_known(monkeypatch):
+    monkeypatch.setattr(explaining, "_MAX_RERUN_MESSAGES", 10)
+    found = explain(replicas(CUT, trace=False))
+    assert not found.steps and "The steps are not known" in found.notes[-1]
+
+
+def test_error_in_the_selection_keeps_the_violation(monkeypatch):
+    monkeypatch.setattr(explaining, "select_steps", lambda found: 1 / 0)
+    with pytest.warns(RuntimeWarning, match="ZeroDivisionError"):
+        assert "Violated at" in str(explain(replicas(CUT)))
+
+
+def test_passing_run_has_no_explanation():
+    assert explain(replicas()) is None
+
+
+def test_api_explains_a_run_and_its_folder_alike(tmp_path):
+    run = replicas(CUT, out=tmp_path / "run")
+    assert sb.explain(run) == sb.explain(tmp_path / "run") == sb.explain(run, "converged")
+    assert sb.explain(run).to_mermaid().startswith("sequenceDiagram")
+    with pytest.raises(sb.ArgumentError, match="expected one of 'converged', got 'other'"):
+        sb.explain(run, "other")
+
+
+def test_explanation_survives_json():
+    found = explain(replicas(CUT))
+    assert Explanation.from_json(found.to_json()) == found
+
+
+def test_functions_of_earlier_releases_render_the_explanation():
+    run = replicas(CUT)
+    ((name, found),), text = run.checks, str(explain(run))
+    assert narrate_failure(run, name) == "\n".join(counterexample(run, name, found, "")) == text
+    assert next(summarize_violation(run)).startswith("Property: ")
+
+
+@pytest.mark.parametrize(
+    ("scenario", "bug", "seed", "changes", "expected"),
+    [
+        (
+            "raft-split-brain",
+            "answers-before-commit",
+            1,
+            {"duration": "7s", "traffic.until": "6s"},
+            [
+                r"n4  receives request \d+ Put\(key=k1, value=c1.72\).*response \d+ \(ok",
+                r"AppendEntries.*c1.72.* from n4 to .* is dropped \(partition\)",
+                r"n3  receives VoteReply.*BecameLeader\(term=2\)",
+                r"n3 .* response \d+ \(ok, c2.62\) to c4",
+            ],
+        ),
+        (
+            "dynamo-deletes",
+            "forgets-deletions",
+            1,
+            {},
+            [
+                r"Fault: n1 crashes",
+                r"copies\[k1\] .*milk.* → absent",
+                r"from n1: copies\[k1\]=.*milk",
+            ],
+        ),
+        (
+            "chain-replication",
+            "takes-sent-for-done",
+            1,
+            {},
+            [r"s2  crashes", r"s1  receives request \d+ Put\(key=k1, value=c\d.3\d\)"],
+        ),
+        (
+            "abd-rolling-restarts",
+            "reads-without-writing-back",
+            2,
+            {},
+            [r"Record.*c4.3.* from n2 to .* is dropped \(loss\)", r"n2 +copies\[k\d\]=.*c4.3"],
+        ),
+        (
+            "two-phase-decision-lost",
+            "decision-not-forced",
+            1,
+            {},
+            [r"Decide\(.*commit=True\).* is dropped", r"n1  crashes.*loses .*commit=True"],
+        ),
+        (
+            "hunt-pbft",
+            "forgets-prepared",
+            1,
+            {"checks": ["replicated-log"]},
+            [r"n3 .* sends ViewChange.*prepared=\[\]", r"n4 +chosen\[2\]"],
+        ),
+        ("hunt-bank-snapshots", "polls-balances", 1, {"draw": None}, [r"Recorded\(.*balance=89"]),
+    ],
+    ids=["raft", "dynamo", "chain", "abd", "commit", "pbft", "snapshots"],
+)
+def test_seeded_bug_shows_its_decisive_steps(scenario, bug, seed, changes, expected):
+    found = explain(sb.run(scenario, seed=seed, mistake=bug, **changes))
+    assert len(found.steps) <= MAX_STEPS
+    for pattern in expected:
+        assert re.search(pattern, str(found)), (pattern, str(found))
+
+
+@pytest.mark.slow
+def test_explanation_does_not_depend_on_the_hash_seed():
+    program = (
+        "import splitbrain as sb\n"
+        "print(sb.explain(sb.run('dynamo-deletes', mistake='forgets-deletions')).to_json())\n"
+        "print(sb.explain(sb.run('two-phase-commit', mistake='releases-locks-early')).to_json())"
+    )
+    outputs = {
+        subprocess.check_output(
+            [sys.executable, "-c", program],
+            env={**os.environ, "PYTHONHASHSEED": seed, "PYTHONUTF8": "1"},
+        )
+        for seed in "123"
+    }
+    assert len(outputs) == 1
+
+
+NAMES = st.sampled_from(["$", "text", "kind", "value", "body", "command", "outcome", "part", "x"])
+TYPES = st.sampled_from(["Tcp", "TcpControl", "Request", "Response", "Output", "Inner", "Mine"])
+VALUES = st.recursive(
+    st.none() | st.booleans() | st.integers() | st.text(max_size=200) | TYPES,
+    lambda inner: st.lists(inner, max_size=8) | st.dictionaries(NAMES, inner, max_size=4),
+    max_leaves=25,
+)
+
+
+@given(VALUES)
+@settings(max_examples=60, derandomize=True)
+def test_any_value_is_formatted_on_one_short_line(value):
+    text = format_payload(value, 60, dict.fromkeys([*facts_in(value)][:2], 1.0))
+    assert text and "\n" not in text and len(text) < 400
