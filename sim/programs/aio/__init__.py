@@ -5,4 +5,5 @@
 * `loop` is CPython's selector loop on a virtual `clock`; `sockets`, `tcp` and `net` are its kernel.
 * `patching` redirects functions to the `running` host; `stdlib`, `capture` and `guards` list them.
 * `module_state` gives each incarnation its own global variables.
+* `app_snapshots` and `acting_lines` inspect a repeated run, to explain its failure.
 """

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import sys
 import traceback
 from asyncio import _enter_task, _get_running_loop, _leave_task, _set_running_loop, current_task
@@ -15,6 +14,7 @@ from typing import Any, NoReturn, TypeVar, cast
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain.protocols.api import Context, timer
 from splitbrain.sim.programs.aio.acting_lines import ActingLines
+from splitbrain.sim.programs.aio.app_snapshots import ADDRESS, AppSnapshots
 from splitbrain.sim.programs.aio.clock import Clock
 from splitbrain.sim.programs.aio.loop import Loop
 from splitbrain.sim.programs.aio.module_state import ModuleState
@@ -24,7 +24,6 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.output import Output
 
 T = TypeVar("T")
-_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{6,}")
 MAX_LINE = 2000
 
 
@@ -68,6 +67,7 @@ class Host:
         self.wake_us: int | None = None
         self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
         self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
+        self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
         self._failure: BaseException | None = None
         self._fields: dict[str, object] = {}
         self._parts: dict[object, object] = {}
@@ -118,7 +118,7 @@ class Host:
         self.ctx, due_us = ctx, None
         try:
             if (step := self.machine.node.step_cause) in self._acting.wanted:
-                with self._acting.tracing(step, self.process):
+                with self._acting.tracing(step, self.process, lambda: self.app):
                     due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
             else:
                 due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
@@ -126,6 +126,8 @@ class Host:
             pass
         finally:
             self.ctx = None
+        if self._snapshots.recording:
+            self._record_app()
         if self._fields:  # the host has halted in this step
             self.restore_crash_snapshot()
         if isinstance(error := self._failure, NotSimulatedError):  # this is no verdict
@@ -147,6 +149,11 @@ class Host:
         if self.app is not None and self.alive:
             self.process.probe(self.app)
         return due_us
+
+    def _record_app(self) -> None:
+        if self.alive:
+            node = self.machine.node
+            self._snapshots.record(node.id, self.number, node.step_cause, self.app)
 
     def mark_wake_timer_unset(self) -> None:
         """Note that the `Wake` timer is no longer set."""
@@ -188,7 +195,7 @@ class Host:
 
     def write_trace_line(self, stream: str, text: str) -> None:
         """Write a line to the trace, without the object addresses that differ between replays."""
-        text = _ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
+        text = ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
         self.observe(Output(stream, text))
 
     def label_next_transport_write(self, transport: Any, text: str) -> None:
@@ -252,6 +259,8 @@ class Host:
     def crash_mid_step(self, restart_us: int | None = None) -> NoReturn:
         """Crash in the middle of a step. Unless a fault is the cause, restart after the delay."""
         if self.alive:
+            if self._snapshots.recording:
+                self._record_app()
             self.alive, self.ctx = False, None
             self.snapshot_fields_at_crash()
             self.machine.crash_after_step(self, restart_us)

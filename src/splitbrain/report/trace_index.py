@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NotRequired, TypedDict, overload
 
 import msgspec
@@ -49,6 +49,15 @@ class LazyEvents(Sequence[Event]):
             return [*map(_decode, self._lines[index])]
         event: Event = _decode(self._lines[index])
         return event
+
+    def with_deltas(self, deltas: Mapping[int, dict[str, Any]]) -> LazyEvents:
+        """Return a copy in which some events, by id, change further fields."""
+        copy = LazyEvents([encode_json(self.header), *self._lines])
+        for number in deltas.keys() & range(len(self)):
+            event = self[number]
+            delta = event.get("delta", {}) | deltas[number]
+            copy._lines[number] = encode_json({**event, "delta": delta})
+        return copy
 
     def naming(self, words: Collection[Any]) -> Iterator[Event]:
         """Yield the events whose JSON text contains any of the given strings or numbers."""

@@ -285,13 +285,13 @@ def test_a_reply_that_a_library_sends_is_located_at_the_handler(trace):
     assert run.replayable
 
 
-def test_one_rerun_both_confirms_a_failure_and_locates_its_steps(monkeypatch):
+def test_the_reruns_that_explain_a_failure_also_confirm_it(monkeypatch):
     from splitbrain.scenarios import runner
 
     built, build = [], runner.build
     monkeypatch.setattr(runner, "build", lambda *args: built.append(args) or build(*args))
     assert explain(run_of(rpc, checks=[{"always": {"that": never_asked}}])).steps[-1].location
-    assert len(built) == 2
+    assert len(built) == 3  # the run, one for the state of `node.app`, and one for the lines
 
 
 CELL = """

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.faults import describe_fault
@@ -47,7 +48,9 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
         events = events_with_failed_step(recorded)
         found = next(result for name, result in failures(recorded) if name == kind)
         witness = witness_of(recorded, kind, found, events)
-        selected = explain_witness(witness, events, states_at_start(recorded))
+        selected = explain_witness(
+            *with_app_state(recorded, witness, events, states_at_start(recorded))
+        )
         located = with_locations(selected, recorded, events)
         run.known[Explanation, kind] = with_exception(located, recorded)
     explanation: Explanation = run.known[Explanation, kind]

@@ -38,7 +38,7 @@ class Candidates:
         stalled_since: The event after which something should have happened; otherwise ``end``.
         servers: The nodes other than the scenario's clients.
         suspects: The servers that the check named, unless only as the callers of operations.
-        hidden: By node, the state fields that are of no interest.
+        hidden: For each node that runs a program, its host's fields, which are of no interest.
         pool: The candidates, by event id in ascending order.
         subject: The weight of each fact that the violation is about, up to 1.
         central: Those of them that are the witness's keys and values.
@@ -64,9 +64,10 @@ class Candidates:
         ]
         self.stalled_since = max(changes, default=0) if is_late else self.end
         joined = (event["node"] for event in events.of_kinds(("join",), self.end))
-        fields = {node: state["fields"].keys() for node, state in initial_states.items()}
-        self.hidden = {node: names for node, names in fields.items() if names in HOST_STATES}
-        self.servers = {*events.header["nodes"], *joined} - self._client_programs()
+        fields = {n: one.get("declared", one["fields"]).keys() for n, one in initial_states.items()}
+        plain = {node: {*names} for node, names in fields.items() if names in HOST_STATES}
+        self.hidden = {n: HOST_STATES[0] for n in fields if fields[n] >= HOST_STATES[0]} | plain
+        self.servers = {*events.header["nodes"], *joined} - self._client_programs({*plain})
         self.suspects = self.servers & {*witness.nodes} - {op.client for op in witness.operations}
         self.faults = FaultIndex(events, self.end)
         decoded = (events[number] for number in sorted(self._search(anchors)))
@@ -99,13 +100,13 @@ class Candidates:
         fates = (other for other in self.earlier_fates(event) if other["kind"] in WIRE)
         return next(filter(None, map(self.faults.behind, (event, *fates))), None)
 
-    def _client_programs(self) -> set[str]:
+    def _client_programs(self, programs: set[str]) -> set[str]:
         """Return the programs that accept no connections, if the violation is in their history."""
-        if not self.witness.operations or not self.hidden:
+        if not self.witness.operations or not programs:
             return set()
         recent = (self.events[n] for n in self.events.containing("syn-ack", self.end)[-_RECENT:])
         listeners = {one["src"] for one in recent if _is_acceptance(one)}
-        return self.hidden.keys() - listeners if listeners else set()
+        return programs - listeners if listeners else set()
 
     def _search(self, anchors: list[int]) -> set[int]:
         events, witness, end = self.events, self.witness, self.end

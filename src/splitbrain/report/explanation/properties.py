@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
-from types import CodeType
+from types import CodeType, FunctionType
 from typing import Any
 
 from splitbrain.protocols.step import field_names
@@ -48,17 +48,26 @@ def describe_property(name: str, monitor: Any = None) -> str:
 
 
 def fields_read(predicate: Callable[..., Any], processes: Collection[Any]) -> tuple[str, ...]:
-    """Return the state fields named in an invariant or, transitively, in the code that it calls."""
-    classes = dict.fromkeys(base for one in processes for base in type(one).__mro__)
-    namespaces: list[Mapping[str, Any]] = [*map(vars, classes)]
+    """Return the state fields among an invariant's `names_read`."""
+    names = names_read(predicate, map(type, processes))
+    fields = (field.partition(".")[0] for one in processes for field in field_names(one))
+    return tuple(dict.fromkeys(field for field in fields if field in names))
+
+
+def names_read(predicate: Callable[..., Any], classes: Iterable[type]) -> set[str]:
+    """Return the names in an invariant and in the functions and methods that it may call."""
+    bases = dict.fromkeys(base for one in classes for base in one.__mro__)
+    namespaces: list[Mapping[str, Any]] = [
+        vars(base) for base in bases if not base.__module__.startswith("splitbrain.sim.")
+    ]
     namespaces.append(getattr(predicate, "__globals__", {}))
     codes = [code] if (code := getattr(predicate, "__code__", None)) else []
     for code in codes:  # a worklist: the loop appends to it
         called = [place.get(name) for name in code.co_names for place in namespaces]
-        inner = [getattr(getattr(one, "fget", one), "__code__", None) for one in called]
+        getters: list[Any] = [one.fget if type(one) is property else one for one in called]
+        inner = [one.__code__ for one in getters if type(one) is FunctionType]
         for one in (*inner, *code.co_consts):
             if isinstance(one, CodeType) and one not in codes:
                 codes.append(one)
-    names = [name for code in codes for name in (*code.co_names, *code.co_consts)]  # for getattr
-    fields = (field.partition(".")[0] for one in processes for field in field_names(one))
-    return tuple(dict.fromkeys(field for field in fields if field in names))
+    # Constants count too, for subscripts and getattr.
+    return {one for code in codes for one in (*code.co_names, *code.co_consts) if type(one) is str}

@@ -87,7 +87,9 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
     keyed = [cell for cell in known if cell[1] is not None and canonical(cell[1]) in keys]
     others = [cell for cell in known if witness.fields and (cell[1] is None or not keyed)]
     disputed = [c for c in others if len({str(one.get(c)) for one in held.values()}) > 1]
-    shown = [*keyed, *(disputed or others)][:_MAX_CELLS]
+    # Two leaders conflict because their terms agree, so show every field if there is room.
+    all_fit = len(others) <= _MAX_CELLS and all(key is None for _, key in others)
+    shown = [*keyed, *(others if all_fit else disputed or others)][:_MAX_CELLS]
     groups: dict[str, list[str]] = {}
     for node, values in held.items():
         parts = [

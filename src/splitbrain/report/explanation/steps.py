@@ -50,7 +50,8 @@ class StepWriter:
         label = self._text(event["value"], _PAYLOAD) if "value" in event else kind
         if kind in STEPS:
             action = self._trigger(event, label, sent_us)
-            effects = [*self._effects(found.pool[number])] or ["no effect"]
+            unknown = event["node"] in found.hidden  # a program has state that nobody sees
+            effects = [*self._effects(found.pool[number])] or ([] if unknown else ["no effect"])
             effects += self._repetitions(found.pool[number])
         elif kind == "drop":
             nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
