@@ -24,6 +24,7 @@ from splitbrain.sim.check.workloads.sets_and_queues import (
 )
 from splitbrain.sim.history.operations import Operation
 
+_MAX_LISTED_ADDS = 4
 _MAX_UNCERTAINTY = 10_000_000
 _FINAL_READS = Obligation(
     "final-reads",
@@ -137,10 +138,13 @@ def check_final_counter(operations: Sequence[Operation], final_from: int) -> Res
         if not (low <= read.result <= high and sums >> (read.result - low) & 1):
             why = f"the final read of {read.client} returned {read.result}; expected {expected}"
             off = abs(low - read.result) if low == high else None
-            adds = [o for o in operations if o.op == "add" and o.value == off and o.kind == "ok"]
-            found = build_finding(_WRONG_TOTAL, why, read)
-            if len(adds) == 1:
-                found = found._replace(operations=(adds[0], read))
-            roles = "the only add that equals the difference", f"expected {expected}"
+            adds = [o for o in operations if o.op == "add" and o.kind != "fail"]
+            suspects = [o for o in adds if abs(o.value) == off and o.kind == "ok"]
+            if len(suspects) == 1:
+                shown, role = suspects, "the only add that equals the difference"
+            else:
+                shown, role = adds if len(adds) <= _MAX_LISTED_ADDS else [], ""
+            found = build_finding(_WRONG_TOTAL, why, read)._replace(operations=(*shown, read))
+            roles = *[role] * len(shown), f"expected {expected}"
             return found.about(read.result, roles=roles).record(evidence)
     return evidence.verdict(f"every final read returned {expected}", {"final_reads": len(final)})

@@ -18,7 +18,7 @@ from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts, Fact
 from splitbrain.sim.trace.validate import STEPS, Event
 
-MIN_SCORE = 0.1
+_MIN_SCORE = 0.1
 _MAX_SCORED = 200
 _LAST_EVENTS = {"wrote subject": 0.85, "observed": 0.6, "step": 0.45, "missed": 0.35, "lost": 0.25}
 """The share that a step passes on to its node's last event of each sort."""
@@ -46,7 +46,7 @@ def score_events(found: Candidates) -> dict[int, float]:
 def _propagate(graph: _Dependencies, seeds: dict[int, float]) -> dict[int, float]:
     scores: dict[int, float] = {}
     queue = sorted((-score, -number) for number, score in seeds.items())
-    while queue and -queue[0][0] >= MIN_SCORE and len(scores) < _MAX_SCORED:
+    while queue and -queue[0][0] >= _MIN_SCORE and len(scores) < _MAX_SCORED:
         negative, number = heapq.heappop(queue)
         if -number not in scores:
             scores[-number] = -negative

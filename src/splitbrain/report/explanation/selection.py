@@ -4,30 +4,38 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterable, Iterator
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts
+from splitbrain.report.explanation.leads import (
+    answering_steps,
+    context,
+    fault_effects,
+    last_changes,
+)
 from splitbrain.report.explanation.model import MAX_STEPS
-from splitbrain.report.explanation.relevance import MIN_SCORE, is_relay, score_events
+from splitbrain.report.explanation.relevance import is_relay, score_events
 from splitbrain.sim.trace.validate import STEPS, Event
 
 _NEW_FAULT = 1.6  # the bonus of the first step that shows the effect of a fault
+_CONTEXT = 0.6  # the least worth of a step that the reader needs as context
+_MIN_WORTH = 0.17
 _MAX_PARTITIONS = 2
 
 
 def select_steps(found: Candidates) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
-    pool, effects = found.pool, _fault_effects(found)
+    pool, answers, effects = found.pool, [*answering_steps(found)], fault_effects(found)
     worth = dict.fromkeys(effects, 0.0) | _worth(found)
-    # If a run has only a few faults, as after shrinking, each one probably matters.
-    least = 0.7 if len(found.faults.began) <= 3 else 0.3
-    required = [*dict.fromkeys((*found.named, *_answering_steps(found)))]
+    worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
+    required = [*dict.fromkeys((*found.named, *answers))]
     if required and found.stalled_since == found.end:  # nothing after the wrong result caused it
         worth = {number: value for number, value in worth.items() if number <= max(required)}
     required = required[:1] + required[1:][1 - MAX_STEPS :]
-    required = [*(n for n in _last_changes(found) if n not in required), *required]
+    required = [*(n for n in last_changes(found) if n not in required), *required]
     faults = {n: fault for n in (*worth, *required) if (fault := found.fault_behind(pool[n].event))}
+    # If a run has only a few faults, as after shrinking, each one probably matters.
+    of_effect = 0.7 if len(found.faults.began) <= 3 else 0.3
     chosen: list[int] = []
     blamed: set[int] = set()
     partitions: list[int] = []
@@ -35,12 +43,12 @@ def select_steps(found: Candidates) -> list[int]:
     def value(number: int) -> tuple[float, int]:
         if number not in faults or faults[number]["id"] in blamed:
             return worth[number], number
-        return max(worth[number] * _NEW_FAULT, least * (number in effects)), number
+        return max(worth[number] * _NEW_FAULT, of_effect * (number in effects)), number
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
         if required:
             best = required.pop()
-        elif value(best := max(worth, key=value))[0] < 2 * MIN_SCORE:
+        elif value(best := max(worth, key=value))[0] < _MIN_WORTH:
             break
         chosen.append(best)
         worth.pop(best, None)
@@ -54,80 +62,24 @@ def select_steps(found: Candidates) -> list[int]:
     return sorted(chosen + partitions)
 
 
-def _answering_steps(found: Candidates) -> Iterator[int]:
-    """Yield the steps in which servers produced the results of the last conflicting operations."""
-    operations = found.witness.operations
-    for one in operations:
-        is_central = one.offending or one in operations[-2:]
-        if is_central and one.completed is not None and one.completed in found.pool:
-            step = found.pool[one.completed]
-            while (
-                is_relay(found, step) and "src" in step.event and step.event["cause"] in found.pool
-            ):
-                step = found.pool[step.event["cause"]]
-            if not is_relay(found, step):
-                yield step.event["id"]
-            elif one.outcome == "ok":  # the caller answered by itself
-                yield one.completed
-
-
 def _worth(found: Candidates) -> dict[int, float]:
     """Weigh each event's relevance by how unusual and informative it is, and by its topic."""
     pool, central, start = found.pool, found.central, _start_of_story(found)
     frequency = Counter(one.signature for one in pool.values())
     # The fields that hold the violation's key or value. In other events they hold another one.
     names = {one.facts[fact] for one in pool.values() for fact in central & one.facts.keys()} - {""}
+    # A check may notice a wrong step only at a later one. The steps in between did not cause it.
+    aftermath = range(found.named[-1] + 1, max(found.named)) if found.named else ()
     worth = {}
     for number, score in score_events(found).items():
         one = pool[number]
         rarity = 1.2 - 0.8 * math.log(frequency[one.signature], len(pool) + 30)
-        worth[number] = score * rarity * _interest(found, one) * (1 if number >= start else 0.3)
-        if (
-            one.event["kind"] in STEPS
-            and found.named
-            and found.named[-1] < number < max(found.named)
-        ):
-            worth[number] *= 0.4  # the wrong step had been taken already
+        worth[number] = score * rarity * _interest(found, one)
+        if number < start or (number in aftermath and one.event["kind"] in STEPS):
+            worth[number] *= 0.3
         if central and central.isdisjoint(one.facts):
             worth[number] *= 0.85 if names.isdisjoint(one.facts.values()) else 0.3
-    return worth | {number: max(worth.get(number, 0), 0.5) for number in _missed_chances(found)}
-
-
-def _last_changes(found: Candidates) -> list[int]:
-    """Return the steps in which the suspects last changed the offending state."""
-    last = {
-        one.event["node"]: number
-        for number, one in found.pool.items()
-        if one.event["node"] in found.suspects and found.changes_field(one)
-        if found.subject_cells(one) or not found.witness.keys
-    }
-    return sorted(last.values())[-3:]
-
-
-def _fault_effects(found: Candidates) -> list[int]:
-    """Return the last message to a suspect that each of the latest faults dropped or delayed."""
-    last: dict[int, int] = {}
-    for number, one in found.pool.items():
-        event = one.event
-        to_suspect = event["node"] in found.suspects or not (
-            found.suspects or found.witness.operations
-        )
-        is_message = event["kind"] in ("drop", "message") and one.trigger
-        if is_message and to_suspect and (fault := found.fault_behind(event)):
-            last[fault["id"]] = number
-    return sorted(last.values())[-2:]
-
-
-def _missed_chances(found: Candidates) -> Iterable[int]:
-    """Return the first messages of each type that could have ended a stall, however routine."""
-    firsts: dict[tuple[str, str], int] = {}
-    for number, one in found.pool.items():
-        event = one.event
-        arrived = event["kind"] == "message" and event["node"] in found.suspects
-        is_about = not (found.central or found.suspects).isdisjoint(one.facts)
-        if number > found.stalled_since and arrived and is_about and one.trigger:
-            firsts.setdefault((event["node"], one.trigger), number)
-    return firsts.values()
+    return worth
 
 
 def _start_of_story(found: Candidates) -> int:
@@ -136,11 +88,13 @@ def _start_of_story(found: Candidates) -> int:
     if len(conflicting) > 1:
         return min(conflicting)
     subject = found.central - found.servers
-    mentions = (n for n, one in found.pool.items() if not subject.isdisjoint(one.facts))
-    faults = (fault["id"] for fault in found.faults.began)
-    if not subject:
-        mentions = (number for number, one in found.pool.items() if found.changes_field(one))
-    return min((*found.named, *found.operation_ends, *mentions, *faults), default=0)
+    signs = [
+        number
+        for number, one in found.pool.items()
+        if (not subject.isdisjoint(one.facts) if subject else found.changes_field(one))
+    ]
+    signs += (fault["id"] for fault in found.faults.began)
+    return min((*signs, *found.named, *found.operation_ends)) if signs else 0
 
 
 def _interest(found: Candidates, one: EventFacts) -> float:

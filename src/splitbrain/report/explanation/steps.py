@@ -100,7 +100,7 @@ class StepWriter:
         on_files = [seen for seen in one.observed if type_name(seen) in _FILE_OPERATIONS]
         emitted = [seen for seen in one.observed if seen not in on_files]
         for verb, values, limit in (
-            ("files:", on_files, 6),
+            ("files:", on_files, 10),
             ("emits", emitted, 6),
             ("logs", one.logged, 1),
         ):

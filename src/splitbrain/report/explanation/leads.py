@@ -1,0 +1,86 @@
+"""Finds the events that matter because of their part in a violation, whatever their score."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator
+
+from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.relevance import is_relay
+
+
+def answering_steps(found: Candidates) -> Iterator[int]:
+    """Yield the steps that produced the results of the last conflicting operations."""
+    operations, pool = found.witness.operations, found.pool
+    for one in operations:
+        is_central = one.offending or one in operations[-2:]
+        if is_central and one.completed is not None and one.completed in pool:
+            step = pool[one.completed]
+            while is_relay(found, step) and "src" in step.event and step.event["cause"] in pool:
+                step = pool[step.event["cause"]]
+            if not is_relay(found, step):
+                yield step.event["id"]
+            elif one.outcome == "ok":  # the caller answered by itself
+                yield one.completed
+
+
+def last_changes(found: Candidates) -> list[int]:
+    """Return the steps in which the suspects last changed the offending state."""
+    last = {
+        one.event["node"]: number
+        for number, one in found.pool.items()
+        if one.event["node"] in found.suspects and found.changes_field(one)
+        if found.subject_cells(one) or not found.witness.keys
+    }
+    return sorted(last.values())[-3:]
+
+
+def fault_effects(found: Candidates) -> list[int]:
+    """Return the last message to a suspect that each of the latest faults dropped or delayed."""
+    last: dict[int, int] = {}
+    has_no_lead = not (found.named or found.operation_ends)
+    for number, one in found.pool.items():
+        event = one.event
+        is_message = event["kind"] in ("drop", "message") and one.trigger
+        to_suspect = has_no_lead or event["node"] in found.suspects
+        if is_message and to_suspect and (fault := found.fault_behind(event)):
+            last[fault["id"]] = number
+    return sorted(last.values())[-2:]
+
+
+def context(found: Candidates, answers: list[int]) -> Iterator[int]:
+    """Yield the steps that a reader needs to judge the witness, even if they are routine."""
+    for number in found.named[-2:]:
+        event = found.pool[number].event
+        if event["kind"] == "message" and event["cause"] in found.pool:
+            yield event["cause"]
+    yield from _missed_chances(found)
+    yield from _inputs_of_programs(found, answers)
+
+
+def _missed_chances(found: Candidates) -> Iterator[int]:
+    """Yield the first message of each type that could have ended a stall."""
+    firsts: dict[Hashable, int] = {}
+    for number, one in found.pool.items():
+        event = one.event
+        arrived = event["kind"] == "message" and event["node"] in found.suspects
+        is_about = not (found.central or found.suspects).isdisjoint(one.facts)
+        if number > found.stalled_since and arrived and is_about and one.trigger:
+            firsts.setdefault((event["node"], one.trigger), number)
+    yield from firsts.values()
+
+
+def _inputs_of_programs(found: Candidates, answers: list[int]) -> Iterator[int]:
+    """Yield the first and last message of each sort that servers sent to an answering program.
+
+    A program's state is not in the trace, so no change of state leads to these messages.
+    """
+    answering = {found.pool[number].event["node"] for number in answers} & found.hidden.keys()
+    since = min((*found.operation_ends, found.end))
+    received: dict[Hashable, list[int]] = {}
+    for number, one in found.pool.items():
+        event = one.event
+        is_input = event["kind"] == "message" and one.trigger and event["src"] in found.servers
+        if is_input and event["node"] in answering and number > since:
+            received.setdefault((event["node"], one.signature), []).append(number)
+    for numbers in received.values():
+        yield from (numbers[0], numbers[-1])
