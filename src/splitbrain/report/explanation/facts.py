@@ -83,6 +83,8 @@ class EventFacts:
 
 def canonical(value: Any) -> str:
     """Spell a key so that ``["n1", 2]`` in a payload equals ``"('n1', 2)"`` in a map."""
+    if isinstance(value, str) and value.isalnum():
+        return value
     if isinstance(value, dict):
         value = [part for item in value.items() for part in item if part != "$"]
     return " ".join(_WORD.findall(str(value))) or str(value)

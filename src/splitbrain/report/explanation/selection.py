@@ -52,8 +52,11 @@ def select_steps(found: Candidates) -> list[int]:
             break
         chosen.append(best)
         worth.pop(best, None)
-        for number in worth:
-            worth[number] *= _novelty(found, pool[number], pool[best])
+        worth = {
+            number: old * _novelty(found, pool[number], pool[best])
+            for number, old in worth.items()
+            if old >= _MIN_WORTH or number in faults
+        }
         if (fault := faults.get(best)) and fault["id"] not in blamed:
             blamed.add(fault["id"])
             room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
