@@ -5,8 +5,8 @@ import json
 import sys
 from pathlib import Path
 
+import click
 import pytest
-import yarl
 from click.testing import CliRunner
 
 import splitbrain as sb
@@ -67,20 +67,20 @@ def test_the_trace_still_omits_the_step_that_raised():
 async def parse(node, text):
     print(f"{node.name} parses", file=sys.stderr)
     await asyncio.sleep(0.1)
-    yarl.URL(text)  # parses
+    click.INT.convert(text, None, None)  # parses
 
 
 async def calls_library(node):
     await asyncio.sleep(0.1)
     async with asyncio.TaskGroup() as group:  # waits
-        group.create_task(parse(node, "http://n1:port"))
+        group.create_task(parse(node, "seven"))
 
 
 def test_an_exception_shows_the_library_frame_that_raised_and_the_last_output():
     explanation = explain(sb.run(scenario(calls_library), raises=False))
     *own, library = map(str, explanation.frames)
     assert own == [at("waits"), at("parses")]
-    assert library.startswith("yarl/")
+    assert library.startswith("click/")
     assert str(explanation.steps[-1].location) == at("parses")
     [node] = explanation.nodes
     assert str(explanation).endswith(f"Last output:\n  {node} stderr: {node} parses")
