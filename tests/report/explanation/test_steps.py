@@ -133,8 +133,9 @@ def test_run_that_is_too_long_to_repeat_says_that_its_steps_are_not_known(monkey
     assert not found.steps and "The steps are not known" in found.notes[-1]
 
 
-def test_error_in_the_selection_keeps_the_violation(monkeypatch):
-    monkeypatch.setattr(explaining, "select_steps", lambda found: 1 / 0)
+@pytest.mark.parametrize("part", ["witness_of", "select_steps", "with_locations"])
+def test_error_while_explaining_keeps_the_violation(monkeypatch, part):
+    monkeypatch.setattr(explaining, part, lambda *args: 1 / 0)
     with pytest.warns(RuntimeWarning, match="ZeroDivisionError"):
         assert "Violated at" in str(explain(replicas(CUT)))
 

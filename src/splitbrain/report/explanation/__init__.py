@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import warnings
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import redirect_stderr, redirect_stdout, suppress
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -24,10 +26,11 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
-from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.trace.validate import WIRE
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.check.result import Violated
 
 _MAX_OTHER_FAULTS = 3
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
@@ -45,16 +48,37 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
     kind, found = failure
     if (Explanation, kind) not in run.known:
         recorded = _recorded(run, kind) if rerun else run
-        events = events_with_failed_step(recorded)
-        found = next(result for name, result in failures(recorded) if name == kind)
-        witness = witness_of(recorded, kind, found, events)
-        selected = explain_witness(
-            *with_app_state(recorded, witness, events, states_at_start(recorded))
+        run.known[Explanation, kind] = _or_else(
+            partial(_explain_recorded, recorded, kind), _verdict_only(run, kind, found)
         )
-        located = with_locations(selected, recorded, events)
-        run.known[Explanation, kind] = with_exception(located, recorded)
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
+
+
+def _explain_recorded(run: RunResult, kind: str) -> Explanation:
+    events = events_with_failed_step(run)
+    found = next(result for name, result in failures(run) if name == kind)
+    witness = witness_of(run, kind, found, events)
+    selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
+    return with_exception(_or_else(partial(with_locations, selected, run, events), selected), run)
+
+
+def _verdict_only(run: RunResult, kind: str, found: Violated) -> Explanation:
+    check = next(name for name, result in run.checks if result is found)
+    time_us = found.counterexample.time_us
+    return Explanation(
+        check=check, kind=kind, property=f"{check} holds", happened=found.why, time_us=time_us
+    )
+
+
+def _or_else(compute: Callable[[], Explanation], partial_result: Explanation) -> Explanation:
+    """Fall back on what is known. Runs hold arbitrary values, and a verdict must never be lost."""
+    try:
+        return compute()
+    except Exception as error:
+        why = f"This explanation is incomplete because of {error!r}; please report that"
+        warnings.warn(why, RuntimeWarning, stacklevel=2)
+        return msgspec.structs.replace(partial_result, notes=(*partial_result.notes, why))
 
 
 def explain_stored(
@@ -77,7 +101,14 @@ def _recorded(run: RunResult, kind: str) -> RunResult:
     """Return a recorded run with the same failure, or ``run`` if there is none."""
     affordable = kind != HUNG and run.cluster.delivered_count <= _MAX_RERUN_MESSAGES
     if run.cluster.recorder is None and run.on == "simulator" and affordable:
-        with warnings.catch_warnings(action="ignore"), suppress(CannotRun):
+        # Users' code that has side effects may fail in any way when it runs a second time.
+        with (
+            warnings.catch_warnings(action="ignore"),
+            open(os.devnull, "w", encoding="utf-8", errors="replace") as nowhere,
+            redirect_stdout(nowhere),
+            redirect_stderr(nowhere),
+            suppress(Exception),
+        ):
             bare = replace(run.scenario, metrics=())
             again = run_scenario(bare, run.seed, trace=True, raises=False)
             if kind in dict(failures(again)):
@@ -101,18 +132,16 @@ def explain_witness(
     )
     if not events:
         return msgspec.structs.replace(explanation, notes=(*witness.notes, _NO_TRACE))
-    try:
-        return _with_steps(explanation, Candidates(witness, events, initial_states), initial_states)
-    except Exception as error:  # a trace holds arbitrary values, and the verdict must not be lost
-        why = f"The steps are not known: selecting them failed with {error!r}; please report this"
-        warnings.warn(why, RuntimeWarning, stacklevel=2)
-        return msgspec.structs.replace(explanation, notes=(*witness.notes, why))
+    return _or_else(partial(_with_steps, explanation, witness, events, initial_states), explanation)
 
 
 def _with_steps(
-    explanation: Explanation, found: Candidates, initial_states: Mapping[str, Any]
+    explanation: Explanation,
+    witness: Witness,
+    events: LazyEvents,
+    initial_states: Mapping[str, Any],
 ) -> Explanation:
-    events = found.events
+    found = Candidates(witness, events, initial_states)
     chosen = select_steps(found)
     changes, state = replay_steps(found, chosen, initial_states)
     causes = [found.fault_behind(events[number]) for number in chosen]
@@ -132,6 +161,7 @@ def _caveats(
 ) -> Iterator[str]:
     """Say what is not known about the cause, and which faults the steps do not show."""
     steps = [found.pool[number] for number in chosen if number in found.pool]
+    shown = [one.event for one in steps]
     if not chosen:
         yield "The cause is not known: no event of the trace concerns this violation"
     elif not (found.named or found.operation_ends or any(map(found.changes_field, steps))):
@@ -140,8 +170,5 @@ def _caveats(
         yield f"{len(others)} earlier faults do not appear in these steps"
     elif others:
         yield f"Earlier faults that do not appear in these steps: {'; '.join(others)}"
-    elif not faults:
-        shown = [one.event for one in steps]
-        noisy = any(one.get("reason") == "loss" or found.earlier_fates(one) for one in shown)
-        noise = ", but the scenario's links lose or duplicate messages at random" * noisy
-        yield f"No injected fault preceded the violation{noise}"
+    elif not faults and not any(e["kind"] in WIRE or found.earlier_fates(e) for e in shown):
+        yield "No injected fault preceded the violation"

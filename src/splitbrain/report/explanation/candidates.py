@@ -55,7 +55,7 @@ class Candidates:
         until_us = max(witness.time_us, witness.until_us)
         self.end = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
         # A check that waits for a deadline or for the end of the run has no event at that time.
-        is_late = witness.liveness or not anchors or events[max(anchors)]["t"] < until_us
+        is_late = not anchors or events[max(anchors)]["t"] < until_us
         if not is_late:
             self.end = max(anchors)
         changes = [
@@ -94,6 +94,14 @@ class Candidates:
         """Return what happened to a delivered message before: delays, or another delivery."""
         same = self._by_message[_message_id(event)] if event["kind"] == "message" else []
         return [other for other in same if other["id"] < event["id"]]
+
+    def is_undelivered(self, event: Event) -> bool:
+        """Return whether an event drops a message, or delays it beyond the violation."""
+        if event["kind"] not in ("delay", "hold"):
+            return bool(event["kind"] == "drop")
+        return not any(
+            e["kind"] in ("message", "drop") for e in self._by_message[_message_id(event)]
+        )
 
     def fault_behind(self, event: Event) -> Event | None:
         """Return the fault that caused an event, or that affected the message it delivers."""

@@ -14,9 +14,27 @@ Cell = tuple[str, str | None]
 """A part of a node's state: the path of a field, and a map key or log index within it."""
 
 _WORD = re.compile(r"\w+(?:[.-]\w+)*")
+PACKET = "a packet"
+"""The type name of a program's payload. No class can have it."""
 _MAX_ITEMS = 40  # of a list or map; the newest are at the end
-_TRANSPORT = {"Tcp": ("port", "seq"), "Udp": ("port",), "body": ("msg_id", "in_reply_to")}
-"""The fields that only the transport uses, by the type or the field that contains them."""
+_OWN_FIELDS = {
+    "Tcp": "port seq text",
+    "Udp": "port text",
+    "TcpControl": "port kind",
+    "Shutdown": "power_loss",
+    "Output": "stream text",
+    "FileWrite": "path offset size",
+    "FileTruncate": "path size",
+    "FileSync": "path",
+    "DirectoryChange": "operation",
+    "RecordedCall": "op key value",
+    "Inner": "part value",
+    "Signed": "by value",
+    "Request": "client session sequence command acked",
+    "Response": "session sequence outcome leader",
+}
+"""A trace names no modules, so their fields distinguish our classes from users' namesakes."""
+_OWN_KEYS = {name: {"$", *fields.split()} for name, fields in _OWN_FIELDS.items()}
 HOST_STATES = ({"has_files", "file_changes"}, {"phase", "deferred"})
 """The fields of the processes that host programs. They say nothing about the program."""
 
@@ -123,25 +141,34 @@ def facts_in(value: Any, name: str = "") -> dict[Fact, str]:
 
 def payload(value: Any) -> Any:
     """Remove a message's transport fields. Return None if nothing else is in it."""
-    name = type_name(value)
-    if name == "Inner" and value.keys() == {"$", "part", "value"}:  # addressed to a component
-        return payload(value["value"])
-    if name == "TcpControl" and value.get("kind") != "rst":
-        return None
-    if name in _TRANSPORT:
-        return {key: part for key, part in value.items() if key not in _TRANSPORT[name]}
-    if name and value.keys() == {"$", "body"} and isinstance(body := value["body"], dict):
-        return {"$": name, **{k: v for k, v in body.items() if k not in _TRANSPORT["body"]}}
+    match own_type(value), value:
+        case "Inner", {"value": {"$": _}}:  # addressed to a component
+            return payload(value["value"])
+        case "TcpControl", _:
+            return {"$": "TCP rst"} if value["kind"] == "rst" else None
+        case "Tcp" | "Udp", _:
+            return {"$": PACKET, "text": value["text"]}
+        case _, {"$": name, "body": dict(body)} if len(value) == 2:  # Maelstrom
+            return {
+                "$": name,
+                **{k: v for k, v in body.items() if k not in ("msg_id", "in_reply_to")},
+            }
     return value
 
 
 def _is_log_line(seen: Any) -> bool:
-    return type_name(seen) == "Output" and seen.get("stream") in ("log", "stdout", "stderr")
+    return own_type(seen) == "Output" and seen["stream"] in ("log", "stdout", "stderr")
 
 
 def type_name(value: Any) -> str:
     """Return the class name of a trace value, or "" if it is plain data."""
-    return str(value.get("$", "")) if isinstance(value, dict) else ""
+    return name if isinstance(value, dict) and isinstance(name := value.get("$"), str) else ""
+
+
+def own_type(value: Any) -> str:
+    """Return the class name of a trace value if the class is one of ours, or else ""."""
+    name = type_name(value)
+    return name if name in _OWN_KEYS and value.keys() == _OWN_KEYS[name] else ""
 
 
 def _variant(value: Any) -> Hashable:

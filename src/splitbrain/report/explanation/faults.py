@@ -19,17 +19,19 @@ _PLAN_KEYS = {
     "corrupt": {"corrupt"},
     "hold": {"hold"},
     "crash": {"crash"},
+    "timer": {"fire"},
 }
 """For some kinds of event, the keys in the plan of the faults that can cause them."""
+_TARGET_KEYS = ("link", "message", "hold", "crash", "fire")
 
 
 class FaultIndex:
     """The faults that began in a trace up to the event ``last``; ``began`` lists their events."""
 
     def __init__(self, events: LazyEvents, last: int) -> None:
-        self._plan = events.header["plan"]
+        self._plan, self._nodes = events.header["plan"], events.header["nodes"]
         self.began = events.of_kinds(("fault",), last)
-        self._healed = {one["fault"]: one["id"] for one in events.of_kinds(("heal",), last)}
+        self._healed = {one["fault"]: one["t"] for one in events.of_kinds(("heal",), last)}
         self._crashes = events.of_kinds(("crash",), last)
 
     def behind(self, event: Event) -> Event | None:
@@ -45,18 +47,34 @@ class FaultIndex:
             crashes = [e for e in self._crashes if e["node"] == event["node"] and e["id"] < number]
             return self.behind(crashes[-1]) if crashes else None
         elif kind in _PLAN_KEYS:
-            found = [
-                fault
-                for fault in earlier
-                if self._healed.get(fault["fault"], number) >= number
-                and any(_may_cause(one, event) for one in self._plan[fault["fault"] :][:1])
-            ]
+            found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None
 
+    def _may_cause(self, fault: Event, event: Event) -> bool:
+        """Return whether a fault of the right kind was in force on the event's node or link."""
+        index, node = fault["fault"], event["node"]
+        entry = self._plan[index] if index < len(self._plan) else {}
+        # A fault on single messages is healed just before the last of them is recorded.
+        ends_us = fault["t"] if "fire" in entry else self._healed.get(index, event["t"])
+        keys = {*entry, entry.get("does")}
+        if ends_us < event["t"] or "disk" in entry or _PLAN_KEYS[event["kind"]].isdisjoint(keys):
+            return False
+        target = next((entry[key] for key in _TARGET_KEYS if key in entry), "all")
+        if "src" not in event:
+            return self._may_name(target, node)
+        link = event.get("hop", [event["src"], node])
+        if not isinstance(target, dict):
+            return any(self._may_name(target, end) for end in link)
+        links = [link, link[::-1]]
+        return any(
+            self._may_name(target.get("from"), src) and self._may_name(target.get("to"), dst)
+            for src, dst in links[: 1 + entry.get("both", "message" not in entry)]
+        )
 
-def _may_cause(entry: dict[str, Any], event: Event) -> bool:
-    keys = {*entry, entry.get("does")} if "disk" not in entry else ()
-    return not _PLAN_KEYS[event["kind"]].isdisjoint(keys)
+    def _may_name(self, target: Any, node: str) -> bool:
+        """Return False only if a target lists other nodes. One such as ``leader`` may be any."""
+        names = target if isinstance(target, list) else [target]
+        return node in names or any(name not in self._nodes for name in names)
 
 
 def format_fault(fault: Fault, note: str = "") -> str:

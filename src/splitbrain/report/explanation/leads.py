@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.facts import EventFacts
 from splitbrain.report.explanation.relevance import is_relay
 
 
@@ -28,23 +29,29 @@ def last_changes(found: Candidates) -> list[int]:
     last = {
         one.event["node"]: number
         for number, one in found.pool.items()
-        if one.event["node"] in found.suspects and found.changes_field(one)
-        if found.subject_cells(one) or not found.witness.keys
+        if one.event["node"] in found.suspects and _changes_offending_state(found, one)
     }
     return sorted(last.values())[-3:]
 
 
+def _changes_offending_state(found: Candidates, one: EventFacts) -> bool:
+    return found.changes_field(one) and bool(found.subject_cells(one) or not found.witness.keys)
+
+
 def fault_effects(found: Candidates) -> list[int]:
-    """Return the last message to a suspect that each of the latest faults dropped or delayed."""
-    last: dict[int, int] = {}
-    has_no_lead = not (found.named or found.operation_ends)
+    """Return the last message that each of the latest faults stopped or delayed.
+
+    Only messages to the suspects count, if the check named any, and data before TCP's own segments.
+    """
+    best: dict[int, tuple[bool, int]] = {}
+    is_general = not found.suspects or not (found.named or found.operation_ends)
     for number, one in found.pool.items():
         event = one.event
-        is_message = event["kind"] in ("drop", "message") and one.trigger
-        to_suspect = has_no_lead or event["node"] in found.suspects
+        is_message = event["kind"] == "message" or found.is_undelivered(event)
+        to_suspect = is_general or event["node"] in found.suspects
         if is_message and to_suspect and (fault := found.fault_behind(event)):
-            last[fault["id"]] = number
-    return sorted(last.values())[-2:]
+            best[fault["id"]] = max(best.get(fault["id"], (False, 0)), (bool(one.trigger), number))
+    return sorted(number for _, number in best.values())[-2:]
 
 
 def context(found: Candidates, answers: list[int]) -> Iterator[int]:
@@ -53,6 +60,11 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         event = found.pool[number].event
         if event["kind"] == "message" and event["cause"] in found.pool:
             yield event["cause"]
+    for node in {found.pool[number].event["node"] for number in found.named[-1:]}:
+        own = [(n, one) for n, one in found.pool.items() if one.event["node"] == node]
+        yield from [n for n, one in own if _changes_offending_state(found, one)][-4:]
+        if node in found.hidden:  # what a program did on waking up answers one of its last inputs
+            yield from [n for n, one in own if one.event["kind"] == "message" and one.trigger][-2:]
     yield from _missed_chances(found)
     yield from _inputs_of_programs(found, answers)
 

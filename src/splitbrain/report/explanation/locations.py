@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
 from splitbrain._runtime.handler_source import handling_line
 from splitbrain.protocols.spec import spec_of
+from splitbrain.report.explanation.facts import own_type, type_name
 from splitbrain.report.explanation.model import Explanation, Location
 from splitbrain.scenarios.rerun import rerun_program
 from splitbrain.sim.programs.lifecycle import AsyncioNode
@@ -104,7 +105,7 @@ def _handlers(
     """
     spec = spec_of(type(process))
     parts = spec.inner
-    while isinstance(value, dict) and value.get("$") == "Inner":
+    while own_type(value) == "Inner" and type_name(value["value"]):
         part, value = value["part"], value["value"]
         if part in parts:
             yield from _handlers(getattr(process, part), table, value, f"{prefix}{part}.")

@@ -161,9 +161,10 @@ class _Dependencies:
             yield event["cause"], 1 if relays else 0.85 if "src" in event else 0.45
         if event["kind"] in STEPS:
             for effect in self._index.get(("caused", number), ()):
-                kind = self._pool[effect].event["kind"]
-                if kind in ("message", "drop"):
-                    yield effect, 0.7 if kind == "drop" else 0.95 if relays else 0.4
+                if self._found.is_undelivered(other := self._pool[effect].event):
+                    yield effect, 0.7
+                elif other["kind"] == "message":
+                    yield effect, 0.95 if relays else 0.4
             if not relays:
                 yield from self._local_edges(one)
 

@@ -6,7 +6,7 @@ import math
 from collections import Counter
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
-from splitbrain.report.explanation.facts import EventFacts
+from splitbrain.report.explanation.facts import EventFacts, own_type
 from splitbrain.report.explanation.leads import (
     answering_steps,
     context,
@@ -26,7 +26,8 @@ _MAX_PARTITIONS = 2
 def select_steps(found: Candidates) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
     pool, answers, effects = found.pool, [*answering_steps(found)], fault_effects(found)
-    worth = dict.fromkeys(effects, 0.0) | _worth(found)
+    senders = pool.keys() & (pool[number].event["cause"] for number in effects)
+    worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
     required = [*dict.fromkeys((*found.named, *answers))]
     if required and found.stalled_since == found.end:  # nothing after the wrong result caused it
@@ -35,7 +36,9 @@ def select_steps(found: Candidates) -> list[int]:
     required = [*(n for n in last_changes(found) if n not in required), *required]
     faults = {n: fault for n in (*worth, *required) if (fault := found.fault_behind(pool[n].event))}
     # If a run has only a few faults, as after shrinking, each one probably matters.
-    of_effect = 0.7 if len(found.faults.began) <= 3 else 0.3
+    # A history needs only one: its keys and values lead to any other that matters.
+    of_effect = 0.7 if len(found.faults.began) <= 3 and not found.witness.operations else 0.3
+
     chosen: list[int] = []
     blamed: set[int] = set()
     partitions: list[int] = []
@@ -43,7 +46,8 @@ def select_steps(found: Candidates) -> list[int]:
     def value(number: int) -> tuple[float, int]:
         if number not in faults or faults[number]["id"] in blamed:
             return worth[number], number
-        return max(worth[number] * _NEW_FAULT, of_effect * (number in effects)), number
+        is_due = number in effects and not (blamed and found.witness.operations)
+        return max(worth[number] * _NEW_FAULT, of_effect * is_due), number
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
         if required:
@@ -55,10 +59,12 @@ def select_steps(found: Candidates) -> list[int]:
         worth = {
             number: old * _novelty(found, pool[number], pool[best])
             for number, old in worth.items()
-            if old >= _MIN_WORTH or number in faults
+            if old >= _MIN_WORTH or number in faults or number in senders
         }
         if (fault := faults.get(best)) and fault["id"] not in blamed:
             blamed.add(fault["id"])
+            if best in effects and (sender := pool[best].event["cause"]) in worth:
+                worth[sender] = max(worth[sender], _CONTEXT)
             room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
             if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
                 partitions.append(fault["id"])
@@ -106,11 +112,13 @@ def _interest(found: Candidates, one: EventFacts) -> float:
     kind = event["kind"]
     if kind in DISRUPTIONS:
         return 1
-    if kind == "drop":
+    if found.is_undelivered(event):
         carries_value = any(found.subject.get(fact, 0) > 0.8 for fact in one.facts)
         return 1.6 if carries_value else 0.85 if one.trigger else 0.2
-    if kind not in STEPS or one.trigger == "Shutdown":  # the crash that follows shows its effects
+    if kind not in STEPS or is_shutdown(one):  # the crash that follows shows its effects
         return 0
+    if any(other["kind"] == "message" for other in found.earlier_fates(event)) and one.cells:
+        return 1.6  # a duplicate that changes something
     if is_relay(found, one):  # the list of operations shows how they begin and end
         return 0.12 if one.trigger and event["id"] not in found.operation_ends else 0
     if kind == "start" and event["cause"] is None:
@@ -125,10 +133,15 @@ def _interest(found: Candidates, one: EventFacts) -> float:
 
 
 def _is_redirect(message: object) -> bool:
-    match message:
-        case {"$": "Response", "outcome": {"kind": "fail"}}:
+    match own_type(message), message:
+        case "Response", {"outcome": {"kind": "fail"}}:
             return True
     return False
+
+
+def is_shutdown(one: EventFacts) -> bool:
+    """Return whether a step is the one in which a program's host prepares for a crash."""
+    return own_type(one.event.get("value")) == "Shutdown"
 
 
 def _novelty(found: Candidates, one: EventFacts, chosen: EventFacts) -> float:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -12,6 +13,7 @@ from splitbrain.report.value_summary import join_nodes
 from splitbrain.sim.trace.replay import StateReplay, copy_value
 
 _MAX_CELLS, _MAX_GROUPS, _WIDTH = 4, 6, 70
+_TUPLE = re.compile(r"\((?:'[\w.-]*'|-?\d+)(?:, (?:'[\w.-]*'|-?\d+))+\)")  # as Python writes it
 
 
 class Change(NamedTuple):
@@ -41,7 +43,6 @@ def replay_steps(
                 for field, new in copy_value(state.fields(node)).items()
                 if field not in found.hidden.get(node, ())
                 for change in _differences((field, None), field, old.get(field, ABSENT), new)
-                if change.new != event["t"] or field in found.witness.fields  # only a timestamp
             )
     return changes, state
 
@@ -73,14 +74,15 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
     witness = found.witness
     if not witness.fields and not witness.keys:
         return ()
+    nodes = dict.fromkeys([*found.events.header["nodes"], *sorted(found.servers)])
     held = {
         node: {
             cell: value
             for field, whole in state.fields(node).items()
-            if field in witness.fields or not witness.fields
+            if field.partition(".")[0] in witness.fields or not witness.fields
             for cell, value in _cells(field, whole)
         }
-        for node in sorted(found.events.header["nodes"], key=lambda n: n not in witness.nodes)
+        for node in sorted(nodes, key=lambda node: node not in witness.nodes)
     }
     keys = {*map(canonical, witness.keys)}
     known = sorted({cell for values in held.values() for cell in values}, key=str)
@@ -95,7 +97,7 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
         parts = [
             f"{_subscript(*cell)}={format_payload(values.get(cell, ABSENT), _WIDTH, found.subject)}"
             for cell in shown
-            if cell[0].partition(".")[0] in state.fields(node)
+            if any(f"{cell[0]}.".startswith(f"{field}.") for field in state.fields(node))
         ]
         if parts:
             text = ", ".join(parts) + ("" if state.is_up(node) else " (down)")
@@ -129,6 +131,6 @@ def _has_containers(value: dict[str, Any]) -> bool:
 
 
 def _subscript(name: str, key: str | None) -> str:
-    if key is not None and key.startswith("("):  # a tuple, which the trace writes as Python does
+    if key is not None and _TUPLE.fullmatch(key):
         key = key[1:-1].replace("'", "")
     return name if key is None else f"{name}[{key}]"

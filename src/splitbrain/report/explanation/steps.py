@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from splitbrain.report.explanation.candidates import Candidates
-from splitbrain.report.explanation.facts import EventFacts, payload, type_name
+from splitbrain.report.explanation.facts import EventFacts, own_type, payload
 from splitbrain.report.explanation.faults import blocked_links
 from splitbrain.report.explanation.model import Step
-from splitbrain.report.explanation.selection import is_same_drop
+from splitbrain.report.explanation.selection import is_same_drop, is_shutdown
 from splitbrain.report.explanation.state import Change
 from splitbrain.report.explanation.values import (
     ABSENT,
+    FILE_OPERATIONS,
     INCIDENTAL,
     compound_ids,
     concerns,
@@ -22,14 +24,14 @@ from splitbrain.report.explanation.values import (
 )
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.report.value_summary import join_nodes
-from splitbrain.sim.trace.format_events import format_event_body
-from splitbrain.sim.trace.validate import STEPS, Event
+from splitbrain.sim.trace.validate import STEPS, WIRE, Event
 
 _PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths
-_FILE_OPERATIONS = ("FileWrite", "FileTruncate", "FileSync", "DirectoryChange")
 _OUTAGES = {"crash": ("crashes", "recover"), "pause": ("pauses", "resume")}
-_VERBS = {"join": "joins", "leave": "leaves"}
-_FATES = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
+_FATES = {"duplicate": "duplicated", "corrupt": "corrupted", "hold": "held back"}
+_REMARKS = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
+_MESSAGES_OUT = re.compile(r"(\d+) messages out")  # the trace's reason for a crash inside a step
+_PAST_END = 1000  # a crash inside the last step is recorded after the drops of that step
 
 
 class StepWriter:
@@ -50,22 +52,21 @@ class StepWriter:
         label = self._text(event["value"], _PAYLOAD) if "value" in event else kind
         if kind in STEPS:
             action = self._trigger(event, label, sent_us)
-            unknown = event["node"] in found.hidden  # a program has state that nobody sees
-            effects = [*self._effects(found.pool[number])] or ([] if unknown else ["no effect"])
-            effects += self._repetitions(found.pool[number])
-        elif kind == "drop":
+            effects = [*self._effects(found.pool[number]), *self._repetitions(found.pool[number])]
+            is_idle = not (event.get("delta") or event.get("effects") or kind == "start")
+            if is_idle and event["node"] not in found.hidden:  # a program has state we cannot see
+                effects.insert(0, "no effect")
+        elif kind in WIRE:
             nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
             nodes = [*dict.fromkeys(nodes)]
-            reason = event["reason"].partition(" (")[0].replace("message", "injected")
-            action = f"{label} from {event['src']} to {join_nodes(nodes)} is dropped ({reason})"
+            action = f"{label} from {event['src']} to {join_nodes(nodes)} is {_fate(event)}"
         elif event.get("cut"):
             action = label = f"partition: {blocked_links(event)}"
         elif kind in _OUTAGES:
             action, effects = self._outage(event), [*self._erased(event)]
-        elif "twin_of" in event:
-            action = f"starts as a Byzantine twin of {event['twin_of']}"
         else:
-            action = _VERBS.get(kind) or format_event_body({**event, "delta": 0, "value": label})
+            action = _node_event(event)
+            effects = [self._list_changes(changes)] if (changes := self._changes[number]) else []
         return Step(
             event=number,
             time_us=event["t"],
@@ -81,12 +82,13 @@ class StepWriter:
 
     def _trigger(self, event: Event, label: str, sent_us: int | None) -> str:
         if event["kind"] == "start":
-            return "starts" if event["cause"] is None else "restarts"
+            cause = event["cause"] is not None and self._found.events[event["cause"]]["kind"]
+            return "restarts" if cause == "recover" else "starts"
         if event["kind"] == "timer":
-            return "wakes up" if event["value"] == _WAKE else f"timer {label}"
+            return "wakes up" if self._is_hosts_timer(event, event["value"]) else f"timer {label}"
         if sent_us is None:
             return f"invokes {label}"
-        fates = [_FATES.get(other["kind"]) for other in self._found.earlier_fates(event)]
+        fates = [_REMARKS.get(other["kind"]) for other in self._found.earlier_fates(event)]
         remarks = [*dict.fromkeys(filter(None, fates))]
         if event["t"] - sent_us > self._found.late_us:
             remarks.append(f"sent {duration(event['t'] - sent_us)} earlier")
@@ -94,10 +96,15 @@ class StepWriter:
         return f"receives {label} from {event['src']}{remark}"
 
     def _effects(self, one: EventFacts) -> Iterator[str]:
-        effects, changes = one.event.get("effects", ()), self._changes[one.event["id"]]
+        event = one.event
+        effects, lost = self._completed_effects(event)
+        changes = self._changes[event["id"]]
+        fields = self._found.witness.fields
+        # A field that only notes the current time is shown if nothing else changed.
+        changes = [c for c in changes if c.new != event["t"] or c.cell[0] in fields] or changes
         if changes:
             yield self._list_changes(changes)
-        on_files = [seen for seen in one.observed if type_name(seen) in _FILE_OPERATIONS]
+        on_files = [seen for seen in one.observed if own_type(seen) in FILE_OPERATIONS]
         emitted = [seen for seen in one.observed if seen not in on_files]
         for verb, values, limit in (
             ("files:", on_files, 10),
@@ -108,11 +115,14 @@ class StepWriter:
                 yield f"{verb} {self._list([('{}', value) for value in values], limit)}"
         receivers: dict[str, tuple[Any, list[str]]] = {}
         for effect in effects:
-            if "send" in effect and payload(value := effect["value"]):
+            value = effect.get("value", {})
+            if "send" in effect and (payload(value) or value["kind"] == "syn"):
                 receivers.setdefault(str(value), (value, []))[1].append(effect["send"])
         if receivers:
             sends = [(f"{{}} to {join_nodes(to)}", value) for value, to in receivers.values()]
-            yield f"sends {self._list(sends, 2)}"
+            yield f"sends {self._list(sends, 2, ' and ')}"
+        if lost:
+            yield f"crashes before {lost} of its messages can leave"
         replies = [effect for effect in effects if "reply" in effect]
         if replies:
             results = [(f"{reply['outcome']} {{}}", reply["value"]) for reply in replies]
@@ -122,17 +132,33 @@ class StepWriter:
             changes or one.observed or receivers or replies
         ):
             timers = {str(e.get("set") or e.get("cancel")): e for e in effects}
-            last = [e for e in timers.values() if e.get("set", e.get("cancel", _WAKE)) != _WAKE]
+            last = [e for e in timers.values() if "set" in e or "cancel" in e]
+            last = [e for e in last if not self._is_hosts_timer(event, e.get("set") or e["cancel"])]
             if last:
                 yield self._list([*map(_timer_effect, last)], 2)
 
-    def _list(self, items: list[tuple[str, Any]], limit: int) -> str:
+    def _completed_effects(self, step: Event) -> tuple[list[dict[str, Any]], int]:
+        """Return a step's effects without the messages that a crash stopped, and count those."""
+        effects = step.get("effects", [])
+        crashes = self._found.events.of_kinds(("crash",), self._found.end + _PAST_END)
+        why = next((crash["why"] for crash in crashes if crash["cause"] == step["id"]), None)
+        if why is None:
+            return effects, 0
+        outputs = [n for n, effect in enumerate(effects) if "send" in effect or "reply" in effect]
+        stopped = outputs[int(left[1]) if (left := _MESSAGES_OUT.search(why)) else 0 :]
+        return [effect for n, effect in enumerate(effects) if n not in stopped], len(stopped)
+
+    def _is_hosts_timer(self, step: Event, timer: Any) -> bool:
+        """Return whether this is the one timer by which a host runs all of its program's timers."""
+        return step["node"] in self._found.hidden and timer == {"$": "Wake"}
+
+    def _list(self, items: list[tuple[str, Any]], limit: int, joint: str = ", ") -> str:
         """List the ``limit`` most relevant values in their order, each within its template."""
         ranked = sorted(items, key=lambda item: -concerns(item[1], self._found.subject))[:limit]
         kept = (item for item in items if item in ranked)
         texts = [*dict.fromkeys(form.replace("{}", self._text(v, _PAYLOAD), 1) for form, v in kept)]
         more = f" and {len(items) - limit} more" if len(items) > limit else ""
-        return ", ".join(texts[:limit]) + more
+        return joint.join(texts[:limit]) + more
 
     def _list_changes(self, changes: list[Change], lost: bool = False) -> str:
         """List the offending changes first, and then the unusual ones, as far as there is room."""
@@ -161,6 +187,8 @@ class StepWriter:
         verb, ending = _OUTAGES[event["kind"]]
         ends = self._found.events.of_kinds((ending,), self._found.end)
         back = [e["t"] for e in ends if e["node"] == event["node"] and e["id"] > event["id"]]
+        if back and back[0] == event["t"]:
+            return f"{verb} and {ending}s at once"
         return f"{verb} for {duration(back[0] - event['t'])}" if back else verb
 
     def _repetitions(self, one: EventFacts) -> Iterator[str]:
@@ -182,7 +210,7 @@ class StepWriter:
         if crash.get("lost_writes"):
             yield f"unsynced writes lost: {crash['lost_writes']}"
         shutdown = self._found.pool.get(crash["id"] - 1)
-        if shutdown is not None and shutdown.trigger == "Shutdown" and shutdown.observed:
+        if shutdown is not None and is_shutdown(shutdown) and shutdown.observed:
             yield self._list([("{}", seen) for seen in shutdown.observed], 2)
 
     def _text(self, value: Any, width: int = _VALUE) -> str:
@@ -193,7 +221,26 @@ class StepWriter:
         return text
 
 
-_WAKE = {"$": "Wake"}  # the one timer by which a host runs all of its program's timers
+def _fate(event: Event) -> str:
+    """Say what the network did with a message."""
+    if event["kind"] == "drop":
+        return f"dropped ({event['reason'].partition(' (')[0].replace('message', 'injected')})"
+    if event["kind"] == "delay":
+        return f"delayed by {duration(event['by'])}"
+    return _FATES[event["kind"]]
+
+
+def _node_event(event: Event) -> str:
+    match event:
+        case {"kind": "join", "twin_of": original}:
+            return f"joins as a Byzantine twin of {original}"
+        case {"kind": "clock", "ppm": drift}:
+            return f"its clock drifts by {drift} ppm"
+        case {"kind": "clock", "by": offset}:
+            return f"its clock jumps by {duration(offset)}"
+        case {"kind": "disk", "why": why}:
+            return f"disk fault: {why}"
+    return f"{event['kind']}s"
 
 
 def _timer_effect(effect: dict[str, Any]) -> tuple[str, Any]:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from splitbrain.report.explanation.facts import Fact, facts_in, payload, type_name
+from splitbrain.report.explanation.facts import PACKET, Fact, facts_in, own_type, payload, type_name
 from splitbrain.report.sanitize import one_line
+from splitbrain.report.value_summary import truncate
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.trace.format_events import format_value
 
@@ -15,38 +16,42 @@ ABSENT = object()
 Subject = Mapping[Fact, float]
 INCIDENTAL = 0.3
 """The weight of a fact that a witness event merely has, as opposed to a key or a value."""
+FILE_OPERATIONS = {
+    "FileWrite": "write {size} bytes to {path}",
+    "FileTruncate": "truncate {path} to {size} bytes",
+    "FileSync": "fsync {path}",
+    "DirectoryChange": "{operation}",
+}
 _MIN_WIDTH = 30
 
 
 def format_payload(value: Any, width: int, subject: Subject) -> str:
     """Format a value in about ``width`` characters, keeping what concerns ``subject``."""
-    match payload(value) or value:
-        case {"$": "Request", "session": int(session), "sequence": number, "command": command}:
-            numbered = f"{session}.{number}" if session > 1 else number
+    value = payload(value) or value
+    if type_name(value) == PACKET:
+        return _quote(_fit(value["text"], width, subject))
+    match own_type(value), value:
+        case "Request", {"session": session, "sequence": number, "command": command}:
+            numbered = number if session == 1 else f"{session}.{number}"
             return f"request {numbered} {_fit(command, width, subject)}"
-        case {"$": "Response", "sequence": number, "outcome": {"kind": kind, "value": result}}:
+        case "Response", {"sequence": number, "outcome": {"kind": kind, "value": result}}:
             return f"response {number} ({kind}, {_fit(result, width, subject)})"
-        case {"$": "Tcp" | "Udp", "text": str(text)}:
-            return f'"{_fit(text, width, subject)}"'
-        case {"$": "TcpControl", "kind": str(kind)}:
+        case "TcpControl", {"kind": kind}:
             return f"TCP {kind}"
-        case {"$": "Output", "stream": "simulator", "text": str(text)}:
+        case "Output", {"stream": "simulator", "text": text}:
             return _fit(text, 2 * width, subject)
-        case {"$": "Output", "text": str(text)}:
-            return f'"{_fit(strip_ansi_colours(text), width, subject)}"'
-        case {"$": "FileWrite", "path": path, "size": size}:
-            return f"write {size} bytes to {path}"
-        case {"$": "FileTruncate", "path": path, "size": size}:
-            return f"truncate {path} to {size} bytes"
-        case {"$": "FileSync", "path": path}:
-            return f"fsync {path}"
-        case {"$": "DirectoryChange", "operation": str(operation)}:
-            return operation
-        case {"$": "RecordedCall", "op": op, "key": key, "value": argument}:
+        case "Output", {"text": str(text)}:
+            return _quote(_fit(strip_ansi_colours(text), width, subject))
+        case "RecordedCall", {"op": op, "key": key, "value": argument}:
             given = [part for part in (key, argument) if part is not None]
             return f"{op}({_fit(given, width, subject)[1:-1]})"
-        case other:
-            return "absent" if other is ABSENT else _fit(other, width, subject)
+        case name, _ if name in FILE_OPERATIONS:
+            return one_line(FILE_OPERATIONS[name].format_map(value))
+    return "absent" if value is ABSENT else truncate(_fit(value, width, subject), 3 * width)
+
+
+def _quote(text: str) -> str:
+    return text if text.startswith(('"', "{", "[")) else f'"{text}"'  # JSON needs no more quotes
 
 
 def compound_ids(value: Any) -> list[tuple[str, Any]]:
@@ -114,12 +119,9 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
 
 def _unwrap(value: Any) -> Any:
     """Reduce a nested request to its command, and a wrapper to the value that it holds."""
-    match value:
-        case {"$": "Request", "session": _, "sequence": _, "command": command}:
-            return command
-        case {"$": "Signed", "by": _, "value": content}:
-            return content
-        case {"$": _, **fields} if len(fields) == 1 and not compound_ids(value):
-            (only,) = fields.values()
-            return only if isinstance(only, list | dict) else value
+    if (name := own_type(value)) in ("Request", "Signed"):
+        return value["command" if name == "Request" else "value"]
+    if type_name(value) and len(value) == 2 and not compound_ids(value):
+        (only,) = (part for field, part in value.items() if field != "$")
+        return only if isinstance(only, list | dict) else value
     return value

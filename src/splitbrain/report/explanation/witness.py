@@ -23,7 +23,9 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
+from splitbrain.sim.check.invariants import EventuallyAlways
 from splitbrain.sim.history.from_simulation import history_from_records
+from splitbrain.sim.programs.lifecycle import ProgramNode
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -86,7 +88,10 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         # The check names only the node that took the last step, but the invariant reads them all.
         holders = [n for n, one in processes.items() if any(hasattr(one, f) for f in fields)]
         nodes = _distinct([*shown.nodes, *(holders or run.scenario.nodes)])
-        until_us = run.end_us if check.partition("[")[0] == "eventually-always" else 0
+        # The message of `eventually-always` describes the last state of the breach.
+        breaches = monitor.breaches if isinstance(monitor, EventuallyAlways) else ()
+        ends = [b.until_us for b in breaches if b.from_us == shown.time_us]
+        until_us = max((run.end_us if end is None else end - 1 for end in ends), default=0)
         witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us)
     else:
         named = [one for name, one in processes.items() if name in shown.nodes]
@@ -191,6 +196,8 @@ def _with_failed_step(witness: Witness, run: RunResult, events: LazyEvents) -> W
             anchors += _last(
                 events, lambda one: one["node"] == src and sent in one.get("effects", ())
             )
+        case Fire() if isinstance(node.process, ProgramNode):  # the timer is its host's
+            pass
         case Fire(timer=value) | Invoke(operation=value):
             step = f" on {format_trace_value(value)}"
     happened = f"{node.id} {'hung' if witness.kind == HUNG else 'failed'}{step}: {what}"
