@@ -109,6 +109,26 @@ def kill_on_hang(file: IO[Any]) -> Iterator[None]:
         faulthandler.unregister(signal.SIGPROF)
 
 
+@contextmanager
+def deferred_interrupt() -> Iterator[None]:
+    """Postpone Ctrl-C until the end of a block that forks and executes another program.
+
+    A fork waits for the watchdog in an at-fork hook, where Python discards KeyboardInterrupt.
+    """
+    handler = signal.getsignal(signal.SIGINT)
+    if not callable(handler) or threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    received: list[int] = []
+    signal.signal(signal.SIGINT, lambda number, frame: received.append(number))
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGINT, handler)
+        if received:
+            signal.raise_signal(signal.SIGINT)
+
+
 # -- the thread -----------------------------------------------------------------------------------
 
 

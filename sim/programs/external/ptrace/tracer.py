@@ -14,7 +14,7 @@ from pathlib import Path
 from random import Random
 from struct import unpack
 
-from splitbrain._runtime.watchdog import Overrun, start_watchdog
+from splitbrain._runtime.watchdog import Overrun, deferred_interrupt, start_watchdog
 from splitbrain.sim.programs.external.children import CHUNK, process_cpu_s
 from splitbrain.sim.programs.external.program import (
     Instance,
@@ -71,21 +71,23 @@ class TracedInstance(Instance):
 
     def start(self) -> None:
         pipe = subprocess.PIPE
-        try:
-            process = subprocess.Popen(
-                self.program.argv,
-                bufsize=0,
-                stdin=pipe,
-                stdout=pipe,
-                stderr=pipe,
-                env=_child_environment(),
-                start_new_session=True,  # no signals from the terminal
-                preexec_fn=kernel.child_setup(HANDLERS, ABSENT),
-            )
-        except subprocess.SubprocessError:
-            raise Unsupported("is denied ptrace, seccomp or personality by this system") from None
-        self._process, self._pid = self._cleanup.enter_context(process), process.pid
-        self._cleanup.callback(self._kill)
+        with deferred_interrupt():
+            try:
+                process = subprocess.Popen(
+                    self.program.argv,
+                    bufsize=0,
+                    stdin=pipe,
+                    stdout=pipe,
+                    stderr=pipe,
+                    env=_child_environment(),
+                    start_new_session=True,  # no signals from the terminal
+                    preexec_fn=kernel.child_setup(HANDLERS, ABSENT),
+                )
+            except subprocess.SubprocessError:
+                why = "is denied ptrace, seccomp or personality by this system"
+                raise Unsupported(why) from None
+            self._process, self._pid = self._cleanup.enter_context(process), process.pid
+            self._cleanup.callback(self._kill)
         start_watchdog()  # a fork stops it
         assert process.stdin and process.stdout and process.stderr
         self._input = process.stdin.fileno()

@@ -1,9 +1,11 @@
 """Virtual time by tracing, and the fallback to real time."""
 
 import os
+import signal
 
 import pytest
 
+from splitbrain._runtime import watchdog
 from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.replay import rerun
 from splitbrain.protocols.api import MS, SECOND
@@ -129,3 +131,18 @@ def test_self_test_notices_a_real_clock(monkeypatch):
 def test_self_test_notices_that_tracing_is_denied(monkeypatch):
     monkeypatch.setattr(kernel, "child_setup", lambda *_: lambda: os.close(-1))
     assert "is denied ptrace" in self_test.why_unavailable.__wrapped__()
+
+
+def test_ctrl_c_while_a_fork_stops_the_watchdog_is_not_lost(monkeypatch):
+    def interrupt(*, for_ever=False):
+        if for_ever:  # as the at-fork hook calls it
+            signal.raise_signal(signal.SIGINT)
+
+    watchdog.start_watchdog()
+    monkeypatch.setattr(watchdog, "_reset_kill_timer", interrupt)
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt), session(python("say(1)"), "ptrace"):
+            pass
+    finally:
+        signal.signal(signal.SIGINT, before)
