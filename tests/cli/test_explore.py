@@ -228,7 +228,7 @@ def test_a_handler_exception_is_attributed_to_the_protocol(
     done = splitbrain("explore", lock, "--invariant", "angry_lock:always_true")
     assert done.exit_code == 3
     assert "RuntimeError: oh" in done.stderr
-    assert "This is a bug in the protocol or in a check, not a verdict." in done.stderr
+    assert "This is a bug in the protocol or in a check." in done.stderr
 
 
 def test_symmetry_needs_two_uncalled_nodes(splitbrain: Splitbrain, lock: Path) -> None:

@@ -131,7 +131,7 @@ def test_a_protocol_error_exits_with_3_and_names_the_users_line(
         return
     assert done.exit_code == 3
     assert f"\n  at {place(folder, name)}, in " in done.stderr
-    assert "a bug in the protocol or in a check, not a verdict" in done.stderr
+    assert "a bug in the protocol or in a check." in done.stderr
 
 
 @pytest.mark.parametrize("name", ["Short", "Waits"])

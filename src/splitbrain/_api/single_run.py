@@ -38,7 +38,8 @@ def run(
         raises: If False, an exception in a simulated protocol becomes a violation and is stored
             in the result's ``error``.
         on: ``"grpc"`` runs each node as an operating-system process, in real time.
-        out: A folder for the trace, the result and the HTML viewer.
+        out: A folder for the trace, the result and the HTML viewer. It is written even if the
+            protocol raises an exception.
         **changes: Scenario overrides, as for `load`.
 
     Returns:
@@ -63,7 +64,12 @@ def run(
         )
     if out is not None:
         check_run_folder(Path(out))
-    result = execute(scenario, seed, on=on, trace=trace, raises=raises)
+    result = execute(scenario, seed, on=on, trace=trace, raises=False)
+    if raises and result.error is not None:
+        error = explained_error(result)
+        if out is not None:
+            save_stopped_run(result, Path(out), view=trace)
+        raise error
     if out is not None:
         save_run(result, Path(out), view=trace)
     return result
@@ -96,7 +102,7 @@ def execute(
 def _simulate(
     scenario: Scenario, seed: int, trace: bool, raises: bool, progress: runner.Progress | None
 ) -> RunResult:
-    """Run in the simulator. Confirm a program's failure, and explain an exception."""
+    """Run in the simulator, and confirm a program's failure."""
     result = runner.run_scenario(scenario, seed, trace=trace, progress=progress, raises=False)
     if scenario.kinds.has_asyncio:
         from splitbrain.search.confirmation import confirm_failure
@@ -104,15 +110,21 @@ def _simulate(
         if finding := confirm_failure(result):
             finding.warn()
     if raises and result.error is not None:
-        from splitbrain.report.explanation import explain
-
-        try:
-            result.error.explanation = explain(result)
-            result.error.add_note(f"\n{result.error.explanation}\n")
-        except Exception as error:  # it must not replace the user's exception
-            result.error.add_note(f"The error could not be explained: {error!r}")
-        raise result.error
+        raise explained_error(result)
     return result
+
+
+def explained_error(result: RunResult) -> BaseException:
+    """Return the exception that ended a run, with its explanation as an attribute and a note."""
+    from splitbrain.report.explanation import explain
+
+    assert result.error is not None
+    try:
+        result.error.explanation = explain(result)
+        result.error.add_note(f"\n{result.error.explanation}\n")
+    except Exception as error:  # it must not replace the user's exception
+        result.error.add_note(f"The error could not be explained: {error!r}")
+    return result.error
 
 
 def check_run_folder(folder: Path | None) -> None:
@@ -139,3 +151,20 @@ def save_run(result: RunResult, folder: Path | None, *, view: bool = True) -> di
     from splitbrain.views.artifacts import write_run
 
     return write_run(result, folder or new_run_folder(result), view=view)
+
+
+def save_stopped_run(result: RunResult, folder: Path, *, view: bool) -> dict[str, Any] | None:
+    """Store a run that an exception ended, and add its location to the exception as a note.
+
+    Returns its ``result.json`` data, or None if it could not be stored.
+    """
+    from splitbrain.report.run_summary import last_lines, location_lines
+
+    assert result.error is not None
+    try:
+        stored = save_run(result, folder, view=view)
+    except Exception as error:  # it must not replace the user's exception
+        result.error.add_note(f"The run could not be stored in {folder}: {error!r}")
+        return None
+    result.error.add_note("\n".join([*location_lines(stored), *last_lines(stored), ""]))
+    return stored

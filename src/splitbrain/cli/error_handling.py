@@ -8,7 +8,7 @@ import os
 import sys
 import warnings
 from collections.abc import Callable, Collection, Iterator
-from typing import IO, Any, NoReturn
+from typing import IO, TYPE_CHECKING, Any, NoReturn
 
 import click
 
@@ -17,6 +17,9 @@ from splitbrain._runtime.platforms import WINDOWS, UnsupportedPlatform
 from splitbrain.cli.keyboard_interrupt import INTERRUPTED as INTERRUPTED
 from splitbrain.cli.keyboard_interrupt import interrupted
 from splitbrain.report.sanitize import echo, safe
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
 
 USAGE, INTERNAL, INCONCLUSIVE = 2, 3, 4
 BROKEN_PIPE = 141
@@ -44,11 +47,13 @@ class CommandAborted(CommandError):
 class RunStopped(Exception):
     """Raised when an exception, available as ``__cause__``, aborts a run.
 
-    ``what`` describes the run, and ``again`` is a shell command that repeats it.
+    ``what`` describes the run, and ``again`` is a shell command that repeats it. ``run`` is the
+    run up to the exception, if there is one to store.
     """
 
     def __init__(self, what: str, again: str) -> None:
         self.what, self.again = what, again
+        self.run: RunResult | None = None
         super().__init__(what)
 
 
@@ -263,7 +268,7 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
     if place:
         echo(f"  at {place}", err=True)
     if place or isinstance(innermost(cause), ProtocolError):
-        echo("  This is a bug in the protocol or in a check, not a verdict.", err=True)
+        echo("  This is a bug in the protocol or in a check.", err=True)
     else:
         echo(_REPORT, err=True)
     for note in getattr(cause, "__notes__", ()):

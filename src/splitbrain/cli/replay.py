@@ -71,6 +71,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     recorder, name, seed = again.cluster.recorder, again.scenario.name, again.seed
     assert recorder is not None
     verdict, end = again.verdict, recorder.footer_line(again.end_us)
+    if again.error is not None:  # the message of an exception means little without its type
+        verdict = replace(verdict, why=f"{again.checks[0][0]}: {verdict.why}")
     del again  # a long run takes as much memory as its trace
     gc.collect()
     found = None
@@ -175,9 +177,21 @@ def rerun(trace: Trace, path: Path, *, quiet: bool = True) -> RunResult:
                 from splitbrain.grpc_runner.replay import replay_run
 
                 return replay_run(recorded, scenario, plan, progress=report)
-            return run_scenario(scenario, header["seed"], plan=plan, progress=report)
+            run = run_scenario(scenario, header["seed"], plan=plan, progress=report, raises=False)
+            if run.error is not None and not _ended_like(run, trace, path):
+                raise run.error
+            return run
         except Exception as error:
             raise RunStopped(f"the {label}", f"splitbrain replay {path}") from error
+
+
+def _ended_like(run: RunResult, trace: Trace, path: Path) -> bool:
+    """Return whether the exception that ended ``run`` also ended the recorded run."""
+    from splitbrain.scenarios.runs.run_directory import read_result
+
+    if run.end_us < run.scenario.duration_us:  # only an exception ends a run early
+        return run.end_us == trace.end_us
+    return (read_result(path.parent) or {}).get("why") == run.verdict.why
 
 
 def _recordings_folder(trace: Trace, path: Path) -> Path | None:

@@ -150,7 +150,7 @@ def command(
     to use a folder other than runs/.
 
     Exits with 0 if all checks hold, 1 if one is violated, 4 if the result is inconclusive or --time
-    ran out.
+    ran out. If the protocol raises an exception, the run is stored up to there, and the code is 3.
     """
     settings = Settings(**given, overridden=bool(given["changes"] or machine))
     if seed is not None and seeds is not None:
@@ -232,8 +232,9 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         try:
             run = run_one(scenario, seeds[0], settings)
         except RunStopped as stopped:
+            stored = store_stopped(stopped, settings.out, settings)
             if settings.as_json:
-                _print_error_as_json(scenario, seeds[0], stopped.__cause__)
+                _print_error_as_json(scenario, seeds[0], stopped.__cause__, stored)
             raise
         folder = settings.out or new_run_folder(run, overridden=settings.overridden)
         try:
@@ -260,13 +261,16 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     return worst_exit_code([run.verdict.verdict])
 
 
-def _print_error_as_json(scenario: Scenario, seed: int, error: BaseException | None) -> None:
-    """Print the explanation of an exception, if it has one. Such a run is not stored."""
+def _print_error_as_json(
+    scenario: Scenario, seed: int, error: BaseException | None, stored: dict[str, Any] | None
+) -> None:
+    """Print the explanation of an exception, if it has one, and where its run is stored."""
     from splitbrain.scenarios.runs.result import SCHEMA
 
     if (explanation := getattr(error, "explanation", None)) is not None:
         run = {"schema": SCHEMA, "scenario": scenario.name, "seed": seed, "verdict": "error"}
-        print_json({**run, "why": str(error), "explanation": explanation.to_json()})
+        run |= {"why": str(error), "explanation": explanation.to_json()}
+        print_json(run | ({"artifacts": stored["artifacts"]} if stored else {}))
 
 
 def _print_footer(lines: Iterable[str]) -> None:
@@ -285,6 +289,18 @@ def store_run(run: RunResult, folder: Path | None, *, view: bool = True) -> dict
     from splitbrain._api.single_run import save_run
 
     return save_run(run, folder, view=view)
+
+
+def store_stopped(
+    stopped: RunStopped, folder: Path | None, settings: Settings
+) -> dict[str, Any] | None:
+    """Store the run that an exception ended, as `store_run` does; return None if there is none."""
+    from splitbrain._api.single_run import new_run_folder, save_stopped_run
+
+    if stopped.run is None:
+        return None
+    folder = folder or new_run_folder(stopped.run, overridden=settings.overridden)
+    return save_stopped_run(stopped.run, folder, view=not settings.no_trace)
 
 
 # -- several seeds ------------------------------------------------------------------------------
@@ -309,6 +325,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     check_writable(settings.out or runs_folder())
     results: list[dict[str, Any]] = []
     stopped: dict[int, RunStopped] = {}
+    stopped_runs: list[dict[str, Any]] = []
     explained: set[str] = set()
     scenario = with_single_run_metrics(scenario)
     start, timed_out, tally = monotonic(), False, Tally()
@@ -335,7 +352,12 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         except RunStopped as error:
             stopped[seed] = error
             tally.add({"seed": seed, "verdict": "error", "why": str(error.__cause__)})
-            note(f"{scenario.name} seed {seed}: stopped without a verdict")
+            where = ""
+            if stored := store_stopped(error, folder, settings):
+                stopped_runs.append(stored)
+                where = f", stored in {stored['artifacts']['folder']}"
+            error.run = None  # the traces of many seeds would fill the memory
+            note(f"{scenario.name} seed {seed}: error{where}")
             continue
         if not settings.silent:
             note(f"{scenario.name} seed {seed}: {results[-1]['verdict']}")
@@ -352,6 +374,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         "verdicts": counts,
         "runs": results,
         "stopped": list(stopped),
+        "stopped_runs": stopped_runs,
     }
     lines = [*seeds_summary(scenario, results, counts), *overall_doubt(totals)]
     print_result(settings.as_json, data, lines)
@@ -365,7 +388,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
 
 def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     """Run one seed with a progress display. Raises RunStopped if the run raises an exception."""
-    from splitbrain._api.single_run import execute
+    from splitbrain._api.single_run import execute, explained_error
 
     concrete = scenario.for_seed(seed)  # an invalid draw is an input error, not a stopped run
     if settings.on == "grpc":
@@ -373,9 +396,15 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     label = f"{scenario.name} seed {seed}"
     with progress(label, quiet=settings.silent) as report:
         try:
-            return execute(scenario, seed, trace=not settings.no_trace, progress=report)
+            trace = not settings.no_trace
+            run = execute(scenario, seed, trace=trace, raises=False, progress=report)
         except Exception as error:
             raise _run_error(scenario, seed, settings) from error
+    if run.error is None:
+        return run
+    stopped = _run_error(scenario, seed, settings)
+    stopped.run = run
+    raise stopped from explained_error(run)
 
 
 def _run_error(scenario: Scenario, seed: int, settings: Settings, *more: str) -> RunStopped:

@@ -18,7 +18,7 @@ from splitbrain.cli.common import (
     show_page,
     with_examples,
 )
-from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.error_handling import CommandError, RunStopped
 from splitbrain.cli.options import out_option
 from splitbrain.cli.seed_options import seed_option
 
@@ -85,7 +85,9 @@ def command(
     place, span = parse_position(at), read_window(window)
     if out is not None:
         check_file(out)
-    source = recorded_run(run, seed, changes) or _run_first(run, seed, changes, quiet or as_json)
+    source, stopped = recorded_run(run, seed, changes), None
+    if source is None:
+        source, stopped = _run_first(run, seed, changes, quiet or as_json)
     folder = source if source.is_dir() else source.parent
     page = folder / "view.html" if out is None else out
     decided = None if compare is not None else _stored_root_cause(folder)
@@ -106,6 +108,8 @@ def command(
         note(_size(data.about, size))
     if opens:
         show_page(page)
+    if stopped is not None:
+        raise stopped
 
 
 def _stored_root_cause(folder: Path) -> dict[str, Any] | None:
@@ -164,15 +168,22 @@ def read_window(text: str | None) -> tuple[int, int] | None:
     return found
 
 
-def _run_first(name: str, seed: int | None, changes: Sequence[str], quiet: bool) -> Path:
-    """Run a scenario, store the run, and return its folder."""
-    from splitbrain.cli.run import Settings, run_one, store_run
+def _run_first(
+    name: str, seed: int | None, changes: Sequence[str], quiet: bool
+) -> tuple[Path, RunStopped | None]:
+    """Run a scenario and store the run. Return its folder, and the error that ended it, if any."""
+    from splitbrain.cli.run import Settings, run_one, store_run, store_stopped
     from splitbrain.scenarios.loader import load_scenario
 
     scenario = load_scenario(name, changes)
     settings = Settings(name=name, changes=changes, quiet=quiet)
-    run = run_one(scenario, scenario.seeds[0] if seed is None else seed, settings)
-    return Path(store_run(run, None)["artifacts"]["folder"])
+    try:
+        run = run_one(scenario, scenario.seeds[0] if seed is None else seed, settings)
+    except RunStopped as stopped:
+        if (stored := store_stopped(stopped, None, settings)) is None:
+            raise
+        return Path(stored["artifacts"]["folder"]), stopped
+    return Path(store_run(run, None)["artifacts"]["folder"]), None
 
 
 def _size(about: dict[str, Any], size: int) -> str:

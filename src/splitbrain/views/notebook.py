@@ -55,7 +55,7 @@ def explanation_html(found: Explanation) -> str:
         "property": found.property,
         f"at {format_timestamp(found.time_us)}": found.happened,
         "fault": "; ".join(found.faults),
-        "note": " ".join(f"{note.rstrip('.')}." for note in found.notes),
+        "note": " ".join(f"{note.rstrip('.')}." for note in found.notes if "\n" not in note),
     }
     tables = {
         ("invoked", "completed", "client", "operation", "result", "note"): [
@@ -78,7 +78,8 @@ def explanation_html(found: Explanation) -> str:
         ("stack", "function"): [[str(one), one.function] for one in found.frames],
     }
     shown = (html.render_table(header, rows) for header, rows in tables.items() if rows)
-    return html.render_key_value_table(facts) + "".join(shown)
+    output = (html.render_preformatted(note) for note in found.notes if "\n" in note)
+    return "".join([html.render_key_value_table(facts), *shown, *output])
 
 
 def frame(run: RunResult) -> str:

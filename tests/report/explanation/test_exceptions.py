@@ -116,3 +116,60 @@ def test_the_command_prints_the_explanation_as_text_and_as_json(tmp_path, monkey
     assert str(expected) in done.stderr
     printed = json.loads(done.stdout)
     assert (printed["verdict"], printed["explanation"]) == ("error", expected.to_json())
+
+
+@pytest.fixture
+def command(tmp_path, monkeypatch):
+    """Provide the command line, in a folder whose ``s.json`` raises an exception."""
+    monkeypatch.chdir(tmp_path)
+    Path("s.json").write_text(json.dumps(scenario(f"{__name__}:Divider")), encoding="utf-8")
+    return lambda *words: CliRunner().invoke(main, words)
+
+
+def test_the_command_stores_the_run_for_explain_replay_and_shrink(command):
+    done = command("run", "s.json", "--out", "kept", "--json")
+    assert done.exit_code == 3 and "splitbrain replay kept" in done.stderr
+    assert Path(json.loads(done.stdout)["artifacts"]["view"]).is_file()
+    assert command("explain", "kept").stdout == f"{explain(sb.run('s.json', raises=False))}\n"
+    again = command("replay", "kept")
+    assert again.exit_code == 0 and "ZeroDivisionError" in again.stdout
+    assert command("shrink", "kept", "--runs", "2").exit_code == 0
+
+
+def test_a_replay_that_raises_although_the_run_did_not_exits_with_3(command, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(sys.modules[__name__], "Divide", lambda by, real=Divide: real(1))
+        sb.run("s.json", out="passed")
+    done = command("replay", "passed")
+    assert done.exit_code == 3 and "ZeroDivisionError" in done.stderr
+
+
+def test_each_seed_that_raises_is_stored(command):
+    assert command("run", "s.json", "--seeds", "1..2", "--out", "many").exit_code == 3
+    assert all(sb.explain(f"many/t-seed{seed}").frames for seed in (1, 2))
+
+
+def test_view_writes_its_page_and_exits_with_3(command):
+    assert command("view", "s.json", "-o", "page.html").exit_code == 3
+    assert Path("page.html").is_file()
+
+
+def test_run_stores_the_run_before_it_raises(tmp_path):
+    with pytest.raises(sb.RunError) as raised:
+        sb.run(scenario(Divider), out=tmp_path / "kept")
+    assert sb.explain(tmp_path / "kept") == raised.value.explanation
+
+
+def test_a_failure_to_store_the_run_does_not_replace_its_exception(tmp_path, monkeypatch):
+    def full_disk(*args, **options):
+        raise OSError("no space")
+
+    monkeypatch.setattr("splitbrain.views.artifacts.write_run", full_disk)
+    with pytest.raises(sb.RunError) as raised:
+        sb.run(scenario(Divider), out=tmp_path / "kept")
+    assert "could not be stored" in raised.value.__notes__[-1]
+
+
+def test_a_notebook_keeps_the_line_breaks_of_the_last_output():
+    page = explain(sb.run(scenario(calls_library), raises=False))._repr_html_()
+    assert '<pre style="white-space:pre-wrap">Last output:\n' in page

@@ -125,3 +125,8 @@ def test_escaped_text_reads_as_it_was_written():
 def test_long_text_stays_within_the_size_that_mermaid_accepts():
     diagram = to_mermaid(explanation(happened="x" * 100_000))
     assert len(diagram) < 2000 and "…" in diagram
+
+
+def test_a_programs_output_is_shown_to_its_last_line():
+    output = "\n  ".join(["Last output:", *["x" * 150] * 6, "KeyError"])
+    assert to_mermaid(explanation(notes=(output,))).endswith("<br/>  KeyError")

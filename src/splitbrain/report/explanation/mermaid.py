@@ -43,7 +43,7 @@ def to_mermaid(explanation: Explanation) -> str:
         "rect rgba(255, 0, 0, 0.15)",
         f"    {_banner(ids, [violation, *state, *frames])}",
         "end",
-        *(_banner(ids, [note]) for note in why.notes),
+        *(_banner(ids, note.split("\n")) for note in why.notes),
     ]
     return "\n    ".join(["sequenceDiagram", *lines])
 

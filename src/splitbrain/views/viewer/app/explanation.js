@@ -7,6 +7,7 @@ let chosen = -1; // index of the selected step
 let moving = false; // whether this file is moving the cursor
 
 const steps = () => sb.run.explanation.steps;
+const hasRaised = ({ event }) => sb.recorded() && event === sb.run.all.events; // the trace ends before such a step
 const sentence = (text) => `${text.replace(/\.+$/, '')}.`;
 
 /** Set by the lab: given a location, returns a function that shows it in an editor, or null. */
@@ -36,7 +37,7 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
   const checks = sb.checks();
   return sb.el(
     'section', { class: 'violation' },
-    sb.el('h2', { class: 'verdict violated' }, `✗ ${check} is violated`),
+    sb.el('h2', { class: 'verdict violated' }, frames.length > 0 || steps().some(hasRaised) ? `✗ ${check}` : `✗ ${check} is violated`),
     sb.el(
       'dl', {},
       fact('Property', [sentence(property)]),
@@ -44,7 +45,7 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
       fact(faults.length > 1 ? 'Faults' : 'Fault', faults.map(sentence)),
       fact('State', state.map(([nodes, values]) => [sb.el('b', {}, nodes), ` ${values}`])),
       fact('Stack', frames.map((frame) => [source(frame), ` ${frame.function}`])),
-      fact('Note', notes.map(sentence)),
+      fact('Note', notes.map((note) => (note.includes('\n') ? sb.el('code', { class: 'output' }, note) : sentence(note)))),
       fact('Checks', checks.some((one) => one.check !== check) ? [checks.map((one) => [sb.checkMark(one.check, one.verdict, one.why), ' '])] : []),
     ),
   );
@@ -63,7 +64,7 @@ const stepItem = (step, at) => sb.el(
 
 const limits = () => {
   if (!sb.recorded()) return 'This run was not recorded, so the page has no other events.';
-  const missing = steps().flatMap(({ event }, at) => (sb.placeOfEvent(event) < 0 ? at + 1 : []));
+  const missing = steps().flatMap((step, at) => (sb.placeOfEvent(step.event) < 0 && !hasRaised(step) ? at + 1 : []));
   return missing.length > 0 && `Steps outside the part of the run that this page holds: ${missing.join(', ')}. To see one in context, use splitbrain view --at with its time.`;
 };
 
