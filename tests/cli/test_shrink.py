@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ import pytest
 from splitbrain.protocols.values import SECOND
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.loader import load
+from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.units import parse_duration
 from tests.cli.conftest import Splitbrain
 from tests.search.shrinking.conftest import NEVER, TIE
@@ -124,3 +126,12 @@ def test_unrelated_files_are_not_overwritten(
     done = splitbrain("shrink", TIE, "--fresh", "--out", folder)
     assert done.exit_code == 2 and name in done.stderr
     assert [path.read_text() for path in folder.iterdir()] == ["precious"]
+
+
+def test_the_report_says_when_the_minimal_scenario_has_another_seed(splitbrain, monkeypatch):
+    def report():
+        return splitbrain("shrink", "mistake-keeps-own-on-tie", "--seed", "1", "--runs", "1").stdout
+
+    assert "another seed" not in report()
+    monkeypatch.setattr(Shrinker, "run", lambda self: replace(self.best, seed=2))
+    assert ", seed 2\nThe original run had seed 1;" in report()

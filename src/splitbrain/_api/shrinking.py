@@ -70,6 +70,8 @@ class ShrinkResult:
         test_source: The source code of the pytest file that `save_test` writes.
         explanation: Why the minimized scenario fails; None if the failure does not recur in a
             recorded run.
+        original_seed: The seed of the run that was shrunk. ``seed`` differs from it if a smaller
+            scenario failed only with another seed.
     """
 
     kind: str
@@ -83,6 +85,7 @@ class ShrinkResult:
     files: Mapping[str, str] = field(default_factory=dict[str, str])
     test_source: str = ""
     explanation: Explanation | None = None
+    original_seed: int | None = None
 
     @property
     def complete(self) -> bool:
@@ -339,6 +342,7 @@ def minimize(
         files=files,
         test_source=output.texts[TEST],
         explanation=output.explanation,
+        original_seed=case.seed,
     )
 
 

@@ -182,6 +182,7 @@ def _data(result: ShrinkResult) -> dict[str, Any]:
         "schema": SCHEMA,
         "kind": result.kind,
         "seed": result.seed,
+        "original_seed": result.original_seed,
         "complete": result.complete,
         "stopped_by": result.stopped_by,
         "before": {name: before for name, (before, _) in result.sizes.items()},
@@ -244,6 +245,8 @@ class _Progress:
 def _lines(result: dict[str, Any]) -> Iterator[str]:
     before, after, files = result["before"], result["after"], result["files"].values()
     yield f"{result['kind']}, seed {result['seed']}"
+    if (original := result["original_seed"]) != result["seed"]:
+        yield f"The original run had seed {original}; the minimal scenario uses another seed."
     yield ""
     rows = [[name, f"{before[name]:,}", f"{after[name]:,}"] for name in before]
     yield from table(("", "before", "after"), rows, right=(1, 2))
