@@ -12,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryFile
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime import shell
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain.sim.validation import FieldError, did_you_mean
 
@@ -83,6 +84,11 @@ def trace_file(path: Path) -> Path:
         if (path / "campaign.json").is_file():
             hint = "this is a campaign, which stores no traces; record one of its seeds with "
             raise FieldError(str(path), allowed, hint=f"{hint}`splitbrain run SCENARIO --seed N`")
+        shrunk = [*path.glob("minimal.yaml"), *sorted(path.glob("*/minimal.yaml"))]
+        if shrunk and not (path / RESULT).exists() and not _runs_in(path):
+            command = shell.join(["splitbrain", "run", str(shrunk[0])])
+            hint = f"`splitbrain shrink` stores no trace; `{command}` records one, with its viewer"
+            raise FieldError(str(path), allowed, hint=hint)
         untraced = (path / RESULT).is_file()
         hint = "it was run with --no-trace; rerun it with tracing" if untraced else _runs_in(path)
         raise FieldError(str(path), allowed, hint=hint or "this folder contains no trace.jsonl.gz")

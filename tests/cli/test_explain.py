@@ -6,6 +6,7 @@ import json
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.report.explanation.mermaid import to_mermaid
 from splitbrain.report.explanation.model import Explanation
 
@@ -79,3 +80,52 @@ def test_a_folder_that_is_no_run_is_a_usage_error(splitbrain, folder, files, hin
         (folder / "given" / name).write_text(text)
     refused = splitbrain("explain", "given")
     assert refused.exit_code == 2 and hint in refused.stderr
+
+
+def test_a_campaign_is_explained_by_kind_and_in_its_shrunk_form(splitbrain, folder):
+    result = sb.campaign("mistake-keeps-own-on-tie", seeds=2, workers=1, out="found")
+    [(kind, of_seed)] = result.explanations.items()
+    seed = result.failures[kind][0]
+    assert splitbrain("explain", "found").stdout == f"{kind}, seed {seed}:\n\n{of_seed}\n"
+    assert sb.explain(result) == sb.explain("found", kind) == of_seed
+    with pytest.raises(ValueError, match="expected one of"):
+        sb.explain(result, "other")
+
+    shrunk = sb.shrink("found", each_kind=True, runs=10, out="found/minimal")[kind]
+    assert sb.explain(shrunk) == shrunk.explanation != of_seed
+    for path in ("found", "found/minimal"):
+        assert sb.explain(path) == shrunk.explanation
+        assert splitbrain("explain", path).stdout.endswith(f":\n\n{shrunk.story}\n")
+        diagram = splitbrain("explain", path, "--mermaid").stdout
+        assert diagram == f"```mermaid\n{shrunk.explanation.to_mermaid()}\n```\n"
+        data = json.loads(splitbrain("explain", path, "--json").stdout)
+        [only] = data["failures"]
+        assert data["explanation"] == only["explanation"] == shrunk.explanation.to_json()
+    refused = splitbrain("view", only["folder"])
+    assert refused.exit_code == 2 and "minimal.yaml` records one" in refused.stderr
+
+
+def test_a_kind_without_an_explanation_is_named_and_the_others_are_shown(splitbrain, failing):
+    stored = json.loads((failing / "result.json").read_bytes())["explanation"]
+    kinds = [{"kind": "hung", "seeds": [4]}, {"kind": "b", "seeds": [5], "explanation": stored}]
+    (campaign := failing.parent / "found").mkdir()
+    (campaign / "campaign.json").write_text("{}")
+    (campaign / "summary.json").write_text(json.dumps({"failures": kinds}))
+    done = splitbrain("explain", "found")
+    assert done.stdout.startswith("b, seed 5:") and "not explained: hung, seed 4" in done.stderr
+    with pytest.raises(ValueError, match="has no explanation"):
+        sb.explain(campaign, "hung")
+    (campaign / "summary.json").write_text('{"failures": []}')
+    assert sb.explain(campaign) is None
+    assert "nothing to explain" in splitbrain("explain", "found").stderr
+
+
+def unencodable(state):
+    return "broken \ud800"
+
+
+def test_a_lone_surrogate_in_a_message_is_stored_as_an_escape(folder):
+    checks = [{"always": {"that": unencodable}}]
+    sb.run("two-phase-participant-crash", checks=checks, out="odd")
+    assert r"broken \ud800" in (folder / "odd" / "view.html").read_text(encoding="utf-8")
+    assert r"broken \ud800" in str(sb.explain("odd"))

@@ -4,28 +4,34 @@ from __future__ import annotations
 
 import os
 
+from splitbrain._api.campaigns import CampaignResult
 from splitbrain._api.errors import ArgumentError
+from splitbrain._api.shrinking import ShrinkResult
 from splitbrain.report import explanation
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.runs.result import RunResult
 
 
-def explain(run: RunResult | str | os.PathLike[str], kind: str | None = None) -> Explanation | None:
+def explain(
+    run: RunResult | CampaignResult | ShrinkResult | str | os.PathLike[str], kind: str | None = None
+) -> Explanation | None:
     """Explain why a run failed: the property, the conflicting operations and the causal steps.
 
     A run without a trace is repeated with one.
 
     Args:
-        run: A run, its folder, or the output folder of `shrink`.
-        kind: Which failure to explain, if several checks failed. The default is the earliest, which
-            is the only one that a folder stores.
+        run: A run, the result of `campaign` or `shrink`, or the folder of any of these. A
+            campaign's folder gives the shrunk form of a failure, if it has one.
+        kind: Which kind of failure to explain. The default is a campaign's most frequent one, and a
+            run's earliest, which is the only one that a run's folder stores.
 
     Returns:
         The explanation, or None if the run did not fail.
 
     Raises:
-        ArgumentError: If the run failed, but not with ``kind``.
+        ArgumentError: If the run failed, but not with ``kind``, or if a campaign could not
+            explain that kind, as with a hang.
         FieldError: If ``run`` is a path, but not that of a run.
 
     Example:
@@ -36,15 +42,38 @@ def explain(run: RunResult | str | os.PathLike[str], kind: str | None = None) ->
     """
     kind = None if kind is None else current_kind(kind)
     if isinstance(run, RunResult):
-        kinds = [name for name, _ in failures(run)]
-        found = explanation.explain(run, kind)
-    elif isinstance(run, str | os.PathLike):
-        from splitbrain.views.artifacts.stored_explanation import load_explanation
+        _check_kind(kind, [name for name, _ in failures(run)])
+        return explanation.explain(run, kind)
+    by_kind = _explanations_by_kind(run)
+    _check_kind(kind, [*by_kind])
+    wanted = [name for name in by_kind if kind in (None, name)]
+    found = next((by_kind[name] for name in wanted if by_kind[name]), None)
+    if wanted and found is None:
+        raise ArgumentError(
+            f"the failure {wanted[0]!r} has no explanation, because it was not reproduced with a "
+            "trace; run its seed with sb.run, and explain that run"
+        )
+    return found
 
-        found = load_explanation(os.fspath(run))
-        kinds = [] if found is None else [found.kind]
-    else:
-        raise ArgumentError(f"run: expected a RunResult or a folder, got {type(run).__name__}")
+
+def _check_kind(kind: str | None, kinds: list[str]) -> None:
     if kinds and kind not in (None, *kinds):
         raise ArgumentError(f"kind: expected one of {', '.join(map(repr, kinds))}, got {kind!r}")
-    return found
+
+
+def _explanations_by_kind(source: object) -> dict[str, Explanation | None]:
+    if isinstance(source, ShrinkResult):
+        return {source.kind: source.explanation}
+    if isinstance(source, CampaignResult):
+        return {**dict.fromkeys(source.failures), **source.explanations}
+    if not isinstance(source, str | os.PathLike):
+        raise ArgumentError(
+            "run: expected a RunResult, a CampaignResult, a ShrinkResult or a folder, "
+            f"got {type(source).__name__}"
+        )
+    from splitbrain.views.artifacts.stored_explanation import load_explanation, load_failures
+
+    if (kinds := load_failures(os.fspath(source))) is not None:
+        return {one.kind: one.explanation for one in kinds}
+    found = load_explanation(os.fspath(source))
+    return {} if found is None else {found.kind: found}

@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from splitbrain.cli.common import json_option, print_result, with_examples
+from splitbrain.cli.common import json_option, note, print_result, with_examples
+from splitbrain.report.sanitize import one_line
+
+if TYPE_CHECKING:
+    from splitbrain.report.explanation.model import Explanation
+    from splitbrain.views.artifacts.stored_explanation import StoredFailure
 
 SCHEMA = "splitbrain.explain/1"
 
@@ -14,6 +21,7 @@ SCHEMA = "splitbrain.explain/1"
 @with_examples(
     "splitbrain explain runs/my-scenario-seed7-1a2b3c4d",
     "splitbrain explain runs/my-scenario-seed7-1a2b3c4d/minimal --mermaid",
+    "splitbrain explain runs/my-scenario-campaign-1a2b3c4d",
     "splitbrain explain runs/my-scenario-seed7-1a2b3c4d --json",
 )
 @click.argument("run", type=click.Path(path_type=Path), metavar="RUN")
@@ -26,20 +34,46 @@ SCHEMA = "splitbrain.explain/1"
 def command(run: Path, mermaid: bool, as_json: bool) -> None:
     """Explain a failure: the property that broke, and the events that broke it.
 
-    RUN is the folder of a failing run, or the output folder of `splitbrain shrink`. Nothing is
-    rerun, and none of your code is imported.
+    RUN is the folder of a failing run or campaign, or the output folder of `splitbrain shrink`.
+    Nothing is rerun, and none of your code is imported.
+
+    For a campaign, each kind of failure is explained, in its shrunk form if there is one.
 
     Exits with 0 if the run was explained, with 2 if it did not fail.
     """
-    from splitbrain.report.explanation.mermaid import to_mermaid
     from splitbrain.sim.validation import FieldError
-    from splitbrain.views.artifacts.stored_explanation import load_explanation
+    from splitbrain.views.artifacts.stored_explanation import load_explanation, load_failures
 
     if mermaid and as_json:
         raise click.UsageError("--mermaid and --json are two output formats; give only one")
-    why = load_explanation(run)
+    if (kinds := load_failures(run)) is None:
+        why = load_explanation(run)
+    else:
+        why = next((one.explanation for one in kinds if one.explanation), None)
     if why is None:
-        hint = "this run violated no check, so there is nothing to explain"
-        raise FieldError(str(run), "a failing run", hint=hint)
-    lines = ("```mermaid", to_mermaid(why), "```") if mermaid else why.lines()
-    print_result(as_json, {"schema": SCHEMA, "explanation": why.to_json()}, lines)
+        hint = f"this {'run' if kinds is None else 'campaign'} violated no check"
+        raise FieldError(str(run), "a failing run", hint=f"{hint}, so there is nothing to explain")
+    data: dict[str, Any] = {"schema": SCHEMA, "explanation": why.to_json()}
+    if kinds is None:
+        print_result(as_json, data, _lines(why, mermaid))
+        return
+    data["failures"] = [
+        one._asdict() | {"explanation": one.explanation and one.explanation.to_json()}
+        for one in kinds
+    ]
+    print_result(as_json, data, [*_lines_of_each(kinds, mermaid)][1:])
+
+
+def _lines(why: Explanation, mermaid: bool) -> Iterable[str]:
+    return ("```mermaid", why.to_mermaid(), "```") if mermaid else why.lines()
+
+
+def _lines_of_each(kinds: list[StoredFailure], mermaid: bool) -> Iterator[str]:
+    for kind, why, seed, folder in kinds:
+        heading = one_line(f"{kind}, {f'shrunk in {folder}' if folder else f'seed {seed}'}")
+        if why is None:
+            note(f"not explained: {heading}; run that seed alone")
+            continue
+        # Outside a diagram, Markdown would interpret the text of a heading.
+        yield from ("",) if mermaid else ("", f"{heading}:", "")
+        yield from _lines(why, mermaid)

@@ -13,6 +13,7 @@ import click
 
 _CONTROL_RANGES = (
     "\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufff9-\ufffb"
+    "\ud800-\udfff"  # lone surrogates, which UTF-8 cannot encode
 )
 _CONTROL = re.compile(f"[{_CONTROL_RANGES}]")
 _COLOUR_OR_CONTROL = re.compile(f"\x1b\\[;[0-9]*m|[{_CONTROL_RANGES}]")

@@ -6,14 +6,17 @@ import json
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
 from splitbrain._runtime import shell
 from splitbrain.report.explanation import explain_stored
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.runs.run_directory import RESULT, TRACE, read_result, trace_file
+from splitbrain.search.campaign.campaign_directory import SUMMARY
+from splitbrain.search.campaign.stored_failures import is_campaign_folder
 from splitbrain.search.shrinking.output import EXPLANATION, MINIMAL
 from splitbrain.sim.trace.validate import check_header
 from splitbrain.sim.validation import FieldError
@@ -21,7 +24,58 @@ from splitbrain.views.viewer.initial_state import build_initial_states
 from splitbrain.views.viewer.run_loading import source_of
 from splitbrain.views.viewer.trace_lines import TraceLines
 
-_ALLOWED = "the folder of a failing run, or the output folder of `splitbrain shrink`"
+_ALLOWED = "the folder of a failing run or campaign, or the output folder of `splitbrain shrink`"
+
+
+class StoredFailure(NamedTuple):
+    """One kind of failure of a campaign: a seed's explanation, or that of a shrunk ``folder``."""
+
+    kind: str
+    explanation: Explanation | None
+    seed: int | None = None
+    folder: str | None = None
+
+
+def load_failures(path: str | Path) -> list[StoredFailure] | None:
+    """Return each kind of failure in a campaign's folder, or in the output of shrinking it.
+
+    A kind that was shrunk has the shrunk explanation. Returns None for any other path.
+
+    Raises:
+        FieldError: If a campaign failed, but stores no explanation.
+    """
+    path = Path(path)
+    if not is_campaign_folder(path):
+        is_other = (path / MINIMAL).exists() or (path / RESULT).exists()
+        return None if is_other or any(path.glob(f"*/{RESULT}")) else _shrunk_kinds(path) or None
+    shrunk = {one.kind: one for one in _shrunk_kinds(path / "minimal")}
+    try:
+        summary = json.loads((path / SUMMARY).read_bytes())
+        found = [
+            shrunk.get(kind := current_kind(one["kind"]))
+            or StoredFailure(
+                kind, msgspec.convert(one.get("explanation"), Explanation | None), one["seeds"][0]
+            )
+            for one in summary["failures"]
+        ]
+        if not found:
+            return []
+    except (OSError, ValueError, LookupError, TypeError, AttributeError, msgspec.ValidationError):
+        found = [*shrunk.values()]  # a killed campaign has no summary
+    if not any(one.explanation for one in found):
+        command = f"splitbrain shrink {shell.quote(str(path))}"
+        hint = f"this campaign stores no explanation; run `{command}` first"
+        raise FieldError(str(path), _ALLOWED, hint=hint)
+    return found
+
+
+def _shrunk_kinds(parent: Path) -> list[StoredFailure]:
+    found = []
+    for folder in sorted(file.parent for file in parent.glob(f"*/{MINIMAL}")):
+        with suppress(FieldError):
+            why = _shrunk_explanation(folder)
+            found.append(StoredFailure(why.kind, why, folder=str(folder)))
+    return found
 
 
 def load_explanation(path: str | Path) -> Explanation | None:
@@ -39,9 +93,6 @@ def load_explanation(path: str | Path) -> Explanation | None:
     path = Path(path)
     if not (path / RESULT).is_file() and (path / MINIMAL).is_file():
         return _shrunk_explanation(path)
-    if (path / "campaign.json").is_file():
-        hint = f"this is a campaign; run `splitbrain shrink {shell.quote(str(path))}` first"
-        raise FieldError(str(path), _ALLOWED, hint=hint)
     folder = path if (path / RESULT).is_file() else trace_file(path).parent
     result = read_result(folder) or {}
     if "verdict" not in result:
