@@ -242,7 +242,7 @@ class ClusterMachine(RuleBasedStateMachine):
     def crash(self, index: int) -> None:
         """Crash a node, if it is up."""
         node = self.nodes[index % len(self.nodes)]
-        if self.__apply(lambda on: on.crash(node)):
+        if self.__apply(lambda on: _crash(on, node)):
             self.tell(f"{node} crashes")
 
     @rule(index=st.integers(0, 99))
@@ -275,6 +275,14 @@ class ClusterMachine(RuleBasedStateMachine):
         """Invoke a client operation at ``node`` and return its id."""
         self.tell(f"a client calls {call!r} at {node}")
         return self.__apply(lambda on: on.invoke(node, call))
+
+
+def _crash(cluster: Cluster, node: NodeId) -> bool:
+    cause = -1
+    if (recorder := cluster.recorder) is not None and cluster.nodes[node].up:
+        cause, text = recorder.next_id, f"{node} crashes at {format_duration(cluster.now)}"
+        recorder.record_event(cluster.now, None, "fault", -1, fault=cause, text=text)
+    return cluster.crash(node, cause=cause)
 
 
 def _start_partition(cluster: Cluster, cut: PartitionRule, text: str) -> None:

@@ -76,7 +76,7 @@ def test_readme_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
     result = run_pytest(tmp_path, "test_election.py")
     (story,) = blocks("README", "text")
     assert result.returncode == 1
-    assert story in result.stdout
+    assert story in re.sub(r"(?m)^E {7}", "", result.stdout)
 
 
 @pytest.mark.slow

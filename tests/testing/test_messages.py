@@ -9,7 +9,9 @@ from hypothesis import strategies as st
 
 import splitbrain as sb
 from splitbrain.report import explanation
-from splitbrain.testing import check, messages
+from splitbrain.sim.check.workloads.reporting import define_anomaly
+from splitbrain.testing import ClusterMachine, check, messages, step_invariant
+from splitbrain.testing.tracebacks import prepare_for_report
 from tests.testing.test_assertions import RAW
 from tests.testing.test_pytest_plugin import _pytest
 
@@ -278,3 +280,67 @@ def test_a_failure_of_the_explanation_does_not_replace_the_violation(monkeypatch
     monkeypatch.setattr(messages, "explain", lambda run: 1 / 0)
     with pytest.raises(AssertionError, match=r"(?s)^converged: .*ZeroDivisionError"):
         check(cut_off())
+
+
+def notes_of(test):
+    with pytest.raises(AssertionError) as caught:
+        test()
+    prepare_for_report(caught.value)
+    return "".join(getattr(caught.value, "__notes__", ()))
+
+
+def test_an_assertion_on_a_campaign_shows_its_explanation_or_the_shrunk_one():
+    found = sb.campaign(cut_off(), seeds=2, workers=1)
+    small = sb.shrink(found, runs=5)
+
+    def campaign_alone(result=found):
+        assert result.passed
+
+    def after_shrinking(result=found, minimal=small):
+        assert result.passed
+
+    assert notes_of(campaign_alone).startswith("\n`result` violates ")
+    assert str(sb.explain(found)) in notes_of(campaign_alone)
+    assert notes_of(after_shrinking).endswith(f"(after shrinking)\n\n{small.story}")
+    assert "`result`" not in notes_of(after_shrinking)
+
+
+def test_a_title_that_is_part_of_the_kind_is_not_repeated():
+    run = sb.run(cut_off(), 0, trace=False)
+    rule = define_anomaly("wrong total")
+    run.checks = [("maelstrom", sb.Evidence().violate(rule, "read 0"))]
+    message = messages.violation_message(run)
+    assert message.startswith("maelstrom: wrong total: read 0\n")
+    assert "wrong total: wrong total" not in message
+
+
+@sb.process
+class Starter:
+    starts: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.starts += 1
+
+
+class Restarts(ClusterMachine):
+    def process(self, node, nodes):
+        return Starter()
+
+    @step_invariant
+    def few_starts(self):
+        assert sum(one.process.starts for one in self.cluster.nodes.values()) <= 3
+
+
+def test_a_machines_explanation_has_the_condition_its_fields_and_the_crash():
+    def restart():
+        machine = Restarts()
+        machine.start()
+        machine.pass_time(5)
+        machine.crash(1)
+        machine.recover(1)
+        machine.pass_time(5)
+
+    text = notes_of(restart)
+    assert "`assert sum(one.process.starts for one in" in text
+    assert "Fault: n2 crashes at 5ms." in text
+    assert re.search(r"n1, n3 +starts=1\n +n2 +starts=2", text)

@@ -9,6 +9,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.result import Violated
 
 
 def under_hypothesis() -> bool:
@@ -28,7 +29,7 @@ def is_reported() -> bool:
 
 def violation_message(run: RunResult) -> str:
     """Describe a run that violates a check. The first line stands alone in pytest's summary."""
-    verdicts = [(kind, found.why) for kind, found in failures(run)]
+    verdicts = [(kind, _without_kind(found.why, found)) for kind, found in failures(run)]
     if not is_reported():
         return "; ".join(f"{kind}: {why}" for kind, why in verdicts)
     # Tests match the checks' own words, so the message keeps those that the explanation rephrases.
@@ -42,8 +43,19 @@ def explained_violation(run: RunResult) -> str:
     kind, found = failures(run)[0]
     explanation = _explain(run)
     happened = explanation.happened if isinstance(explanation, Explanation) else found.why
-    headline = found.why if happened in found.why else happened
+    headline = _without_kind(found.why if happened in found.why else happened, found)
     return f"{one_line(f'{kind}: {headline}')}\n\n{explanation}"
+
+
+def explained_failure(kind: str, which: str, explanation: Explanation) -> str:
+    """Return a headline and the explanation of a failure that a campaign or `shrink` found."""
+    return f"{one_line(kind)} ({which})\n\n{explanation}"
+
+
+def _without_kind(text: str, found: Violated) -> str:
+    """Remove a rule's title from a message if the failure kind, which precedes it, has it too."""
+    rule = found.obligation
+    return text.removeprefix(rule.render("")) if rule and rule.title == rule.kind else text
 
 
 def explained_error(run: RunResult) -> BaseException:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import ast
 import inspect
+import linecache
 from collections.abc import Sequence
+from traceback import extract_tb
 from types import FrameType
 
 from msgspec.structs import replace
@@ -13,6 +16,7 @@ from splitbrain.protocols.step import recovered
 from splitbrain.report.explanation import explain_witness
 from splitbrain.report.explanation.locations import handler_line
 from splitbrain.report.explanation.model import Explanation, Location
+from splitbrain.report.explanation.properties import fields_read
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.runs.initial_states import process_states
@@ -46,19 +50,26 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
     if isinstance(error, RunError):
         expected, happened = "no handler raises an exception", describe_error(innermost(error))
     elif isinstance(error, AssertionError):
-        happened = describe_failed_assertion(error)
+        happened = _false_condition(error) or describe_failed_assertion(error)
     events = LazyEvents(cluster.recorder)
     named = () if invariant is None or example.event is None else (example.event,)
+    processes = {node: recovered(one.process, {}) for node, one in cluster.nodes.items()}
+    fields: tuple[str, ...] = ()
+    if inspect.ismethod(method) and not isinstance(error, RunError):
+        fields = fields_read(inspect.unwrap(method), processes.values())
+    # The last step belongs to one node, but the invariant reads these fields on all of them.
+    holders = [node for node, one in processes.items() if any(hasattr(one, f) for f in fields)]
+    nodes = dict.fromkeys([*(events[number]["node"] for number in named), *holders])
     witness = Witness(
         check=name,
         kind=name,
         property=expected,
         happened=happened.partition("\n")[0],
         time_us=example.time_us,
-        nodes=tuple(events[number]["node"] for number in named) or tuple(cluster.nodes),
+        nodes=tuple(nodes or cluster.nodes),
         events=named,
+        fields=fields,
     )
-    processes = {node: recovered(one.process, {}) for node, one in cluster.nodes.items()}
     explanation = explain_witness(witness, events, process_states(processes, ()))
     steps = []
     for step in explanation.steps:
@@ -66,3 +77,15 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
         line = handler_line(processes[event["node"]], event) if step.kind in STEPS else None
         steps.append(step if line is None else replace(step, location=Location(*line)))
     return replace(explanation, steps=tuple(steps))
+
+
+def _false_condition(error: AssertionError) -> str | None:
+    """Quote an ``assert`` that has no message. pytest's substitute has only values: ``2 <= 1``."""
+    place = extract_tb(error.__traceback__)[-1]
+    line = place.lineno or 0
+    source = "".join(linecache.getlines(place.filename))
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Assert) and node.lineno <= line <= (node.end_lineno or 0):
+            text = " ".join((ast.get_source_segment(source, node) or "").split())
+            return None if node.msg else f"`{text}` failed"
+    return None

@@ -11,7 +11,7 @@ from splitbrain._runtime.error_attribution import RunError, is_user_code
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.testing.messages import explained_violation, violation_message
+from splitbrain.testing.messages import explained_failure, explained_violation, violation_message
 
 _HIDE = "__tracebackhide__"
 
@@ -33,7 +33,10 @@ def prepare_for_report(error: BaseException) -> None:
         return
     for one in _chain(error):
         _hide_our_frames(_frames(one))
-    if by_user and isinstance(error, AssertionError) and _explain_local_run(error, frames[-1]):
+    is_assertion = by_user and isinstance(error, AssertionError)
+    if is_assertion and (
+        _explain_local_run(error, frames[-1]) or _explain_search(error, frames[-1])
+    ):
         return
     if "splitbrain.sim.testing.stateful" in sys.modules:  # Hypothesis is optional
         from splitbrain.testing.state_machines import explain_machine
@@ -74,7 +77,7 @@ def _hide_our_frames(frames: list[FrameType]) -> None:
             frame.f_locals[_HIDE] = True
 
 
-def _explain_local_run(error: AssertionError, frame: FrameType) -> bool:
+def _explain_local_run(error: BaseException, frame: FrameType) -> bool:
     """Explain the violated run among the variables of a failed ``assert``, if there is just one."""
     variables = frame.f_locals
     runs = {name: one for name, one in variables.items() if issubclass(type(one), RunResult)}
@@ -88,3 +91,32 @@ def _explain_local_run(error: AssertionError, frame: FrameType) -> bool:
     else:
         error.add_note(f"\n`{name}` violates {explained_violation(run)}")
     return True
+
+
+def _explain_search(error: BaseException, frame: FrameType) -> bool:
+    """Explain the only shrunk failure among the variables, or else the only failed campaign."""
+    from splitbrain._api.campaigns import CampaignResult
+    from splitbrain._api.shrinking import ShrinkResult
+    from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
+
+    shrunk, campaigns = {}, {}
+    for name, one in frame.f_locals.items():
+        if not name.isidentifier():  # pytest's temporary copy of a variable
+            continue
+        if issubclass(type(one), ShrinkResult) and one.explanation:
+            shrunk[name] = [explained_failure(one.kind, "after shrinking", one.explanation)]
+        elif issubclass(type(one), CampaignResult) and (explanations := one.explanations):
+            campaigns[name] = [
+                explained_failure(kind, _share_of_seeds(one.failures[kind], len(one.rows)), why)
+                for kind, why in [*explanations.items()][:MAX_EXPLAINED_KINDS]
+            ]
+    if len(found := shrunk if len(shrunk) == 1 else campaigns) != 1:
+        return False
+    [(name, texts)] = found.items()
+    for text in texts:
+        error.add_note(f"\n`{name}` violates {text}")
+    return True
+
+
+def _share_of_seeds(failing: tuple[int, ...], total: int) -> str:
+    return f"{len(failing):,} of {total:,} seeds; this is seed {failing[0]}"

@@ -231,7 +231,7 @@ def test_repetition_with_a_trace_has_the_faults_of_every_rule() -> None:
     example = machine._repeat_with_trace()
     assert example is not None and example.cluster.recorder is not None
     events = example.cluster.recorder.events()
-    (fault,) = (one for one in events if one["kind"] == "fault")
+    (fault,) = (one for one in events if one["kind"] == "fault" and "cut" in one)
     reasons = [one["reason"] for one in events if one["kind"] == "drop"]
     assert reasons == [f"partition ({fault['fault']})", "destination down"]
     assert machine.cluster.recorder is None
