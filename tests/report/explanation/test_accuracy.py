@@ -154,3 +154,22 @@ class Namesakes:
 @pytest.mark.parametrize("text", ["Shutdown", "Inner(part=a, value=0)", "Tcp(port=7)"])
 def test_users_class_is_not_taken_for_ours(text):
     assert f"receives {text} from" in str(explain(ONCE, protocol=Namesakes))
+
+
+def test_state_is_the_one_from_which_a_wrong_result_was_read():
+    calls = [
+        {"at": "980ms", "client": "c1", "put": ["k1", "new"]},
+        {"at": "1s", "client": "c3", "get": "k1"},
+    ]
+    scenario = {
+        "protocol": "raft",
+        "mistake": "reads-at-any-server",
+        "parameters": {"election_timeout": ["100ms", "200ms"], "heartbeat": "40ms"},
+        "nodes": 2,
+        "link": {"latency": "1ms"},
+        "traffic": {"clients": 3, "machine": "kv", "calls": calls},
+        "checks": ["linearizable"],
+        "duration": "2s",
+    }
+    found = sb.explain(sb.run(scenario, seed=3, **{"parameters.check_quorum": False}))
+    assert ("n2", "machine.items[k1]=absent") in found.state

@@ -35,6 +35,7 @@ class Candidates:
         named: The events that the check named.
         operation_ends: The events that invoke or complete the witness operations.
         end: The last event that can have contributed to the violation.
+        is_stalled: Whether the check noticed the violation only after the last witness event.
         stalled_since: The event after which something should have happened; otherwise ``end``.
         servers: The nodes other than the scenario's clients.
         suspects: The servers that the check named, unless only as the callers of operations.
@@ -55,14 +56,14 @@ class Candidates:
         until_us = max(witness.time_us, witness.until_us)
         self.end = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
         # A check that waits for a deadline or for the end of the run has no event at that time.
-        is_late = not anchors or events[max(anchors)]["t"] < until_us
-        if not is_late:
+        self.is_stalled = not anchors or events[max(anchors)]["t"] < until_us
+        if not self.is_stalled:
             self.end = max(anchors)
         changes = [
             *anchors,
             *(e["id"] for e in events.of_kinds(("crash", "recover", "resume"), self.end)),
         ]
-        self.stalled_since = max(changes, default=0) if is_late else self.end
+        self.stalled_since = max(changes, default=0) if self.is_stalled else self.end
         joined = (event["node"] for event in events.of_kinds(("join",), self.end))
         fields = {n: one.get("declared", one["fields"]).keys() for n, one in initial_states.items()}
         plain = {node: {*names} for node, names in fields.items() if names in HOST_STATES}

@@ -30,14 +30,15 @@ def select_steps(found: Candidates) -> list[int]:
     worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
     required = [*dict.fromkeys((*found.named, *answers))]
-    if required and found.stalled_since == found.end:  # nothing after the wrong result caused it
+    if required and not found.is_stalled:  # nothing after the wrong result caused it
         worth = {number: value for number, value in worth.items() if number <= max(required)}
     required = required[:1] + required[1:][1 - MAX_STEPS :]
     required = [*(n for n in last_changes(found) if n not in required), *required]
     faults = {n: fault for n in (*worth, *required) if (fault := found.fault_behind(pool[n].event))}
     # If a run has only a few faults, as after shrinking, each one probably matters.
-    # A history needs only one: its keys and values lead to any other that matters.
-    of_effect = 0.7 if len(found.faults.began) <= 3 and not found.witness.operations else 0.3
+    # A wrong result needs only one: its keys and values lead to any other that matters.
+    has_result = bool(found.witness.operations) and not found.is_stalled
+    of_effect = 0.7 if len(found.faults.began) <= 3 and not has_result else 0.3
 
     chosen: list[int] = []
     blamed: set[int] = set()
@@ -46,7 +47,7 @@ def select_steps(found: Candidates) -> list[int]:
     def value(number: int) -> tuple[float, int]:
         if number not in faults or faults[number]["id"] in blamed:
             return worth[number], number
-        is_due = number in effects and not (blamed and found.witness.operations)
+        is_due = number in effects and not (blamed and has_result)
         return max(worth[number] * _NEW_FAULT, of_effect * is_due), number
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):

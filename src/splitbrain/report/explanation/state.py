@@ -33,7 +33,9 @@ def replay_steps(
     # What a disk lost is recorded with the recovery, and shown with the restart that it causes.
     starts = (event for number in chosen if (event := found.events[number])["kind"] == "start")
     shown_in = {event["cause"]: changes[event["id"]] for event in starts} | changes
-    for event in found.events.state_changes(found.servers, max([found.end, *chosen])):
+    # While a wrong result travels to its client, the servers may move on to a correct state.
+    last = max(chosen) if chosen and not found.is_stalled else max([found.end, *chosen])
+    for event in found.events.state_changes(found.servers, last):
         node = event["node"]
         old = copy_value(state.fields(node)) if event["id"] in shown_in else None
         state.apply(event)

@@ -128,9 +128,7 @@ class StepWriter:
             results = [(f"{reply['outcome']} {{}}", reply["value"]) for reply in replies]
             yield f"returns {self._list(results, 2)}"
         # Timers are routine, unless they are all that a step does or something failed to happen.
-        if self._found.stalled_since < self._found.end or not (
-            changes or one.observed or receivers or replies
-        ):
+        if self._found.is_stalled or not (changes or one.observed or receivers or replies):
             timers = {str(e.get("set") or e.get("cancel")): e for e in effects}
             last = [e for e in timers.values() if "set" in e or "cancel" in e]
             last = [e for e in last if not self._is_hosts_timer(event, e.get("set") or e["cancel"])]
