@@ -247,7 +247,7 @@ def test_a_linearizability_counterexample_is_stored_and_replays(
     assert done.exit_code == 1
     assert "VIOLATED: linearizable" in done.stdout
     assert "client c2: get('k1') → None cannot be linearized" in done.stdout
-    assert "this operation cannot be linearized" in done.stdout
+    assert "c2's get(k1) returned None; expected" in done.stdout
     assert f"splitbrain replay {folder / 'found'}" in done.stdout
     again = splitbrain("replay", folder / "found")
     assert (again.exit_code, again.stdout[:9]) == (0, "IDENTICAL")

@@ -272,10 +272,10 @@ def test_outage_threshold_is_configurable_and_outages_survive_truncation() -> No
     assert "unavailable for" in "".join(metric_lines(metrics, 2))
 
 
-def test_narrative_names_both_writers_and_no_bystander() -> None:
+def test_steps_name_both_writers_and_no_bystander() -> None:
     check = {"always": {"that": f"{scripted.__name__}:one_deposit"}}
     run = play(scripted.Depositor, [], check, nodes=4)
-    story = str(explain(run))
+    story = "\n".join(f"{step.nodes} {step.text}" for step in explain(run).steps)
     assert "Deposit from n2" in story and "Deposit from n3" in story and "n4" not in story
 
 
