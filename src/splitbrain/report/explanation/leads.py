@@ -41,7 +41,8 @@ def _changes_offending_state(found: Candidates, one: EventFacts) -> bool:
 def fault_effects(found: Candidates) -> list[int]:
     """Return the last message that each of the latest faults stopped or delayed.
 
-    Only messages to the suspects count, if the check named any, and data before TCP's own segments.
+    If the check named suspects, only messages to them count. A message with a payload is preferred
+    to a segment of TCP's handshake.
     """
     best: dict[int, tuple[bool, int]] = {}
     is_general = not found.suspects or not (found.named or found.operation_ends)
@@ -60,7 +61,8 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         event = found.pool[number].event
         if event["kind"] == "message" and event["cause"] in found.pool:
             yield event["cause"]
-    for node in {found.pool[number].event["node"] for number in found.named[-1:]}:
+    if found.named:
+        node = found.pool[found.named[-1]].event["node"]
         own = [(n, one) for n, one in found.pool.items() if one.event["node"] == node]
         yield from [n for n, one in own if _changes_offending_state(found, one)][-4:]
         if node in found.hidden:  # what a program did on waking up answers one of its last inputs

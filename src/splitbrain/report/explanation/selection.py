@@ -29,16 +29,16 @@ def select_steps(found: Candidates) -> list[int]:
     senders = pool.keys() & (pool[number].event["cause"] for number in effects)
     worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
-    required = [*dict.fromkeys((*found.named, *answers))]
-    if required and not found.is_stalled:  # nothing after the wrong result caused it
-        worth = {number: value for number, value in worth.items() if number <= max(required)}
-    required = required[:1] + required[1:][1 - MAX_STEPS :]
-    required = [*(n for n in last_changes(found) if n not in required), *required]
+    required = _required(found, answers)
+    if not found.is_stalled:  # nothing after the wrong result caused it
+        last = max((*found.named, *answers), default=found.end)
+        worth = {number: value for number, value in worth.items() if number <= last}
     faults = {n: fault for n in (*worth, *required) if (fault := found.fault_behind(pool[n].event))}
-    # If a run has only a few faults, as after shrinking, each one probably matters.
-    # A wrong result needs only one: its keys and values lead to any other that matters.
+    # If a run has only a few faults, as after shrinking, each one probably matters. A wrong result
+    # is different: its keys and values lead to the faults that matter, so a guess is a last resort.
     has_result = bool(found.witness.operations) and not found.is_stalled
-    of_effect = 0.7 if len(found.faults.began) <= 3 and not has_result else 0.3
+    few, many = (0.3, 0) if has_result else (0.7, 0.3)
+    of_effect = few if len(found.faults.began) <= 3 else many
 
     chosen: list[int] = []
     blamed: set[int] = set()
@@ -70,6 +70,13 @@ def select_steps(found: Candidates) -> list[int]:
             if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
                 partitions.append(fault["id"])
     return sorted(chosen + partitions)
+
+
+def _required(found: Candidates, answers: list[int]) -> list[int]:
+    """Return the events that are shown whatever their worth, the most important last."""
+    witnesses = [*dict.fromkeys((*found.named, *answers))]
+    witnesses = witnesses[:1] + witnesses[1:][1 - MAX_STEPS :]
+    return [*(number for number in last_changes(found) if number not in witnesses), *witnesses]
 
 
 def _worth(found: Candidates) -> dict[int, float]:
