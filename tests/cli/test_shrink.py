@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -135,3 +137,21 @@ def test_the_report_says_when_the_minimal_scenario_has_another_seed(splitbrain, 
     assert "another seed" not in report()
     monkeypatch.setattr(Shrinker, "run", lambda self: replace(self.best, seed=2))
     assert ", seed 2\nThe original run had seed 1;" in report()
+
+
+@pytest.mark.slow
+def test_generated_test_finds_a_module_beside_the_scenario(tmp_path):
+    (tmp_path / "service").mkdir()
+    (tmp_path / "service/invented.py").write_text(
+        "import asyncio\n\n"
+        "async def main(node):\n"
+        "    await node.record('get', 'x', call=asyncio.sleep(0, 'invented'))\n"
+    )
+    (tmp_path / "service/s.yaml").write_text(
+        "{name: s, title: S, protocol: 'invented:main', nodes: 1, duration: 1s,"
+        " checks: [linearizable]}"
+    )
+    for words in ("splitbrain shrink service/s.yaml --seed 1 --out min", "pytest -q min"):
+        command = [sys.executable, "-m", *words.split()]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert "AssertionError: linearizable: n1's get(x) returned invented" in done.stdout

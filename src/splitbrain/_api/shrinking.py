@@ -327,7 +327,7 @@ def minimize(
                 f"{folder / CACHE} has cached results that do not reproduce; start over with "
                 "--fresh (in Python, fresh=True)"
             )
-        output = render_minimal(best, kind)
+        output = render_minimal(best, kind, None if out is None else folder)
         files = {} if out is None else write_output(output, folder)
     before, after = asdict(size_of(case)), asdict(size_of(best))
     return ShrinkResult(

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import json
+import os
 import re
+import site
+import sys
 import textwrap
 from collections.abc import Collection
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 from unicodedata import east_asian_width
@@ -17,6 +21,7 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
+from splitbrain.scenarios.runs.code_digest import modules_named
 from splitbrain.scenarios.runs.manifest import (
     FileManifest,
     check_destination,
@@ -35,8 +40,8 @@ _MAX_LINE_LENGTH = 88  # the default of ruff and black
 _TEST = '''"""{docstring}
 """{noqa}
 
-from splitbrain.testing import check_regression
-
+{imports}from splitbrain.testing import check_regression
+{paths}
 SEED = {seed}
 SCENARIO = """\\
 {scenario}"""
@@ -73,15 +78,15 @@ def minimal_raw(case: Case, kind: str, story: str) -> dict[str, Any]:
     return {**head, "text": textwrap.fill(story, 92) + "\n", **body}
 
 
-def render_minimal(case: Case, kind: str) -> MinimalOutput:
-    """Explain a minimized case, and render the files that describe it."""
+def render_minimal(case: Case, kind: str, folder: Path | None = None) -> MinimalOutput:
+    """Explain a minimized case, and render its files for ``folder``."""
     why = explain_case(case, kind)
     summary = f"Property: {why.property}. Violated: {why.happened}." if why else NOT_REPEATED
     raw, story = minimal_raw(case, kind, one_line(summary)), str(why or NOT_REPEATED)
     from_value(raw)  # validate before writing
     texts = {
         MINIMAL: yaml_text(raw),
-        TEST: _test_source(raw, case.seed, story),
+        TEST: _test_source(raw, case.seed, story, _import_paths(raw, folder) if folder else ()),
         STORY: story + "\n",
         EXPLANATION: json.dumps(why and why.to_json(), indent=2) + "\n",
     }
@@ -101,7 +106,7 @@ def write_output(output: MinimalOutput, folder: Path) -> dict[str, str]:
 
 def write_minimal(case: Case, kind: str, folder: Path) -> tuple[str, dict[str, str]]:
     """Render and write the results of shrinking. Return the explanation's text and the paths."""
-    output = render_minimal(case, kind)
+    output = render_minimal(case, kind, folder)
     return output.texts[STORY].rstrip("\n"), write_output(output, folder)
 
 
@@ -152,7 +157,26 @@ def _files_without_manifest(folder: Path) -> FileManifest:
     return {name: (digest_of(data),) for name, data in contents.items()}
 
 
-def _test_source(raw: dict[str, Any], seed: int, story: str) -> str:
+def _import_paths(raw: dict[str, Any], folder: Path) -> list[str]:
+    """Return the folders of the user's modules, relative to ``folder``.
+
+    Installed modules and those in the current directory are left out, because the command that
+    ``shrink`` prints finds them anyway.
+    """
+    paths: dict[str, None] = {}
+    for name in (path.partition(":")[0] for path in modules_named(raw) if ":" in path):
+        top = sys.modules.get(name.partition(".")[0])
+        if is_ours(name) or not (file := getattr(top, "__file__", None)):
+            continue
+        root = Path(file).resolve().parents[hasattr(top, "__path__")]
+        is_installed = any(map(root.is_relative_to, site.getsitepackages()))
+        if not is_installed and root not in (Path.cwd().resolve(), folder.resolve()):
+            with suppress(ValueError):  # on another drive
+                paths[Path(os.path.relpath(root, folder.resolve())).as_posix()] = None
+    return [*paths]
+
+
+def _test_source(raw: dict[str, Any], seed: int, story: str, paths: Collection[str] = ()) -> str:
     bug = raw.get("mistake")
     hint = f" Without the line `mistake: {bug}` it passes." if bug else ""
     named = [path.partition(":") for path in protocols_named(raw["protocol"])]
@@ -163,7 +187,11 @@ def _test_source(raw: dict[str, Any], seed: int, story: str) -> str:
     docstring = _escape(f"{title}.\n\n{story}\n\nThis test fails until the bug is fixed.{hint}")
     lines = [line.rstrip() for line in docstring.split("\n")]
     is_wide = max(map(_width, lines)) > _MAX_LINE_LENGTH  # an event stays on one line
+    literals = (json.dumps(path, ensure_ascii=False) for path in paths)
+    appends = "".join(f"sys.path.append(str(Path(__file__).parent / {one}))\n" for one in literals)
     return _TEST.format(
+        imports="import sys\nfrom pathlib import Path\n\n" if paths else "",
+        paths=f"\n{appends}" if paths else "",
         docstring="\n".join(lines),
         noqa="  # noqa: E501" if is_wide else "",
         seed=seed,
