@@ -1,8 +1,13 @@
 """An explanation says nothing false about faults, effects and state."""
 
+import dataclasses
+
 import pytest
 
 import splitbrain as sb
+from splitbrain.report.explanation.facts import _OWN_FIELDS
+from splitbrain.sim.programs import output
+from splitbrain.sim.programs.aio import handle, machine, packets
 
 
 @sb.message
@@ -173,3 +178,10 @@ def test_state_is_the_one_from_which_a_wrong_result_was_read():
     }
     found = sb.explain(sb.run(scenario, seed=3, **{"parameters.check_quorum": False}))
     assert ("n2", "machine.items[k1]=absent") in found.state
+
+
+@pytest.mark.parametrize("name", _OWN_FIELDS)
+def test_our_classes_are_recognized_by_their_current_fields(name):
+    modules = (packets, machine, output, handle, sb)
+    cls = next(getattr(module, name) for module in modules if hasattr(module, name))
+    assert _OWN_FIELDS[name].split() == [field.name for field in dataclasses.fields(cls)]
