@@ -41,7 +41,5 @@ def test_exception_under_pytest_is_stored_and_replays(request, tmp_path):
         ScenarioRunner(request.node, tmp_path).run(scenario, 1, True, {})
     assert "run_until" not in [entry.name for entry in raised.traceback]
     (folder,) = tmp_path.iterdir()
-    assert (
-        str(raised.value).splitlines()[0]
-        in CliRunner().invoke(main, ["replay", str(folder), "--trust"]).output
-    )
+    output = CliRunner().invoke(main, ["replay", str(folder), "--trust"]).output
+    assert output.startswith("IDENTICAL") and f"OSError: {raised.value.__cause__}" in output
