@@ -52,7 +52,8 @@ def create_project(folder: Path) -> None:
 def find_and_fix_the_bug(folder: Path, variables: dict[str, str]) -> None:
     output = run(*FAILING_TEST.split(), cwd=folder, **variables).stdout
     assert "1 failed" in output
-    assert " ".join(blocks("README", "text")[0].split()) in " ".join(output.split())
+    message = " ".join(re.sub(r"(?m)^E\b", "", output).split())  # without pytest's margin
+    assert " ".join(blocks("README", "text")[0].split()) in message
     assert "1 failed" in run("pytest", "test_regression.py", cwd=folder, **variables).stdout
     protocol = folder / "election.py"
     protocol.write_text(protocol.read_text().replace("sb.volatile(False)", "sb.durable(False)"))
