@@ -56,7 +56,7 @@ def fault_effects(found: Candidates) -> list[int]:
 
 
 def context(found: Candidates, answers: list[int]) -> Iterator[int]:
-    """Yield the steps that a reader needs to judge the witness, even if they are routine."""
+    """Yield the steps needed to understand the witness events, even if they are routine."""
     for number in found.named[-2:]:
         event = found.pool[number].event
         if event["kind"] == "message" and event["cause"] in found.pool:

@@ -154,7 +154,7 @@ class _Dependencies:
                 self._index[key].append(number)
 
     def edges(self, number: int) -> Iterator[tuple[int, float]]:
-        """Yield the events that bear on this one, each with the share of relevance that it gets."""
+        """Yield the events related to this one, each with the weight of the edge to it."""
         one = self._pool[number]
         event, relays = one.event, is_relay(self._found, one)
         if event["cause"] in self._pool:
