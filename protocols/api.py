@@ -13,6 +13,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from typing import Any, Literal, TypeVar, dataclass_transform, overload
 
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.contract import contract
 from splitbrain.protocols.spec import FieldDeclaration, ProtocolError, make_process_class
@@ -32,6 +33,7 @@ __all__ = [
     "NodeId",
     "ProtocolError",
     "Signed",
+    "assumes",
     "contract",
     "durable",
     "in_order",

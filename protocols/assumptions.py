@@ -1,0 +1,108 @@
+"""The system model that a protocol assumes, which ``nemesis: auto`` stays within."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, fields
+from typing import Any, Literal, TypeVar, get_args
+
+C = TypeVar("C", bound=type)
+Crashes = Literal["none", "stop", "recover"]
+
+CRASH_MODELS: tuple[Crashes, ...] = get_args(Crashes)
+"""The crash models, each of which allows more than the one before."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Assumptions:
+    """A system model. The default is crash-recovery on an asynchronous network.
+
+    Attributes:
+        crashes: Whether nodes never crash (``"none"``), may crash for good (``"stop"``), or may
+            also restart (``"recover"``).
+        fifo: Whether each link delivers messages in the order in which they were sent.
+        duplicates: Whether the network may deliver a message twice.
+        loss: Whether the network may lose a message, as it does in a partition.
+        max_delay: The longest time in µs until a running node handles a message sent to it. A bound
+            makes the system synchronous, which rules out loss, partitions and pauses.
+        max_failures: The maximum number of nodes that are crashed at the same time.
+    """
+
+    crashes: Crashes = "recover"
+    fifo: bool = False
+    duplicates: bool = True
+    loss: bool = True
+    max_delay: int | None = None
+    max_failures: int | None = None
+
+    def __post_init__(self) -> None:
+        if self.crashes not in CRASH_MODELS:
+            raise TypeError(f"crashes: expected one of {CRASH_MODELS}, got {self.crashes!r}")
+        for name in ("fifo", "duplicates", "loss"):
+            if not isinstance(given := getattr(self, name), bool):
+                raise TypeError(f"{name}: expected True or False, got {given!r}")
+        for name in ("max_delay", "max_failures"):
+            given = getattr(self, name)
+            if given is not None and (type(given) is not int or given < 0):
+                raise TypeError(f"{name}: expected None or an integer of at least 0, got {given!r}")
+
+    def __and__(self, other: Assumptions) -> Assumptions:
+        """Return the model that allows only what both models allow."""
+        return Assumptions(
+            crashes=min(self.crashes, other.crashes, key=CRASH_MODELS.index),
+            fifo=self.fifo or other.fifo,
+            duplicates=self.duplicates and other.duplicates,
+            loss=self.loss and other.loss,
+            max_delay=_tighter(self.max_delay, other.max_delay),
+            max_failures=_tighter(self.max_failures, other.max_failures),
+        )
+
+
+NAMES = tuple(field.name for field in fields(Assumptions))
+
+
+def _tighter(first: int | None, second: int | None) -> int | None:
+    return min((bound for bound in (first, second) if bound is not None), default=None)
+
+
+def assumes(**assumptions: Any) -> Callable[[C], C]:
+    """Declare the system model that a protocol needs, so that ``nemesis: auto`` stays within it.
+
+    The default is crash-recovery on an asynchronous network that loses, duplicates and reorders
+    messages. Put this decorator above ``@process``. A subclass inherits what it does not redeclare.
+
+    Args:
+        **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
+            ``duplicates``, ``loss``, ``max_delay`` (µs) and ``max_failures``; see
+            docs/fuzzing.md. A value that depends on parameters is a function of the process.
+
+    Raises:
+        TypeError: If a name or a value is not one of those.
+
+    Example:
+        ::
+
+            @sb.assumes(crashes="stop", max_delay=lambda self: self.timeout // 2)
+            @sb.process
+            class Bully: ...
+    """
+    for name in assumptions:
+        if name not in NAMES:
+            raise TypeError(f"assumes: expected one of {', '.join(NAMES)}, got {name!r}")
+    Assumptions(**{name: value for name, value in assumptions.items() if not callable(value)})
+
+    def declare(cls: C) -> C:
+        setattr(cls, "__assumptions__", {**_declared(cls), **assumptions})  # noqa: B010
+        return cls
+
+    return declare
+
+
+def _declared(cls: type) -> Mapping[str, Any]:
+    return getattr(cls, "__assumptions__", {})
+
+
+def assumptions_of(process: object) -> Assumptions:
+    """Return what the class of a newly constructed process declares, given its parameters."""
+    declared = _declared(type(process)).items()
+    return Assumptions(**{name: one(process) if callable(one) else one for name, one in declared})
