@@ -1,13 +1,15 @@
 """Flooding: each node forwards every new message to all neighbours except its source.
 
 Claim
-  If links are reliable and the network stays connected, all nodes deliver each message exactly
-  once, with the latency of the fastest path.
+  If links are reliable and the network stays connected, all live nodes deliver each message
+  exactly once, with the latency of the fastest path.
 Paper
   Hadzilacos, Toueg, "A Modular Approach to Fault-Tolerant Broadcasts and Related Problems", Cornell
   TR 94-1425, 1994: reliable broadcast by message diffusion.
 Assumptions
-  Reliable links. For retransmission see :mod:`splitbrain.protocols.broadcast.fifo`.
+  Crash-stop, and no message loss; messages may be delayed, duplicated and reordered. A node that
+  restarts never gets what it missed. For retransmission see
+  :mod:`splitbrain.protocols.broadcast.fifo`.
 Left out
   Ordering guarantees.
 Invariants
@@ -20,12 +22,14 @@ How to run it
 from __future__ import annotations
 
 from splitbrain.protocols.api import Context, Map, NodeId, durable, on, on_operation, process
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.broadcast.fifo import Data
 from splitbrain.protocols.broadcast.observations import Broadcast, Delivered, Sent
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import contract
 
 
+@assumes(crashes="stop", loss=False)
 @contract(emits=("Sent", "Delivered"))
 @process
 class Flooding:

@@ -55,6 +55,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.commit.coordinator import Pending
 from splitbrain.protocols.commit.log import Collecting
 from splitbrain.protocols.commit.messages import Decide, Inquire, StillInDoubt, Vote, VotesDue
@@ -125,6 +126,7 @@ class StatesDue:
     tx: Tx
 
 
+@assumes(max_delay=lambda self: (self.answer_timeout_us - 1) // 2)
 @process
 class ThreePhaseCommit(TwoPhaseCommit):
     """A three-phase commit node: two-phase commit plus pre-commit and a termination protocol.

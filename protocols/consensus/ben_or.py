@@ -34,6 +34,7 @@ from splitbrain.protocols.api import (
     on,
     process,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.contract import contract
 
 __all__ = [
@@ -92,6 +93,7 @@ class Decided:
 ValuesByNode = Map[str, int | None]
 
 
+@assumes(loss=False, max_failures=lambda self: max(self.bears, 0))
 @contract(emits=("Proposed", "Decided"))
 @process
 class BenOr:

@@ -30,6 +30,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 
 __all__ = ["Dawn", "Decided", "General", "Messenger", "check_parameters"]
 
@@ -53,6 +54,7 @@ class Decided:
     decision: str
 
 
+@assumes(crashes="none")
 @process
 class General:
     """A general, who attacks only after receiving the last message addressed to him.

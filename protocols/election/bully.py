@@ -8,8 +8,10 @@ Paper
   C-31(1), 1982, section IV, in the form in which textbooks have it: messages Election, Answer
   ("OK") and Coordinator (Coulouris et al., "Distributed Systems", 5th edition, §15.3).
 Assumptions
-  A synchronous system with reliable links, so that a timeout implies a crash. In a partition each
-  side elects its own leader, and a slow node is considered dead.
+  Crash-recovery in a synchronous system with reliable links, so that a timeout implies a crash: a
+  round trip takes less than ``answer_timeout_us``, and less than the amount by which
+  ``coordinator_timeout_us`` exceeds it. In a partition each side elects its own leader, and a slow
+  node is considered dead.
 Left out
   The two phases in which the paper's new coordinator first halts the others and then gives them
   their task. The old and the new leader may therefore overlap for one message delay.
@@ -35,6 +37,7 @@ from splitbrain.protocols.api import (
     process,
     timer,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.election.leading import Electing, Role
 
 __all__ = ["Answer", "AnswersDue", "AreYouThere", "Bully", "Coordinator", "Election", "IAmHere"]
@@ -87,6 +90,14 @@ class LeaderDue:
     """The timeout for the leader's response to a liveness probe."""
 
 
+def _max_delay(process: Bully) -> int:
+    """Return the longest message delay for which neither timeout expires too early."""
+    answer_us = process.answer_timeout_us
+    round_trip_us = min(answer_us, process.victor_timeout_us - answer_us) - 1
+    return max(round_trip_us // 2, 0)
+
+
+@assumes(max_delay=_max_delay)
 @process
 class Bully(Electing):
     """A node of the bully algorithm.

@@ -8,7 +8,8 @@ Paper
   Chang, Roberts, "An improved algorithm for decentralized extrema-finding in circular
   configurations of processes", Communications of the ACM 22(5), 1979.
 Assumptions
-  A unidirectional ring without loss or crashes. One lost message can stall the election.
+  A unidirectional ring without loss or crashes. One lost message can stall the election. Messages
+  may be delayed, duplicated and reordered.
 Left out
   Ring repair and failure detection. Only a restarted initiator causes another election.
 Invariants
@@ -22,6 +23,7 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from splitbrain.protocols.api import Context, NodeId, message, on, process
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.election.leading import Electing, Role
 
 __all__ = ["ChangRoberts", "Elected", "Number"]
@@ -42,6 +44,7 @@ class Elected:
     term: int
 
 
+@assumes(crashes="none", loss=False)
 @process
 class ChangRoberts(Electing):
     """A node of the ring formed by ``members`` in order.

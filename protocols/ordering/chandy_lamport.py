@@ -11,7 +11,7 @@ Paper
   Chandy, Lamport, "Distributed Snapshots: Determining Global States of Distributed Systems", ACM
   Transactions on Computer Systems 3(1), 1985: the marker-sending and marker-receiving rules.
 Assumptions
-  Reliable FIFO channels (``link: {fifo: true}``) and no crashes.
+  No crashes, and FIFO channels (``link: {fifo: true}``) that deliver each message exactly once.
 Left out
   The paper's dissemination of recorded states. Each node sends its own directly to the initiator,
   so the network must be fully connected.
@@ -42,6 +42,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import fail, ok
 from splitbrain.protocols.value_class import value_class
 
@@ -119,6 +120,7 @@ class Recorded:
     arrived: int
 
 
+@assumes(crashes="none", fifo=True, duplicates=False, loss=False)
 @process
 class Bank:
     """A bank node with an initial balance of 100.

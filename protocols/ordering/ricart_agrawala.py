@@ -37,6 +37,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.ordering.lamport_clock import LamportClock, Stamp
 
@@ -77,6 +78,7 @@ class Left:
     """The node has left its critical section."""
 
 
+@assumes(crashes="none", loss=False)  # for liveness only
 @process
 class RicartAgrawala:
     """A Ricart-Agrawala node, which stays in its critical section for ``work_us``."""

@@ -39,6 +39,7 @@ from splitbrain.protocols.api import (
     process,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines import kv
 from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
@@ -75,6 +76,7 @@ class Update:
     value: Any
 
 
+@assumes(crashes="none", duplicates=False, loss=False)
 @process
 class LocalReads(RegisterServer):
     """A server that replicates all keys and serves reads locally."""

@@ -7,7 +7,8 @@ Paper
   Patarasuk, Yuan, "Bandwidth Optimal All-reduce Algorithms for Clusters of Workstations", Journal
   of Parallel and Distributed Computing 69(2), 2009.
 Assumptions
-  Messages may be reordered or duplicated. A crash or a lost chunk hangs every rank.
+  No crashes and no message loss: either hangs every rank. Messages may be delayed, reordered or
+  duplicated.
 Left out
   Pipelining, multiple rings and overlap with computation. One integer stands for each chunk.
 Invariants
@@ -32,6 +33,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.contract import contract
 from splitbrain.protocols.training.parameters import require_parameter_minimums
 
@@ -73,6 +75,7 @@ class Reduced:
     values: tuple[int, ...]
 
 
+@assumes(crashes="none", loss=False)
 @contract(emits=("Contributed", "Reduced"))
 @process
 class RingAllReduce:

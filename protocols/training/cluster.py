@@ -7,7 +7,8 @@ Paper
   Daly, "A Higher Order Estimate of the Optimum Checkpoint Interval for Restart Dumps", Future
   Generation Computer Systems 22(3), 2006; Kokolis et al., HPCA 2025, for the default failure rate.
 Assumptions
-  Machines and racks fail as Poisson processes, standbys included. Repairs run in parallel.
+  Machines and racks fail as Poisson processes, standbys included. Repairs run in parallel. The
+  process models these failures, and does not crash itself.
 Left out
   Stragglers, silent data corruption, false suspicions and elastic resizing.
 Invariants
@@ -32,6 +33,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import fail, ok
 from splitbrain.protocols.training.parameters import require_parameter_minimums
 from splitbrain.protocols.training.phases import Detection, JobPhase, Phase
@@ -83,6 +85,7 @@ def _draw_uniform(ctx: Context) -> float:
     return value
 
 
+@assumes(crashes="none")
 @process
 class TrainingCluster:
     """A job on ``gpus`` GPUs. Failure rates are per 1,000 machine-days or rack-days."""

@@ -6,7 +6,8 @@ Paper
   Wan et al., "Robust LLM Training Infrastructure at ByteDance", SOSP 2025, for the design: health
   checks, a collective timeout and warm standbys.
 Assumptions
-  Checkpoint storage is reliable. Workers beyond ``ranks`` are warm standbys.
+  Crash-recovery; messages may be lost, delayed, duplicated and reordered. Checkpoint storage is
+  reliable. Workers beyond ``ranks`` are warm standbys.
 Left out
   Elastic resizing. The scheduler keeps one collective timeout for all ranks.
 Invariants
@@ -30,6 +31,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.training.all_reduce import Computed, RingAllReduce
 from splitbrain.protocols.training.parameters import require_parameter_minimums
 from splitbrain.protocols.training.phases import Checkpointed, Detection, JobPhase
@@ -96,6 +98,7 @@ class RestartDone:
     """The ranks have loaded the checkpoint."""
 
 
+@assumes(crashes="recover", loss=True)  # the scheduler restarts a ring that hangs
 @process
 class TrainingWorker(RingAllReduce):
     """A rank or warm standby. It blocks for ``save_us`` after every ``checkpoint_steps`` steps."""

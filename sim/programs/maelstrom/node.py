@@ -6,6 +6,7 @@ import os
 
 from splitbrain._runtime import shell
 from splitbrain.protocols.api import Context, on, on_timer, process, timer, volatile
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.sim.programs.external.guest import ExternalGuest
 from splitbrain.sim.programs.external.program import Program, RuntimeName
@@ -51,9 +52,12 @@ class SetupTimeout:
     """The reply to ``init`` or ``topology`` is overdue."""
 
 
+@assumes(crashes="none")
 @process(clock=True, client=MaelstromClient)
 class MaelstromNode(ProgramNode):
     """Runs a program that speaks Maelstrom's protocol.
+
+    Such programs keep their state in memory, so ``nemesis: auto`` does not crash them by default.
 
     Attributes:
         bin: The executable, script or ``.wasm`` file.
