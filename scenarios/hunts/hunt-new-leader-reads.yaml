@@ -3,7 +3,7 @@ title: A new Raft leader receives reads before it knows the commit index
 text: |
   The leader crashes six times while clients read and write. A new leader holds its predecessor's
   last committed entries, but cannot know that they are committed until it commits an entry of its
-  own term (sections 5.4.2 and 8). No-op entries are off, so reads must wait for the next write.
+  own term (sections 5.4.2 and 8). No-op entries are off, so the first read finds no such entry.
   Targets leaders that serve reads too early.
 protocol: raft
 parameters:

@@ -159,6 +159,8 @@ class Membership(CheckQuorum):
         refused = self.reason_to_reject_change(operation)
         if refused:
             send_admin_outcome(ctx, asker, fail(refused))
+            if self.role is LEADER and self.transfer is None:
+                self.ensure_entry_in_own_term(ctx)  # or a retry would be rejected too
             return
         try:
             change = self.next_configuration(operation)

@@ -29,8 +29,8 @@ class RaftOptions:
       ``priorities`` (not in the dissertation; raft-rs, Ratis): a server refuses its vote to a
       candidate of lower priority, unless that one's log is more up-to-date.
     Replication
-      ``noop`` (§6.4): begin each term with a no-op, without which entries of older terms stay
-      uncommitted, and reads and changes wait, until a client writes.
+      ``noop`` (§6.4): begin each term with a no-op. Otherwise entries of older terms stay
+      uncommitted until a client writes, or a read or membership change makes the leader append one.
       ``fast_backup`` (§3.5): backtrack by whole terms instead of single entries.
       ``pipeline`` (§10.2.1): send AppendEntries without waiting for acknowledgements.
       ``window``: maximum unacknowledged entries per follower (flow control).
@@ -38,6 +38,7 @@ class RaftOptions:
       ``batch_us`` (§10.2.2): how long to batch entries before sending; 0 sends at once.
     Clients
       ``max_uncommitted``: uncommitted entries above which requests are refused; 0: no limit.
+      The first entry of a term is exempt.
       ``forward`` (§6.2): a follower passes requests on to the leader instead of refusing them.
       ``session_lifetime_us`` (§6.3): the idle log time after which a session expires; 0 means
       never. ``session_sweep``: the number of entries between sweeps of expired sessions.

@@ -66,6 +66,8 @@ class LeaderReads(Serving):
         self.reads = self.reads.append(read)
         if idle:
             self.broadcast_heartbeat(ctx)
+        if not self.has_committed_in_own_term:
+            self.ensure_entry_in_own_term(ctx)
 
     def broadcast_heartbeat(self, ctx: Context) -> None:
         """Number each round of heartbeats. The replies echo that number."""

@@ -185,6 +185,12 @@ class Replication(Election):
         self.broadcast_append(ctx)
         self.advance_commit_index(ctx)  # the leader of a one-server cluster is a majority
 
+    def ensure_entry_in_own_term(self, ctx: Context) -> None:
+        """Propose a no-op if the log has no entry of this term, as without the ``noop`` option."""
+        # Reads and membership changes need one to be committed, and no client may ever write.
+        if self.last_term != self.current_term:
+            self.propose(ctx, NOOP)
+
     def append_entry(self, ctx: Context, command: object) -> None:
         """Append a command to the leader's own log, which never shrinks (Leader Append-Only)."""
         self.log = self.log.append(Entry(self.current_term, command, self.new_entry_time_us(ctx)))

@@ -69,7 +69,9 @@ class Serving(Replication):
         # it is applied.
         lifetime_us = self.options.session_lifetime_us
         verdict = classify_request(self.sessions, request, self.last_entry_time_us, lifetime_us)
-        if verdict is FRESH:
+        # So may a command that renews a session which looks expired: a new leader's table can be
+        # as old as its snapshot.
+        if verdict is FRESH or (verdict is EXPIRED and self.last_applied < self.last_index):
             self.propose_request(ctx, request)
         elif verdict is EXPIRED:
             self.respond(ctx, request, fail(SESSION_EXPIRED))
@@ -79,7 +81,10 @@ class Serving(Replication):
     def propose_request(self, ctx: Context, request: Request) -> None:
         """Propose a new request, unless too many entries are uncommitted."""
         limit = self.options.max_uncommitted
-        if limit and self.last_index - self.commit_index >= limit:
+        # Always admit the first entry of a term. Inherited entries commit only together with it
+        # (§5.4.2), and after a restart they are the whole log, because commit_index is volatile.
+        is_full = limit and self.last_index - self.commit_index >= limit
+        if is_full and self.last_term == self.current_term:
             self.respond(ctx, request, fail(OVERLOADED))
         else:
             self.propose(ctx, request)
