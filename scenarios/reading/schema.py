@@ -214,6 +214,7 @@ def _work_item() -> Schema:
         "every": _ref("positive_duration"),
         "times": _integer(1, maximum=MAX_CALLS),
         "with": {"type": ["object", "null"]},
+        "optional": {"type": "boolean"},
     }
     item = _mapping({"at": _ref("duration"), "node": node, "invoke": _STRING}, optional)
     return {**item, "dependentRequired": {"every": ["times"], "times": ["every"]}}

@@ -1,6 +1,8 @@
 """Count rejected administrative operations, such as Raft membership changes.
 
-The counts reveal runs that never exercised an operation because every attempt was rejected.
+The counts reveal runs that never exercised an operation because every attempt was rejected. Under
+random faults that is normal, so a workload entry can be ``optional``: it must then succeed in some
+run of a campaign instead of in each.
 """
 
 from __future__ import annotations
@@ -9,8 +11,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, fields, is_dataclass
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.scenarios.traffic.workload import call_of, operation_class
+
 if TYPE_CHECKING:
     from splitbrain.protocols.values import NodeId
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.sim.cluster import OperationRecord
 
     Observation = tuple[int, NodeId, object, int]
@@ -63,12 +68,39 @@ def rejected_operations(
         name = kind_of(record.call)
         one = kinds.setdefault(name, RejectionCount(name))
         one.calls += 1
-        failed = record.outcome is not None and record.outcome.kind == "fail"
-        done = record.outcome is not None and record.outcome.kind == "ok"
-        if not done and (failed or not _took_effect(record, observations)):
+        if not _succeeded(record, observations):
             one.refused += 1
             one.last = "no answer" if record.outcome is None else str(record.outcome.value)
     return [one for one in kinds.values() if one.refused]
+
+
+def optional_operations(scenario: Scenario) -> list[str]:
+    """Return the types of administrative operation all of whose workload entries are optional."""
+    if not any(item.optional for item in scenario.workload):
+        return []
+    optional: dict[str, bool] = {}
+    for item in scenario.workload:
+        cls = operation_class(scenario.kinds, item.invoke, item.node)
+        if cls.__module__.startswith(ADMINISTRATIVE):
+            name = kind_of(call_of(item, cls, 1))
+            optional[name] = optional.get(name, True) and item.optional
+    return [name for name in optional if optional[name]]
+
+
+def optional_successes(
+    scenario: Scenario, history: Iterable[OperationRecord], observations: Sequence[Observation]
+) -> dict[str, int]:
+    """Count the successful calls of each of the `optional_operations`."""
+    counts = dict.fromkeys(optional_operations(scenario), 0)
+    for record in filter(is_administrative, history) if counts else ():
+        if (name := kind_of(record.call)) in counts:
+            counts[name] += _succeeded(record, observations)
+    return counts
+
+
+def _succeeded(record: OperationRecord, observations: Iterable[Observation]) -> bool:
+    kind = None if record.outcome is None else record.outcome.kind
+    return kind == "ok" or (kind != "fail" and _took_effect(record, observations))
 
 
 def _took_effect(record: OperationRecord, observations: Iterable[Observation]) -> bool:

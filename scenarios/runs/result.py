@@ -15,7 +15,11 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.runs.code_digest import code_digest, program_references
 from splitbrain.scenarios.runs.extension_paths import extension_paths
-from splitbrain.scenarios.runs.failed_admin_operations import RejectionCount, rejected_operations
+from splitbrain.scenarios.runs.failed_admin_operations import (
+    RejectionCount,
+    optional_operations,
+    rejected_operations,
+)
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import StreamOrder
@@ -148,7 +152,8 @@ class RunResult:
             texts = "; ".join(describe(u.fault) + u.trigger_status_suffix for u in idle)
             why = f"the checks hold, but a fault had no effect: {texts}"
             evidence.undecided(FAULTS_TAKE_EFFECT, why)
-        if never := [one for one in self.refused if one.always]:
+        optional = optional_operations(self.scenario)
+        if never := [one for one in self.refused if one.always and one.operation not in optional]:
             texts = "; ".join(f"{one.operation}: {one.last}" for one in never)
             why = f"the checks hold, but an operation never succeeded: {texts}"
             evidence.undecided(OPERATIONS_SUCCEED, why)

@@ -35,6 +35,7 @@ class WorkItem:
 
     The target is ``node`` if set, otherwise the first live node with ``role`` at the time of the
     call, otherwise a random node. ``{i}`` in string arguments becomes the call's number, from 1.
+    An ``optional`` administrative operation may fail in every call without making the run unknown.
     """
 
     at_us: int
@@ -44,6 +45,7 @@ class WorkItem:
     every_us: int = 0
     times: int = 1
     role: str | None = None
+    optional: bool = False
 
 
 COMMANDS: Mapping[str, type] = by_name(machines.COMMANDS)

@@ -19,13 +19,14 @@ from splitbrain.sim.validation import (
     FieldError,
     Fields,
     parse_each,
+    parse_flag,
     parse_integer,
     unknown_name_error,
 )
 
 WorkloadTarget = tuple[NodeId | None, str | None]
 MAX_CALLS = 1_000_000
-_KEYS = ("at", "every", "times", "node", "invoke", "with")
+_KEYS = ("at", "every", "times", "node", "invoke", "with", "optional")
 _ITEM = "a mapping such as {at: 1s, node: n1, invoke: Publish, with: {rumor: r1}}"
 
 
@@ -105,10 +106,11 @@ def _parse_item(
 
     invoke = fields.read_required("invoke", parse_invoke, "the name of an operation")
     arguments = _read_arguments(fields, invoke if isinstance(invoke, type) else None, nodes)
+    optional = fields.read_optional("optional", parse_flag, False)
     _check_times(fields, at_us, every_us, times, duration_us)
     fields.raise_errors()
     name = invoke.__name__ if isinstance(invoke, type) else invoke
-    return WorkItem(at_us, name, arguments, node, every_us, times, role)
+    return WorkItem(at_us, name, arguments, node, every_us, times, role, optional)
 
 
 def _parse_node(

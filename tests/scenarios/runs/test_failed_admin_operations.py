@@ -10,6 +10,7 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.failed_admin_operations import rejected_operations
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.campaign.tally import Tally, evidence_fields
 
 REMOVE = {"invoke": "ChangeMembership", "with": {"changes": [{"remove": "n3"}]}}
 SNAPSHOT = {"at": "4s", "node": "n1", "invoke": "TakeSnapshot"}
@@ -52,3 +53,23 @@ def test_a_change_that_took_effect_without_an_answer_succeeded() -> None:
     lost = replace(record, outcome=None, completed_us=None)
     assert rejected_operations([lost], found.settled) == []
     assert [one.last for one in rejected_operations([lost])] == ["no answer"]
+
+
+def test_an_optional_operation_must_succeed_in_some_run_instead_of_in_each() -> None:
+    early, late = (
+        {
+            "seed": 1,
+            **evidence_fields(run({"at": at, "node": "leader", "optional": True, **REMOVE})),
+        }
+        for at in ("1ms", "3s")
+    )
+    assert early["verdict"] == "ok"
+    verdict = Tally([early, early]).verdict()
+    assert (verdict.verdict, verdict.rule) == ("unknown", "optional-operations-succeed")
+    assert "ChangeMembership (Remove)" in verdict.why
+    assert Tally([early, late]).verdict().verdict == "ok"
+
+
+def test_an_optional_entry_does_not_excuse_a_required_one_of_its_kind() -> None:
+    early = {"at": "1ms", "node": "n1", **REMOVE}
+    assert run(early, {**early, "optional": True}).verdict.verdict == "unknown"

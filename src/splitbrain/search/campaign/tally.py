@@ -6,11 +6,13 @@ earlier releases have only ``verdict`` and ``why``, so every other field is opti
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 
@@ -32,6 +34,7 @@ NEMESIS_ACTS = Obligation(
     if_none="the checks hold, but no fault of the nemesis took effect in any run; "
     "check its kinds and targets, or run more seeds",
 )
+OPERATIONS_ACT = Obligation("optional-operations-succeed", "optional operations")
 
 
 def evidence_fields(run: RunResult) -> Row:
@@ -70,6 +73,8 @@ def evidence_fields(run: RunResult) -> Row:
     if run.scenario.nemesis is not None:
         listed = run.scenario.faults.faults
         row["nemesis"] = sum(1 for one in run.usage if one.touched and one.fault not in listed)
+    if successes := optional_successes(run.scenario, run.history, run.settled):
+        row["optional_operations"] = successes
     return row
 
 
@@ -106,6 +111,7 @@ class Tally:
         self.verdicts = dict.fromkeys(VERDICTS, 0)
         self._first: dict[str, Row] = {}  # the first row that failed, and the first inconclusive
         self._nemesis: int | None = None
+        self._optional_successes: Counter[str] = Counter()
         self._evaluated: dict[str, dict[str, int]] = {}
         self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
         self._warnings: dict[tuple[str, ...], tuple[Row, _Group]] = {}
@@ -119,6 +125,7 @@ class Tally:
         self._first.setdefault("failed" if verdict in FAILING_VERDICTS else verdict, row)
         if "nemesis" in row:
             self._nemesis = (self._nemesis or 0) + row["nemesis"]
+        self._optional_successes.update(row.get("optional_operations", {}))
         for check, counts in row.get("evaluated", {}).items():
             totals = self._evaluated.setdefault(check, {})
             for rule, instances in counts.items():
@@ -153,6 +160,9 @@ class Tally:
         if row := self._first.get("unknown"):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
             evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")
+        if never := sorted(name for name, count in self._optional_successes.items() if not count):
+            why = f"the checks hold, but an operation succeeded in no run: {'; '.join(never)}"
+            evidence.undecided(OPERATIONS_ACT, f"{why}; check its arguments, or run more seeds")
         if stopped_early:
             evidence.undecided(RUNS_PASS, f"stopped early, after {runs:,} runs")
         return evidence.verdict(f"all {runs:,} runs passed")
