@@ -18,6 +18,30 @@ def volatile(field: str) -> tuple[str, str]:
     return f"{field} = sb.durable", f"{field} = sb.volatile"
 
 
+def with_field(declaration: str) -> tuple[str, str]:
+    return "    def on_start(", f"    {declaration}\n\n    def on_start("
+
+
+def in_batches(size: int) -> tuple[str, str]:
+    return "self.log[prev + 1 :]", f"self.log[prev + 1 :][:{size}]"
+
+
+NO_OP = (
+    "self.peers, 0))",
+    "self.peers, 0)); self.log = self.log.append(Entry(self.current_term, None))",
+    "number = ",
+    "if request is None: continue\n            number = ",
+)
+SENDS_AT_ONCE = (
+    "        elif self.match_index[src] <",
+    "            if fresh and self.next_index[src] <= len(self.log): self.send_entries(ctx, src)\n"
+    "        elif self.match_index[src] <",
+    "if m.success:",
+    "fresh = m.index > self.match_index[src]\n        if m.success:",
+)
+COMMITS_OLD_TERMS = " and self.term_at(m.index) == self.current_term", ""
+GOSSIP_PUSH = "ctx.send(ctx.choose(self.peers), Rumors(self.rumors))"
+
 # Each bug is the stage that must catch it, followed by its patch.
 BUGS: dict[str, dict[str, tuple[str, ...]]] = {
     "failure-detector": {
@@ -60,6 +84,64 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "ctx.send(ctx.choose(self.peers)",
             "for p in self.peers: ctx.send(p",
         ),
+        "learns-twice": ("mesh", "sorted(rumors - self.rumors)", "sorted(rumors)"),
+        "ignores-repeated-publish": (
+            "mesh",
+            "self.learn(ctx, frozenset(",
+            "if op.rumor in self.rumors: return\n        self.learn(ctx, frozenset(",
+        ),
+        "publish-postpones-round": ("mesh", "ctx.reply(", "self.on_start(ctx); ctx.reply("),
+        "one-partner": ("mesh", "ctx.choose(self.peers)", "self.peers[0]"),
+        "compares-sizes": (
+            "partition",
+            "self.learn(ctx, m.rumors)",
+            "if len(m.rumors) != len(self.rumors): self.learn(ctx, m.rumors)",
+        ),
+        "sends-a-hundred": (
+            "partition",
+            "Rumors(self.rumors)",
+            "Rumors(frozenset(sorted(self.rumors)[-100:]))",
+        ),
+        "backs-off-forever": (
+            "partition",
+            *with_field("period: int = sb.volatile(0)"),
+            "ctx.set_timer(timer, after=100 * sb.MS)",
+            "self.period += 1; ctx.set_timer(timer, after=100 * sb.MS << max(0, self.period - 20))",
+            "ctx.observe(",
+            "self.period = 0; self.on_start(ctx); ctx.observe(",
+        ),
+        "starts-once": (
+            "crashes",
+            *with_field("started: bool = sb.durable(False)"),
+            "ctx.set_timer(Round(),",
+            "was, self.started = self.started, True\n        if not was: ctx.set_timer(Round(),",
+        ),
+        "only-to-successor": (
+            "crashes",
+            "ctx.choose(self.peers)",
+            "min(self.peers, key=lambda p: (p < self.me, p))",
+        ),
+        "volatile-sequence-number": (
+            "crashes",
+            *with_field("count: int = sb.volatile(0); by_id: sb.Map = sb.durable(sb.Map())"),
+            "ctx.reply(",
+            "self.count += 1; self.by_id = self.by_id.set((self.me, self.count), op.rumor); "
+            "ctx.reply(",
+            "Rumors(self.rumors)",
+            "Rumors(frozenset(self.by_id.items()))",
+            "self.learn(ctx, m.rumors)",
+            "new = {k: v for k, v in sorted(m.rumors) if k not in self.by_id}; "
+            "self.by_id = self.by_id.update(new); self.learn(ctx, frozenset(new.values()))",
+        ),
+        "waits-for-a-lost-reply": (
+            "chaos",
+            *with_field("asked: frozenset = sb.volatile(frozenset())"),
+            GOSSIP_PUSH,
+            "p = ctx.choose(self.peers)\n"
+            "        if p not in self.asked: self.asked |= {p}; ctx.send(p, Rumors(self.rumors))",
+            "self.learn(ctx, m.rumors)",
+            "self.learn(ctx, m.rumors); self.asked -= {src}",
+        ),
     },
     "two-phase-commit": {
         "always-aborts": ("commit", "ctx, m.tx, m.yes", "ctx, m.tx, False"),
@@ -94,7 +176,9 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         "longest-log-wins": ("persistence", "m.last >= self.last()", "m.last[1] >= len(self.log)"),
         "volatile-vote": ("persistence", *volatile("None")),
         "volatile-log": ("persistence", *volatile("sb.Log[Entry]")),
-        "commits-old-terms": ("persistence", " and self.term_at(m.index) == self.current_term", ""),
+        "commits-old-terms": ("persistence", *COMMITS_OLD_TERMS),
+        "commits-old-batch": ("persistence", *COMMITS_OLD_TERMS, *NO_OP, *in_batches(8)),
+        "commits-old-large-batch": ("persistence", *COMMITS_OLD_TERMS, *NO_OP, *in_batches(100)),
         "counts-old-votes": (
             "reordering",
             "self.is_current(m.term) and m.granted",
@@ -103,7 +187,168 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         "counts-duplicate-votes": ("reordering", "set(self.votes)", "self.votes"),
         "always-truncates": ("reordering", " and self.term_at(index) != entry.term", ""),
         "no-deduplication": ("exactly-once", "number > latest", "True"),
-        "votes-twice": ("chaos", " and self.voted_for in (None, src)", ""),
+        "votes-twice": ("election", " and self.voted_for in (None, src)", ""),
+        "fixed-heartbeat": ("election", "after=self.heartbeat_us", "after=50 * sb.MS"),
+        "fixed-timeout": ("election", "after=self.election_timeout_us", "after=(150_000, 300_000)"),
+        "stays-candidate": ("election", '    self.role = "follower"\n', "    pass\n"),
+        "answers-every-reply": (
+            "election",
+            "            copies =",
+            "            self.send_entries(ctx, src)\n            copies =",
+        ),
+        "follower-forgets-vote": (
+            "election",
+            '    self.role = "follower"\n',
+            '    self.role, self.voted_for = "follower", None\n',
+        ),
+        "campaigns-once": (
+            "re-election",
+            'role != "leader":\n            self.c',
+            'role == "follower":\n            self.c',
+        ),
+        "stale-leader-resets-timer": (
+            "re-election",
+            "        if current :=",
+            "        self.wait(ctx)\n        if current :=",
+        ),
+        "leader-omits-itself": ("replication", "copies = 1 +", "copies ="),
+        "matches-the-whole-log": (
+            "replication",
+            "max(self.match_index[src], m.index)",
+            "len(self.log)",
+        ),
+        "half-is-a-majority": ("partitions", "2 * count >", "2 * count >="),
+        "refusal-resets-timer": (
+            "partitions",
+            "        if grant:",
+            "        self.wait(ctx)\n        if grant:",
+        ),
+        "deposed-leader-has-no-timer": (
+            "partitions",
+            'self.wait(ctx)\n        if self.role != "leader":',
+            'if self.role != "leader":\n            self.wait(ctx)',
+        ),
+        "never-truncates": ("partitions", "self.log = self.log.truncate(index)", "pass"),
+        "volatile-term": ("persistence", *volatile("current_term: int")),
+        "durable-role": (
+            "persistence",
+            "role: str = sb.volatile",
+            "role: str = sb.durable",
+            "next_index: sb.Map[sb.NodeId, int] = sb.volatile",
+            "next_index: sb.Map[sb.NodeId, int] = sb.durable",
+            "match_index: sb.Map[sb.NodeId, int] = sb.volatile",
+            "match_index: sb.Map[sb.NodeId, int] = sb.durable",
+        ),
+        "durable-last-applied": (
+            "persistence",
+            "last_applied: int = sb.volatile",
+            "last_applied: int = sb.durable",
+        ),
+        "durable-sessions": (
+            "persistence",
+            "results: sb.Map = sb.volatile",
+            "results: sb.Map = sb.durable",
+        ),
+        "counts-old-acknowledgements": (
+            "reordering",
+            "if not self.is_current(m.term) or self.role",
+            "self.is_current(m.term)\n        if self.role",
+        ),
+        "match-goes-back": ("reordering", "max(self.match_index[src], m.index)", "m.index"),
+        "ignores-retries": ("exactly-once", "number >= latest", "number > latest"),
+        "retry-gets-no-result": ("exactly-once", "(number, result))", "(number, None))"),
+        "remembers-only-the-last-request": ("exactly-once", "number > latest", "number != latest"),
+        "expects-no-gaps": (
+            "exactly-once",
+            "number > latest",
+            "number[1] == max(latest[1], 0) + 1",
+        ),
+        "keeps-old-votes": (
+            "chaos",
+            '"candidate", self.me, (self.me,)',
+            '"candidate", self.me, (*self.votes, self.me)',
+        ),
+        "keeps-match-index": (
+            "chaos",
+            "self.match_index = sb.Map(",
+            "self.match_index = self.match_index or sb.Map(",
+        ),
+        "accepts-stale-leader": ("chaos", "if not current or m.prev", "if m.prev"),
+        "acknowledges-its-whole-log": (
+            "chaos",
+            "True, m.prev + len(m.entries))",
+            "True, len(self.log))",
+        ),
+        "commits-unverified-entries": (
+            "chaos",
+            "min(m.commit, m.prev + len(m.entries))",
+            "min(m.commit, len(self.log))",
+            *in_batches(8),
+            "self.next_index.set(src, m.index)",
+            "self.next_index.set(src, self.match_index[src] + 1)",
+        ),
+        "votes-for-a-longer-log": (
+            "chaos",
+            "m.last >= self.last()",
+            "(m.last >= self.last() or m.last[1] > len(self.log))",
+        ),
+        "wants-term-and-length": (
+            "chaos",
+            "m.last >= self.last()",
+            "m.last[0] >= self.last()[0] and m.last[1] >= len(self.log)",
+        ),
+        "ignores-length": ("chaos", "m.last >= self.last()", "m.last[0] >= self.last()[0]"),
+        "follower-wins": ("chaos", ' and self.role == "candidate"', ' and self.role != "leader"'),
+        "leader-wins-again": (
+            "chaos",
+            ' and self.role == "candidate"',
+            ' and self.role != "follower"',
+        ),
+        "deposed-leader-sends": (
+            "chaos",
+            'if self.role == "leader":\n            for',
+            'if self.role != "candidate":\n            for',
+        ),
+        "overwrites-in-place": (
+            "chaos",
+            "self.log.truncate(index)",
+            "self.log.truncate(index).append(entry).extend(self.log[index + 1 :])",
+        ),
+        "commits-before-checking": (
+            "chaos",
+            "        if not current or m.prev",
+            "        if current: self.commit(ctx, min(m.commit, len(self.log)))\n"
+            "        if not current or m.prev",
+        ),
+        "commit-goes-back": ("chaos", "max(self.commit_index, index)", "index"),
+        "steps-back-on-every-rejection": (
+            "chaos",
+            "elif self.match_index[src] < m.index < self.next_index[src]:",
+            "else:",
+            "self.next_index.set(src, m.index)",
+            "self.next_index.set(src, self.next_index[src] - 1)",
+        ),
+        "rejection-does-not-reset-timer": (
+            "chaos",
+            '"follower"\n            self.wait(ctx)',
+            '"follower"',
+            "        for index, entry",
+            "        self.wait(ctx)\n        for index, entry",
+        ),
+        "stale-candidate-gets-vote": (
+            "chaos",
+            "grant = self.is_current(m.term) and",
+            "grant = (self.is_current(m.term) or True) and",
+        ),
+        "answers-by-index": (
+            "chaos",
+            *with_field("waiting: sb.Map = sb.volatile(sb.Map())"),
+            "Entry(self.current_term, m))",
+            "Entry(self.current_term, m)); self.waiting = self.waiting.set(len(self.log), m)",
+            'if self.role == "leader" and number >= latest:',
+            "if request := self.waiting.get(self.last_applied):\n"
+            "                number = request.session, request.sequence",
+        ),
     },
 }
 
@@ -121,11 +366,20 @@ ALTERNATIVES: dict[str, tuple[str, ...]] = {
     "impatient-coordinator": ("two-phase-commit", "500", "200"),
     "backtracks-per-heartbeat": ("raft", "self.send_entries(ctx, src)", "pass"),
     "batches": ("raft", "m))\n            self.replicate(ctx, Heartbeat())", "m))"),
-    "no-op-entry": (
+    "no-op-entry": ("raft", *NO_OP),
+    "eight-entries-per-message": ("raft", *in_batches(8), *SENDS_AT_ONCE),
+    "durable-commit-index": (
         "raft",
-        "self.peers, 0))",
-        "self.peers, 0)); self.log = self.log.append(Entry(self.current_term, None))",
-        "number = ",
-        "if request is None: continue\n            number = ",
+        "commit_index: int = sb.volatile",
+        "commit_index: int = sb.durable",
     ),
+    "round-robin": (
+        "gossip",
+        *with_field("turn: int = sb.volatile(0)"),
+        "ctx.send(ctx.choose(self.peers)",
+        "self.turn += 1; ctx.send(self.peers[self.turn % len(self.peers)]",
+        "timer, after=100",
+        "timer, after=200",
+    ),
+    "slowest-in-the-handout": ("gossip", "timer, after=100", "timer, after=200"),
 }

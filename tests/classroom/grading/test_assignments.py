@@ -11,8 +11,12 @@ from tests.classroom.grading.patches import ALTERNATIVES, BUGS, SOLUTIONS, patch
 pytestmark = pytest.mark.slow
 
 
-def lost(name, source, *stages):
+def lost(name, source, *stages, max_seeds=None):
     assignment = load_assignment(name)
+    for scenario in (one for stage in assignment.spec.stages for one in stage.scenarios):
+        seeds = scenario.get("seeds")
+        if max_seeds and isinstance(seeds, str) and int(seeds.partition("..")[2]) > max_seeds:
+            scenario["seeds"] = f"1..{max_seeds}"
     assignment = assignment.select(stages) if stages else assignment
     outcomes = run_submission(assignment, source.encode(), Event())
     assert len(outcomes) == len(assignment.spec.stages)
@@ -22,8 +26,9 @@ def lost(name, source, *stages):
 @pytest.mark.parametrize(
     "path", sorted(SOLUTIONS.glob("*/*.py")), ids=lambda path: f"{path.parent.name}-{path.stem}"
 )
-def test_correct_solution_passes_every_stage(path):
-    assert lost(path.parent.name, path.read_text(encoding="utf-8")) == {}
+@pytest.mark.parametrize("max_seeds", [10, pytest.param(None, marks=pytest.mark.long)])
+def test_correct_solution_passes_every_stage(path, max_seeds):
+    assert lost(path.parent.name, path.read_text(encoding="utf-8"), max_seeds=max_seeds) == {}
 
 
 def test_decisions_may_be_words_and_a_pass_shows_its_counts():

@@ -1,6 +1,7 @@
 """Checks for the rules of the bundled handouts. Each returns True or describes the violation.
 
-A submission may lack any field, which must fail the check instead of raising.
+A submission may lack any field, which must fail the check instead of raising. Copies of earlier
+handouts name these functions, so a stricter rule needs a new function.
 """
 
 from __future__ import annotations
@@ -8,15 +9,18 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from splitbrain.protocols.api import SECOND
+from splitbrain.protocols.api import SECOND, Log, Map
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.report.number_format import format_timestamp
+from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.user_functions import WitnessedMessage
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.commit import parse_vote_or_decision
+from splitbrain.sim.check.invariants import ClusterState
 from splitbrain.sim.cluster.roles import role_of
+from splitbrain.sim.units import format_duration
 
 
 def _live(run: RunResult) -> dict[str, Any]:
@@ -81,6 +85,60 @@ def rumors_held(run: RunResult) -> bool | str:
             return WitnessedMessage(
                 why, nodes=[node], operations=calls[:1], fields=["rumors"], values=[rumor]
             )
+    return True
+
+
+def learned_once(run: RunResult) -> bool | str:
+    """A node emits Learned once for each rumor that it holds, and only for published rumors."""
+    published = {_get(operation.call, "rumor") for operation in run.history}
+    events: dict[tuple[str, Any], int] = {}
+    for at_us, node, value, event in run.settled:
+        if kind_of(value) != "Learned":
+            continue
+        rumor = _get(value, "rumor")
+        if rumor not in published:
+            why = f"{node} learned {rumor!r}, which nobody published"
+            return WitnessedMessage(why, nodes=[node], time_us=at_us, events=[event])
+        if (node, rumor) in events:
+            why, both = f"{node} emitted Learned for {rumor!r} twice", [events[node, rumor], event]
+            return WitnessedMessage(why, nodes=[node], time_us=at_us, events=both, values=[rumor])
+        events[node, rumor] = event
+    for node, process in _live(run).items():
+        held = _get(process, "rumors")
+        if not isinstance(held, frozenset):
+            return f"{node} has no frozenset `rumors`"
+        if differing := held ^ {rumor for one, rumor in events if one == node}:
+            rumor = min(differing, key=str)
+            why = (
+                f"{node} holds {rumor!r}, but never emitted Learned for it"
+                if rumor in held
+                else f"{node} learned {rumor!r}, but does not hold it at the end"
+            )
+            return WitnessedMessage(why, nodes=[node], fields=["rumors"], values=[rumor])
+    return True
+
+
+def acknowledged_rumors_held(run: RunResult) -> bool | str:
+    """Every live node ends with every rumor whose Publish was answered with ok."""
+    live = _live(run)
+    for operation in run.history:
+        rumor = _get(operation.call, "rumor")
+        for node, process in live.items() if operation.outcome == ok() else ():
+            held = _get(process, "rumors")
+            if not isinstance(held, frozenset) or rumor not in held:
+                why = f"{node} lacks {rumor!r}, which {operation.node} acknowledged"
+                return WitnessedMessage(
+                    why, nodes=[node], operations=[operation], fields=["rumors"], values=[rumor]
+                )
+    return True
+
+
+def answered_at_once(run: RunResult) -> bool | str:
+    """The handler of each operation answers it."""
+    for operation in run.history:
+        if operation.completed_us != operation.invoked_us:
+            why = f"{operation.node} did not answer {operation.call} at once"
+            return WitnessedMessage(why, nodes=[operation.node], operations=[operation])
     return True
 
 
@@ -161,3 +219,63 @@ def applied_everywhere(run: RunResult) -> bool | str:
                 why = f"{node} and {other} end with different state machines"
                 return _about_state(why, (node, other), "machine")
     return True
+
+
+def requests_answered(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
+    """Every request succeeds within the bound of the last fault, or of its invocation if later."""
+    # `progress` ignores requests from before the last fault, which are the ones that are retried.
+    healed_us = stable_from(run)
+    for operation in run.history:
+        due_us = max(operation.invoked_us, healed_us) + bound_us
+        succeeded = operation.outcome is not None and operation.outcome.kind == "ok"
+        if due_us <= run.end_us and not (succeeded and (operation.completed_us or 0) <= due_us):
+            since = "its invocation" if operation.invoked_us >= healed_us else "the last fault"
+            why = (
+                f"{operation.node}: {operation.call} did not succeed within "
+                f"{format_duration(bound_us)} of {since}"
+            )
+            return WitnessedMessage(
+                why, nodes=[operation.node], operations=[operation], time_us=due_us
+            )
+    return True
+
+
+def others_follow(run: RunResult) -> bool | str:
+    """At the end, the live servers other than the leader are followers in its term."""
+    live = _live(run)
+    leader = next((node for node, process in live.items() if role_of(process) == "leader"), None)
+    if leader is None:
+        return _about_state("no leader at the end", live, "role")
+    term = _get(live[leader], "current_term")
+    for node, process in live.items():
+        role, own = role_of(process), _get(process, "current_term")
+        if node != leader and (role, own) != ("follower", term):
+            why = f"{node} ends as a {role} in term {own}, while {leader} leads term {term}"
+            return _about_state(why, (leader, node), "role", "current_term")
+    return True
+
+
+def match_index_is_replicated(state: ClusterState) -> bool | str:
+    """A leader's match_index names only entries that the peer holds."""
+    for node, leader in state.items():
+        if role_of(leader) != "leader" or not isinstance(match := _get(leader, "match_index"), Map):
+            continue
+        for peer, follower in state.items():
+            index = match.get(peer)
+            # In a later term, another leader may have overwritten what the peer acknowledged.
+            if not index or _get(follower, "current_term") != _get(leader, "current_term"):
+                continue
+            # By log matching, equal terms at an index imply equal logs up to it.
+            if _term_at(follower, index) != _term_at(leader, index):
+                return f"{node} has match_index {index} for {peer}, which does not hold that entry"
+    return True
+
+
+def _term_at(server: object, index: object) -> object:
+    """Return the term of a log entry, or None if there is no such entry."""
+    log = _get(server, "log")
+    if type(log) is tuple:  # position 0 may hold a sentinel
+        log = Log(log[1:] if log and not _get(log[0], "term") else log)
+    if isinstance(log, Log) and isinstance(index, int) and log.first <= index <= log.last_index:
+        return _get(log[index], "term")
+    return None

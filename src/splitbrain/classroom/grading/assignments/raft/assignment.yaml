@@ -24,11 +24,13 @@ may_skip:  # these concern snapshots, or the internals of the bundled server
 defaults:
   nodes: 3
   link: 2ms..10ms
-  traffic: {clients: 3, think: 150ms, keys: 2, from: 500ms, until: 6s, client: {timeout: 200ms, backoff: {cap: 100ms}}}
+  traffic: {clients: 3, think: 150ms, keys: 2, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
   checks:
     - replicated-log
+    - always: {that: "splitbrain.classroom.grading.checks:match_index_is_replicated"}
     - linearizable
     - progress: {bound: 3s}
+    - splitbrain.classroom.grading.checks:requests_answered: {bound: 3s}
     - splitbrain.classroom.grading.checks:applied_everywhere
   duration: 9500ms
   seeds: 1..3
@@ -41,7 +43,26 @@ stages:
         checks:
           - eventual-leader: {bound: 3s}
           - splitbrain.classroom.grading.checks:stable_leader: {max_term: 5}
+          - splitbrain.classroom.grading.checks:others_follow
+          - splitbrain.classroom.grading.checks:message_rate: {limit: 100}
         duration: 5s
+      - title: The timeouts are parameters
+        traffic: null
+        draw:
+          timers:
+            one_of:
+              - {parameters.election_timeout: 500ms..800ms, parameters.heartbeat: 350ms}
+              - {parameters.election_timeout: 20ms..45ms, parameters.heartbeat: 10ms, link: 1ms}
+        checks: [eventual-leader: {bound: 3s}, "splitbrain.classroom.grading.checks:stable_leader": {max_term: 5}]
+        duration: 4s
+        seeds: 1..4
+      - title: Two candidates stand in one term, and the loser follows the winner
+        nodes: 5
+        traffic: null
+        parameters: {election_timeout: 400ms..600ms}
+        node_parameters: {n1: {election_timeout: 150ms..151ms}, n2: {election_timeout: 150ms..151ms}}
+        checks: [eventual-leader: {bound: 3s}, "splitbrain.classroom.grading.checks:stable_leader": {max_term: 5}, "splitbrain.classroom.grading.checks:others_follow"]
+        duration: 4s
   - name: re-election
     title: Replace a crashed or isolated leader
     points: 10
@@ -53,10 +74,31 @@ stages:
       - traffic: null
         faults: [{at: 2s, for: 2s, partition: {isolate: leader}}]
         checks: [eventual-leader: {bound: 3s}, "splitbrain.classroom.grading.checks:stable_leader"]
+      - title: No majority is connected at first, so the candidates must try again
+        traffic: null
+        faults: [{at: 0s, for: 2s, partition: [[n1], [n2]]}]
+        checks: [eventual-leader: {bound: 3s}, "splitbrain.classroom.grading.checks:stable_leader"]
+        duration: 6s
+      - title: A deposed leader keeps sending, but hears nothing
+        node_parameters: {n1: {election_timeout: 100ms..120ms}}
+        traffic: {clients: 1, think: 150ms, keys: 1, from: 3500ms, until: 6s, client: {timeout: 200ms, deadline: null}}
+        faults:
+          - {at: 1s, partition: {from: [n2, n3], to: [n1]}}
+          - {at: 1s, until: 2500ms, partition: [[n1]]}
+          - {at: 2500ms, for: 100ms, crash: [n2, n3]}
+        checks: [progress: {from: 3s, bound: 3s}]
   - name: replication
     title: Replicate and apply commands
     points: 15
-    scenarios: [{seeds: [1]}, {nodes: 5, seeds: [2]}]
+    scenarios:
+      - {seeds: [1]}
+      - {nodes: 5, seeds: [2]}
+      - {title: A bare majority is left, faults: [{at: 1s, crash: leader}], seeds: [1]}
+      - {title: A bare majority of five is left, nodes: 5, faults: [{at: 1s, crash: [n1, n2]}], seeds: [1]}
+      - title: Many clients send at once
+        traffic: {clients: 6, think: 5ms, keys: 3, from: 500ms, until: 2s, client: {timeout: 200ms, deadline: null}}
+        duration: 5s
+        seeds: [1]
   - name: partitions
     title: Keep committed entries across partitions
     points: 15
@@ -70,7 +112,7 @@ stages:
         faults: [{at: 1500ms, for: 2500ms, partition: [[n1, c1], [n2, n3, c2]]}]
         traffic:
           clients: 2
-          client: {timeout: 200ms}
+          client: {timeout: 200ms, deadline: null}
           calls:
             - {at: 1s, client: c1, put: [k1, old]}
             - {at: 2200ms, client: c2, put: [k1, new]}
@@ -84,6 +126,19 @@ stages:
         faults:
           - {at: 1s, until: 3500ms, partition: [[n1, c1], [n2, n3, c2, c3]]}
           - {at: 3s, until: 3500ms, partition: [[n2]]}
+      - title: Neither half of four servers is a majority
+        nodes: 4
+        faults: [{at: 1500ms, for: 1500ms, partition: [[n1, n2]]}]
+      - title: Only a deposed leader can win, and a stale server times out before it
+        node_parameters: {n1: {election_timeout: 200ms..300ms}, n2: {election_timeout: 600ms..900ms}, n3: {election_timeout: 100ms..120ms}}
+        faults: [{at: 0s, until: 2s, partition: [[n3]]}, {at: 2s, crash: n2}]
+      - title: A follower has a long conflicting log, and its new leader a long one of its own
+        node_parameters: {n1: {election_timeout: 100ms..120ms}}
+        traffic: {clients: 6, think: 200ms, keys: 3, from: 500ms, until: 6s, client: {timeout: 50ms, deadline: null, backoff: {cap: 50ms}}}
+        faults:
+          - {at: 1s, until: 2500ms, partition: [[n1, c1, c2, c3], [n2, n3, c4, c5, c6]]}
+          - {at: 2500ms, crash: n2}
+          - {at: 2500ms, for: 50ms, crash: n3}
   - name: persistence
     title: Survive restarts
     points: 15
@@ -98,7 +153,7 @@ stages:
           - {at: 3400ms, until: 3500ms, crash: all}
         traffic:
           clients: 4
-          client: {timeout: 200ms}
+          client: {timeout: 200ms, deadline: null}
           calls:
             - {at: 1010ms, client: c1, put: [k1, a]}
             - {at: 1010ms, client: c2, put: [k1, b]}
@@ -106,6 +161,22 @@ stages:
             - {at: 2s, client: c4, put: [k2, d]}
             - {at: 5s, client: c4, put: [k1, e]}
             - {at: 6s, client: c4, get: k2}
+      - title: A new leader copies a long log of an earlier term, perhaps in several messages
+        link: 1ms
+        parameters: {heartbeat: 10ms}
+        node_parameters: {n1: {election_timeout: 100ms..120ms}}
+        traffic: {clients: 150, operations: 2, think: 1s, from: 500ms, client: {timeout: 100ms, deadline: 400ms, attempts: 3}}
+        faults:
+          - {at: 0s, until: 2s, partition: [[n3]]}
+          - {at: 1400ms, crash: n2}
+          - {at: 2s, for: 50ms, crash: n1}
+        checks: [replicated-log]
+        duration: 6s
+        seeds: [1]
+      - title: A voter restarts between the requests of two candidates
+        node_parameters: {n1: {election_timeout: 100ms..101ms}, n2: {election_timeout: 140ms..141ms}, n3: {election_timeout: 500ms..600ms}}
+        faults: [{at: 0s, for: 200ms, partition: {from: [n1], to: [n2]}}, {at: 120ms, for: 1ms, crash: n3}]
+        seeds: [1]
   - name: reordering
     title: Tolerate late and duplicated messages
     points: 15
@@ -123,26 +194,95 @@ stages:
         faults:
           - {at: 0s, for: 3s, link: {from: [n1, n2, n3], to: [n1, n2, n3]}, duplicate: 20%, duplicate_by: 1s}
           - {at: 1500ms, for: 600ms, partition: {isolate: leader}}
+      - title: Acknowledgements reach a server in its next term as leader, after their entries were replaced
+        nodes: 5
+        node_parameters: {n1: {election_timeout: 100ms..120ms}}
+        faults:
+          - {at: 1s, until: 3500ms, hold: {from: n2, to: n1}, both: false}
+          - {at: 1s, until: 2s, partition: [[n1, n2, c1, c2], [n3, n4, n5, c3]]}
+          - {at: 1500ms, until: 3500ms, partition: [[n1, n2, n3, n4, n5], [c1, c2, c3]]}
+          - {at: 3s, for: 50ms, crash: [n3, n4, n5]}
   - name: exactly-once
     title: Apply a retried command once
     points: 10
     scenarios:
-      - traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, backoff: {cap: 100ms}}}
+      - traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
         faults:
           - {at: 1s, for: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}}
           - {at: 2s, for: 1s, crash: leader}
+      - title: All servers restart before the retries, and old requests arrive again
+        traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
+        faults:
+          - {at: 1s, until: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}}
+          - {at: 1500ms, for: 100ms, crash: all}
+          - {at: 500ms, until: 3s, link: [c1, c2, c3], duplicate: 50%, duplicate_by: 1s}
+      - title: Clients give up on requests that are lost or late
+        traffic: {clients: 2, think: 100ms, machine: counter, from: 500ms, until: 7s, client: {timeout: 100ms, deadline: 300ms}}
+        faults:
+          - {at: 1s, until: 2s, partition: [[n1, n2, n3, c2], [c1]]}
+          - {at: 1s, until: 2s, link: c2, reorder: 50%, reorder_by: 800ms}
+        checks: [replicated-log, linearizable, progress: {from: 5s, bound: 3s}]
+        duration: 8s
   - name: chaos
     title: Tolerate random faults
     points: 10
     scenarios:
-      - nodes: 5
-        parameters: {election_timeout: 100ms..200ms, heartbeat: 40ms}
-        link: 2ms..20ms
-        nemesis:
-          mode: liveness
-          kinds: [crash, "crash:instant", pause, "partition:halves", "partition:minority", "link:loss"]
-          intensity: 80%
-          budget: 12
-          start: 300ms
-          stop: 4s
-        seeds: 1..25
+      - parameters: {election_timeout: 100ms..200ms, heartbeat: 50ms}
+        traffic:
+          clients: 3
+          think: 50ms
+          keys: 2
+          until: 5s
+          client: {timeout: 100ms, deadline: null, backoff: {cap: 100ms}}
+          also: [{at: 5100ms, client: c1, put: [k1, last]}, {at: 5200ms, client: c1, get: k1}]
+        nemesis: {mode: liveness, stop: 5s, max_down: 5, intensity: 100%, budget: 60}
+        draw:
+          nodes: [3, 3, 4, 5, 5]
+          link: [1ms..3ms, 2ms..10ms, 1ms..20ms]
+          parameters.election_timeout: [100ms..200ms, 80ms..140ms, 150ms..300ms]
+          traffic.clients: 1..5
+          traffic.think: [20ms, 100ms, 300ms]
+          traffic.keys: 1..3
+          traffic.client.timeout: [50ms, 100ms, 200ms]
+          mix:
+            one_of:
+              # Leaders change every few timeouts, and leave uncommitted entries behind.
+              - nemesis.interval: 300ms
+                nemesis.kinds:
+                  - {kind: "partition:minority", targets: [leader]}
+                  - {kind: crash, for: 10ms..400ms}
+              - nemesis.interval: 250ms
+                nemesis.kinds: [partition, "crash:instant"]
+              # Messages outlive their term.
+              - nemesis.interval: 400ms
+                nemesis.kinds:
+                  - {kind: "partition:isolate", targets: [leader]}
+                  - {kind: hold, for: 200ms..1500ms}
+                  - {kind: pause, for: 50ms..500ms}
+                  - link:reorder
+              - nemesis.interval: 400ms
+                nemesis.kinds:
+                  - {kind: "partition:minority", targets: [leader]}
+                  - {kind: "link:late-duplicate", by: 200ms..1500ms, targets: [all]}
+                  - link:loss
+              # Each seed picks its own mix.
+              - nemesis.kinds:
+                  - {kind: crash, for: 10ms..500ms}
+                  - {kind: "crash:escape", for: 10ms..500ms}
+                  - crash:instant
+                  - {kind: pause, for: 50ms..500ms}
+                  - {kind: partition, for: 100ms..800ms}
+                  - {kind: hold, for: 100ms..1s}
+                  - {kind: "link:loss", for: 100ms..1s}
+                  - {kind: "link:reorder", for: 100ms..1s}
+                  - {kind: "link:late-duplicate", for: 100ms..1s, by: 50ms..1s}
+        checks:
+          - replicated-log
+          - always: {that: "splitbrain.classroom.grading.checks:match_index_is_replicated"}
+          - linearizable
+          - eventual-leader: {bound: 3s}
+          - splitbrain.classroom.grading.checks:requests_answered: {bound: 6s}
+          - splitbrain.classroom.grading.checks:others_follow
+          - splitbrain.classroom.grading.checks:applied_everywhere
+        duration: 11200ms
+        seeds: 1..150
