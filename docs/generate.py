@@ -16,13 +16,15 @@ from docs.api_reference import api_page, inline
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.cli.command_group import ALIASES, SECTIONS
-from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.assumptions import Assumptions, assumptions_of
+from splitbrain.protocols.spec import _MISSING, spec_of
 from splitbrain.reproduce.registry import TARGETS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import groups, read_raw
 from splitbrain.scenarios.process.parameters import parameter_names
 from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.process.system_model import describe_crashes, describe_network
 from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.replicated_log import RULES
 from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS
@@ -83,6 +85,20 @@ def protocol_sections() -> str:
         items = (f"* {label}: {text}" for label, text in facts.items() if text)
         sections += [f"## `{name}`", "\n".join(items)]
     return "\n\n".join(sections)
+
+
+def assumption_table() -> str:
+    def row(label: str, model: Assumptions) -> tuple[str, str, str]:
+        return label, describe_crashes(model), describe_network(model)
+
+    rows = []
+    for name, protocol in sorted(PROTOCOLS.items()):
+        # No declaration depends on a parameter without a default, such as the node's id.
+        required = [k for k, default in spec_of(protocol.cls).params.items() if default is _MISSING]
+        model = assumptions_of(protocol.cls(**dict.fromkeys(required)))
+        if model != Assumptions():
+            rows.append(row(f"`{name}`", model))
+    return table(("protocol", "nodes", "network"), [*rows, row("all others", Assumptions())])
 
 
 def scenario_tables() -> str:
@@ -159,7 +175,10 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "faults.md": {"generated liveness": liveness_table},
     "lessons.md": {"generated lessons": lesson_table, "generated gallery": lesson_gallery},
     "library.md": {"generated scenarios": scenario_tables},
-    "protocols.md": {"generated protocols": protocol_sections},
+    "protocols.md": {
+        "generated assumptions": assumption_table,
+        "generated protocols": protocol_sections,
+    },
     "reproduce.md": {"generated targets": target_table},
     "seeded-bugs.md": {"measured": list_tables},
 }

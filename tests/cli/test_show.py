@@ -23,6 +23,40 @@ def test_show_describes_each_scenario(splitbrain: Splitbrain, name: str) -> None
     assert len(found["faults"]) == len(scenario.faults)
 
 
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        (["rumor-push"], "crash-recovery; asynchronous"),
+        (["chandy-lamport"], "no crashes; asynchronous, FIFO, no loss, no duplicates"),
+        (["flooding-grid"], "crash-stop; asynchronous, no loss"),
+        (
+            ["ben-or-crashes", "--set", "parameters.tolerates=2"],
+            "crash-recovery, at most 2 down; asynchronous, no loss",
+        ),
+        (
+            ["bully-leader-returns", "--set", "node_parameters={n4: {answer_timeout: 41us}}"],
+            "crash-recovery; synchronous, delay at most 20us, no loss",
+        ),
+    ],
+)
+def test_show_prints_the_assumptions_for_the_given_parameters(
+    splitbrain: Splitbrain, arguments: list[str], expected: str
+) -> None:
+    assert f"assumes: {expected}\n" in splitbrain("show", *arguments).stdout
+
+
+def test_json_has_the_assumptions(splitbrain: Splitbrain) -> None:
+    found = json.loads(splitbrain("show", "bully-leader-returns", "--json").stdout)
+    assert found["protocol"]["assumptions"] == {
+        "crashes": "recover",
+        "fifo": False,
+        "duplicates": True,
+        "loss": True,
+        "max_delay_us": 49_999,  # a round trip takes less than the answer timeout of 100 ms
+        "max_failures": None,
+    }
+
+
 def test_source_prints_the_file_unchanged(splitbrain: Splitbrain) -> None:
     done = splitbrain("show", "rumor-push", "--source")
     assert done.stdout == (LIBRARY / "rumor-push.yaml").read_text()

@@ -5,6 +5,9 @@ from __future__ import annotations
 import sys
 import textwrap
 from collections.abc import Iterator, Sequence
+from dataclasses import asdict
+from functools import reduce
+from operator import and_
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -21,6 +24,7 @@ from splitbrain.cli.common import (
 from splitbrain.report.table import columns
 
 if TYPE_CHECKING:
+    from splitbrain.protocols.assumptions import Assumptions
     from splitbrain.scenarios.model import Scenario
 
 SCHEMA = "splitbrain.scenario/1"
@@ -53,15 +57,31 @@ def command(
     print_result(as_json, _as_json(loaded), _lines(loaded, arguments))
 
 
+def _declared(scenario: Scenario) -> dict[str, Assumptions]:
+    """Return what the protocol of each node kind assumes, given the scenario's parameters."""
+    from splitbrain.protocols.assumptions import assumptions_of
+
+    make = scenario.maker()
+    models = {}
+    for kind in scenario.kinds:
+        # One node stands for all that share the parameters, since there may be thousands.
+        own = [node for node in kind.nodes if node in scenario.node_parameters]
+        shared = [node for node in kind.nodes if node not in scenario.node_parameters]
+        models[kind.name] = reduce(and_, (assumptions_of(make(n)) for n in (*own, *shared[:1])))
+    return models
+
+
 def _as_json(scenario: Scenario) -> dict[str, Any]:
     from splitbrain.sim.faults.plan import describe
 
+    declared = _declared(scenario)
     protocols = {
         kind.name: {
             "name": kind.protocol.name,
             "class": kind.protocol.path,
             "summary": kind.protocol.summary,
             "paper": kind.protocol.paper,
+            "assumptions": _assumptions_json(declared[kind.name]),
         }
         for kind in scenario.kinds
     }
@@ -81,6 +101,10 @@ def _as_json(scenario: Scenario) -> dict[str, Any]:
         "metrics": list(scenario.metrics),
         "scenario": dict(scenario.raw),
     }
+
+
+def _assumptions_json(model: Assumptions) -> dict[str, Any]:
+    return {"max_delay_us" if key == "max_delay" else key: v for key, v in asdict(model).items()}
 
 
 # -- text output --------------------------------------------------------------------------------
@@ -103,13 +127,16 @@ def _lines(scenario: Scenario, given: str) -> Iterator[str]:
 
 
 def _facts(scenario: Scenario) -> Iterator[list[str]]:
+    from splitbrain.scenarios.process.system_model import describe_model
     from splitbrain.sim.units import format_duration
 
+    declared = _declared(scenario)
     for kind in scenario.kinds:
         protocol = kind.protocol
         yield [kind.name or "protocol", f"{protocol.name}: {protocol.summary}".removesuffix(": ")]
         if protocol.paper:
             yield ["", protocol.paper]
+        yield ["", f"assumes: {describe_model(declared[kind.name])}"]
     for name, value in (scenario.raw.get("parameters") or {}).items():
         yield [f"  {name}", _format_value(value)]
     for kind in scenario.kinds:

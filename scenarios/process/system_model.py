@@ -1,0 +1,35 @@
+"""Describes the system model that a protocol assumes, for reports and the manual."""
+
+from __future__ import annotations
+
+from splitbrain.protocols.assumptions import Assumptions
+from splitbrain.sim.units import format_duration
+
+_CRASHES = {"none": "no crashes", "stop": "crash-stop", "recover": "crash-recovery"}
+
+
+def describe_crashes(model: Assumptions) -> str:
+    """Describe how nodes may fail, such as "crash-stop, at most 1 down"."""
+    if model.max_failures is None or model.crashes == "none":
+        return _CRASHES[model.crashes]
+    return f"{_CRASHES[model.crashes]}, at most {model.max_failures} down"
+
+
+def describe_network(model: Assumptions) -> str:
+    """Describe the network's timing and what it never does, such as "asynchronous, no loss"."""
+    if model.max_delay is None:
+        parts = ["asynchronous"]
+    else:
+        parts = [f"synchronous, delay at most {format_duration(model.max_delay)}"]
+    if model.fifo:
+        parts.append("FIFO")
+    if not model.loss or model.max_delay is not None:
+        parts.append("no loss")
+    if not model.duplicates:
+        parts.append("no duplicates")
+    return ", ".join(parts)
+
+
+def describe_model(model: Assumptions) -> str:
+    """Describe a system model in one line."""
+    return f"{describe_crashes(model)}; {describe_network(model)}"
