@@ -14,12 +14,13 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from math import isfinite
 from pathlib import Path
 from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
@@ -184,6 +185,10 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
         raise ScenarioError(_problems(error.errors, file, lines)) from None
     if scenario.kinds.has_asyncio:
         pin_hash_seed()
+    if scenario.nemesis == AUTO:
+        from splitbrain.scenarios.auto.generator import AutoNemesis  # it imports the simulator
+
+        return replace(scenario, draw=AutoNemesis(scenario))
     return scenario
 
 

@@ -32,6 +32,7 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan, describe
 from splitbrain.sim.programs.lifecycle import CannotRun, RestartRun
 from splitbrain.sim.programs.output import TRACE_ONLY
@@ -44,7 +45,7 @@ Progress = Callable[[int, int], None]
 def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
     """Return the scenario's listed faults plus those that its nemesis draws from the seed."""
     scenario = scenario.for_seed(cluster.streams.seed)
-    if scenario.nemesis is None:
+    if not isinstance(scenario.nemesis, NemesisSpec):
         return scenario.faults
     stream, where = cluster.streams["nemesis-plan"], _fault_targets(scenario)
     drawn = draw_plan(scenario.nemesis, scenario.nodes, stream, **where)
@@ -54,7 +55,7 @@ def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
 def _fault_targets(scenario: Scenario) -> dict[str, Any]:
     """Return the roles, racks, zones and regions that faults can target."""
     kinds, nemesis = scenario.kinds, scenario.nemesis
-    assert nemesis is not None
+    assert isinstance(nemesis, NemesisSpec)
     named = {
         *nemesis.sole_roles,
         *(t.name for _, one in nemesis.kind_names_and_options for t in one.targets),
@@ -102,7 +103,7 @@ class ActiveRun:
         """
         cluster, injector, nemesis = self.cluster, self.injector, self.scenario.nemesis
         cluster.streams.reseed_for_branch(name, keep=() if faults else ("nemesis",))
-        if nemesis is None or not faults:
+        if not isinstance(nemesis, NemesisSpec) or not faults:
             return
         written, ends = self.scenario.faults.faults, tuple(ENDINGS.values())
         kept = [

@@ -53,6 +53,23 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
     return replace(base, draw=space.draw)
 
 
+def keep_replaced(loaded: Scenario, scenario: Scenario, concrete: Scenario) -> Scenario:
+    """Apply to ``concrete`` the changes by which a caller made ``scenario`` from ``loaded``.
+
+    The scenario for one seed is rebuilt from the file's data, so it lacks changes that were made
+    with `dataclasses.replace`.
+    """
+    replaced = {
+        field.name: getattr(scenario, field.name)
+        for field in fields(Scenario)
+        if field.name not in ("raw", "draw")
+        and getattr(scenario, field.name) != getattr(loaded, field.name)
+    }
+    if "right" in replaced:
+        replaced["right"] = scenario.right.with_nodes({k.name: k.nodes for k in concrete.right})
+    return replace(concrete, **replaced)
+
+
 @dataclass(frozen=True, slots=True, eq=False)
 class _ConfigurationSpace:
     base: Scenario
@@ -78,7 +95,7 @@ class _ConfigurationSpace:
             file = str(scenario.source or scenario.name)
             problems = (Problem.of(_with_hint(one, hint, one.path), file) for one in error.errors)
             raise ScenarioError(problems) from None
-        return self._keep_replaced(scenario, concrete)
+        return keep_replaced(self.base, scenario, concrete)
 
     def _record(self) -> dict[str, Any]:
         """Return a self-contained copy of the ``draw`` section, to store with a seed's scenario.
@@ -92,23 +109,6 @@ class _ConfigurationSpace:
                 base = values_at(self.base.raw, dimension.paths)
                 record[name] = {"one_of": [{**base, **one} for one in dimension.alternatives]}
         return record
-
-    def _keep_replaced(self, scenario: Scenario, concrete: Scenario) -> Scenario:
-        """Preserve changes made to a scenario in Python when its random settings are chosen.
-
-        ``concrete``, the scenario for one seed, is rebuilt from the file's data, so it lacks
-        changes that a caller made to ``scenario`` with `dataclasses.replace`. Return a copy of
-        ``concrete`` with those changes applied.
-        """
-        replaced = {
-            field.name: getattr(scenario, field.name)
-            for field in fields(Scenario)
-            if field.name not in ("raw", "draw")
-            and getattr(scenario, field.name) != getattr(self.base, field.name)
-        }
-        if "right" in replaced:
-            replaced["right"] = scenario.right.with_nodes({k.name: k.nodes for k in concrete.right})
-        return replace(concrete, **replaced)
 
     # -- validation ---------------------------------------------------------------------------
 

@@ -8,18 +8,19 @@ from functools import partial
 from itertools import chain
 from pathlib import Path
 from random import Random
-from typing import Any
+from typing import Any, Literal
 
 from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
-from splitbrain.scenarios.model import CheckSpec, Scenario, failure_domains
+from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, failure_domains
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds, parse_kinds, with_seeded_bug
 from splitbrain.scenarios.process.parameters import by_kind, parse_parameters
 from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.reading.assumptions import parse_assumptions
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.scalar_fields import (
@@ -60,8 +61,8 @@ from splitbrain.sim.validation import (
 KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
     *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
-    *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
-    *("sometimes", "draw", "drawn"),
+    *("assumptions", "time_scale", "checks", "metrics", "duration", "seeds", "unavailable_after"),
+    *("random_ties", "mistake", "sometimes", "draw", "drawn"),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("name", "title", "protocol", "nodes", "duration")
@@ -106,6 +107,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "sometimes": fields.read_optional("sometimes", parse_coverage_conditions, {}),
         "service": fields.read_optional("service", parse_latency, None),
         "inbox": fields.read_optional("inbox", parse_inbox, None),
+        "time_scale_us": fields.read_optional("time_scale", parse_positive_duration, None),
         "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)
@@ -124,6 +126,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     values["workload"] = fields.read_optional("workload", parse_calls, ())
     values["faults"] = _read_faults(fields, context)
     values["nemesis"] = _read_nemesis(fields, context)
+    parse_model = partial(parse_assumptions, kinds=tuple(kinds.named if kinds else ()))
+    values["assumptions"] = fields.read_optional("assumptions", parse_model, {})
     _check_names(fields, kinds, values["checks"])
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read_optional(key, parse_draw, None)
@@ -397,9 +401,11 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
     return plan
 
 
-def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | None:
+def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Literal["auto"] | None:
     if fields.value.get("nemesis") is None:
         return None
+    if fields.value["nemesis"] == AUTO:
+        return AUTO
     spec = fields.read_optional("nemesis", _fault_context(context).parse_nemesis, None)
     if spec is not None and context.nodes is not None and context.topology is not None:
         fields.read_or_record_error("nemesis", lambda _: _check_nemesis(spec, context))

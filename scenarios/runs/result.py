@@ -142,13 +142,13 @@ class RunResult:
 
         A run whose checks hold is still inconclusive if a fault listed in the scenario had no
         effect, or if some type of administrative operation never succeeded. Faults drawn by the
-        nemesis may miss (such as crashing the leader when there is none); they are reported as
-        unused and do not change the verdict.
+        nemesis and those marked ``optional`` may miss (such as crashing the leader when there is
+        none); they are reported as unused and do not change the verdict.
         """
         checks = combine_results(found for _, found in self.checks)
         evidence = Evidence()
         evidence.include(checks, CHECKS_HOLD)
-        if idle := [u for u in self.unused if u.fault in self.scenario.faults.faults]:
+        if idle := [u for u in self.unused if self.scenario.requires(u.fault)]:
             texts = "; ".join(describe(u.fault) + u.trigger_status_suffix for u in idle)
             why = f"the checks hold, but a fault had no effect: {texts}"
             evidence.undecided(FAULTS_TAKE_EFFECT, why)

@@ -68,12 +68,15 @@ class Fault:
 
     If the field ``after`` specifies a protocol event, the fault does not start at ``at_us``.
     Instead, it waits from then on for that event, and starts at most once.
+
+    A fault that is ``optional`` may turn out to have no effect without making the run inconclusive.
     """
 
     at_us: int
     until_us: int | None = None
     # Not in the repr, which is a fault's default text in traces and so part of stored digests.
     after: Trigger | None = field(default=None, repr=False)
+    optional: bool = field(default=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -280,8 +280,8 @@ def parse_nemesis(
     ``scope`` has the names that per-kind targets may use. Raises FieldErrors with all
     validation errors.
     """
-    if value is True:
-        allowed = "a mapping such as {mode: liveness, budget: 8}"
+    if value is True or isinstance(value, str):
+        allowed = "auto, or a mapping such as {mode: liveness, budget: 8}"
         raise FieldError(value, allowed, hint="write {} for the default nemesis settings")
     fields = Fields(value, _KEYS, "nemesis")
     heal_at_us = fields.read_optional("heal_at", parse_duration, None)

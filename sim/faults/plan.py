@@ -30,6 +30,7 @@ from splitbrain.sim.validation import (
     Fields,
     did_you_mean,
     parse_each,
+    parse_flag,
     unknown_name_error,
 )
 
@@ -151,6 +152,8 @@ def _serialize_fault(fault: Fault) -> dict[str, object]:
         value["after"] = serialize_trigger(fault.after)
         if fault.after.for_us is not None:
             value["for"] = format_duration(fault.after.for_us)
+    if fault.optional:
+        value["optional"] = True
     return value
 
 
@@ -233,6 +236,7 @@ def _parse_fault(value: object, setting: PlanScope) -> Fault:
     values = _parse_time_window(fields, setting) | _parse_targets_and_options(
         fields, words[0], form, setting
     )
+    values["optional"] = fields.read_optional("optional", parse_flag, False)
     form.check(fields)
     return fields.build_or_raise_errors(lambda: form.fault(**values))
 
@@ -246,7 +250,7 @@ def _make_fault_field_reader(
     """
     ends = {key: value[key] for key in ("until", "for") if key in value and not form.lasting}
     window = _WINDOW if form.lasting else ("at", "after")
-    keys = (*window, word, *(option.key for option in form.options))
+    keys = (*window, word, *(option.key for option in form.options), "optional")
     fields = Fields({key: one for key, one in value.items() if key not in ends}, keys, word)
     allowed = f"no end time, because {word} is instantaneous"
     fields.errors += [FieldError(given, allowed, path=(key,)) for key, given in ends.items()]
@@ -337,7 +341,7 @@ def _raise_fault_type_errors(
 
 def _missing_fault_type_errors(value: Mapping[object, object]) -> list[FieldError]:
     owners = _fault_types_by_option()
-    others = [key for key in value if key not in _WINDOW]
+    others = [key for key in value if key not in (*_WINDOW, "optional")]
     unknown = [key for key in others if key not in owners]
     if unknown:
         return [_unknown_fault_error(key) for key in unknown]

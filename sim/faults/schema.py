@@ -38,6 +38,7 @@ def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     properties |= {"for": _schema_ref("positive_duration")} if ends else {}
     properties[word] = form.subject.schema
     properties |= {option.key: option.schema for option in form.options}
+    properties["optional"] = {"type": "boolean"}
     needed = [option.key for option in form.options if option.needed]
     branch: Schema = {
         "title": word,

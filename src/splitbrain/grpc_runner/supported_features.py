@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from splitbrain.grpc_runner.wire_rules import all_links, remarks_on
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.topology.topology import RegionTopology
 from splitbrain.sim.validation import FieldError, FieldErrors
@@ -39,7 +40,7 @@ def _setting_errors(scenario: Scenario) -> Iterator[FieldError]:
     if any(link.recording for link in all_links(scenario.topology)):
         allowed = "a latency: only the simulator plays recordings"
         yield FieldError("recording", allowed, path=("link",), hint="omit --on grpc")
-    if scenario.nemesis is not None and scenario.nemesis.has_triggers:
+    if isinstance(scenario.nemesis, NemesisSpec) and scenario.nemesis.has_triggers:
         yield FieldError("after", _TRIGGER_MESSAGE, path=("nemesis", "kinds"))
 
 

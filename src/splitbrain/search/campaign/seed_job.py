@@ -113,9 +113,10 @@ def digest_of(identity: Mapping[str, Any]) -> str:
 def _nemesis_kinds(scenario: Scenario) -> list[str]:
     """List the fault kinds that the scenario's nemesis can generate, or [] without a nemesis."""
     from splitbrain.sim.faults.nemesis import possible_fault_kinds
+    from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 
     spec, nodes = scenario.nemesis, len(scenario.nodes)
-    if spec is None:
+    if not isinstance(spec, NemesisSpec):
         return []
     with suppress(FieldError):  # no kind applies; each seed will report that
         kinds = possible_fault_kinds(spec, nodes, spec.max_nodes_down(nodes))

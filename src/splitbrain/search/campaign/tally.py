@@ -70,9 +70,9 @@ def evidence_fields(run: RunResult) -> Row:
     }
     if undecided:
         row["undecided"] = [{"check": check, "rule": rule} for check, rule in undecided]
-    if run.scenario.nemesis is not None:
-        listed = run.scenario.faults.faults
-        row["nemesis"] = sum(1 for one in run.usage if one.touched and one.fault not in listed)
+    scenario = run.scenario
+    if scenario.has_optional_faults:
+        row["nemesis"] = sum(1 for u in run.usage if u.touched and not scenario.requires(u.fault))
     if successes := optional_successes(run.scenario, run.history, run.settled):
         row["optional_operations"] = successes
     return row

@@ -18,7 +18,7 @@ from splitbrain.scenarios.loader import from_value, read_raw
 from splitbrain.scenarios.process.seeded_bugs import SeededBug
 from splitbrain.search.shrinking.candidates import kinds_of
 from splitbrain.sim.faults.faults import NAMES, Disk, Fault
-from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 
 if TYPE_CHECKING:
@@ -125,7 +125,7 @@ def fault_plan_strategy(raw: Mapping[str, Any], way: str = "drawn") -> SearchStr
     scenario = from_value(dict(raw))
     spec, faults = scenario.nemesis, scenario.faults.faults
     kinds, start_us, end_us = _kinds(faults), 0, scenario.duration_us * 2 // 3
-    if spec is not None:
+    if isinstance(spec, NemesisSpec):
         named = [kind.name for name in spec.kinds or () for kind in find_kinds_by_name(name)]
         kinds, start_us, end_us = [*kinds, *named], spec.start_us, spec.latest_fault_end_us
     elif faults:

@@ -18,6 +18,7 @@ from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.cache_file import append_row, check_cache_file, recover_rows
 from splitbrain.search.root_cause.branched_runs import FailingRun
 from splitbrain.sim.campaign.result_store import try_decode_row
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import serialize_plan
 
 ANSWERS = "answers.jsonl"
@@ -90,7 +91,8 @@ class OutcomeCache:
 def _identity(run: FailingRun) -> str:
     """Compute a cache key that identifies the run and the code that produces it."""
     raw, nemesis = run.scenario.raw, run.scenario.nemesis
-    drawn = [serialize_plan(run.scenario.faults), nemesis and nemesis.to_value()]
+    settings = nemesis.to_value() if isinstance(nemesis, NemesisSpec) else nemesis
+    drawn = [serialize_plan(run.scenario.faults), settings]
     code = code_digest(*modules_named(raw))
     about = [dict(raw), run.seed, serialize_plan(run.plan), drawn, run.kind, run.end_us, code]
     return blake2b(json.dumps(about, sort_keys=True).encode(), digest_size=16).hexdigest()

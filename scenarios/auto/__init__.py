@@ -1,0 +1,8 @@
+"""``nemesis: auto``: turn a fault-free scenario into an ordinary scenario with faults per seed.
+
+pilot        measures the system's time scale in a fault-free run and after one failure
+fault_model  combines the assumptions of the scenario and its protocols
+timeline     varies the load, and places the faults and the healed phase
+faults       draws frequent faults of a few kinds
+generator    puts these together behind `Scenario.for_seed`
+"""

@@ -1,0 +1,99 @@
+"""The faults that a scenario allows: its assumptions, combined with those of its protocols."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import reduce
+from operator import and_
+from typing import Any
+
+from splitbrain.protocols.assumptions import Assumptions, Crashes, assumptions_of
+from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.model import Scenario
+from splitbrain.sim.units import format_duration
+
+_CRASH_MODEL_NAMES = {"none": "no crashes", "stop": "crash-stop", "recover": "crash-recovery"}
+
+
+@dataclass(frozen=True, slots=True)
+class FaultModel:
+    """The assumptions in force in one scenario.
+
+    Attributes:
+        assumptions: What all kinds of node have in common, which decides the network's faults.
+        crashes_by_kind: The crash model of each node kind.
+        crashes: The crash model of each node.
+    """
+
+    assumptions: Assumptions
+    crashes_by_kind: Mapping[str, Crashes]
+    crashes: Mapping[NodeId, Crashes]
+
+    @property
+    def is_asynchronous(self) -> bool:
+        """Whether messages and nodes may be arbitrarily slow."""
+        return self.assumptions.max_delay is None
+
+    @property
+    def allows_loss(self) -> bool:
+        """Whether messages between running nodes may be lost."""
+        return self.assumptions.loss and self.is_asynchronous
+
+    def nodes_that(self, *models: Crashes) -> list[NodeId]:
+        """Return the nodes that have one of these crash models."""
+        return [node for node, model in self.crashes.items() if model in models]
+
+    def to_value(self) -> dict[str, Any]:
+        """Serialize to a scenario's ``assumptions`` section."""
+        common, models = self.assumptions, self.crashes_by_kind
+        return {
+            "crashes": dict(models) if len(set(models.values())) > 1 else common.crashes,
+            "fifo": common.fifo,
+            "duplicates": common.duplicates,
+            "loss": common.loss,
+            "max_delay": common.max_delay and format_duration(common.max_delay),
+            "max_failures": common.max_failures,
+        }
+
+    def __str__(self) -> str:
+        common, models = self.assumptions, self.crashes_by_kind
+        differ = len(set(models.values())) > 1
+        parts = [
+            _CRASH_MODEL_NAMES[model] + (f" for {kind}" if differ else "")
+            for kind, model in models.items()
+        ]
+        if common.max_failures is not None:
+            parts.append(f"at most {common.max_failures} down")
+        if common.max_delay is None:
+            parts += ["asynchronous network", *["no loss"] * (not common.loss)]
+        else:
+            parts.append(f"delays of at most {format_duration(common.max_delay)}")
+        parts += ["FIFO"] * common.fifo + ["no duplicates"] * (not common.duplicates)
+        return ", ".join(dict.fromkeys(parts))
+
+
+def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) -> FaultModel:
+    """Return the assumptions of a scenario's protocols, overridden by the scenario's own.
+
+    The nodes of ``client_kinds`` belong to the test rather than to the system, so they crash only
+    if the scenario names their kind under ``crashes``.
+    """
+    make, overrides = scenario.maker(), dict(scenario.assumptions)
+    crashes = overrides.pop("crashes", {})
+    by_kind: dict[str, Assumptions] = {}
+    for kind in (kind for kind in scenario.kinds if kind.nodes):
+        declared = assumptions_of(make(kind.nodes[0]))
+        if kind.name in client_kinds:
+            declared = replace(declared, crashes="none")
+        elif isinstance(crashes, str):
+            declared = replace(declared, crashes=crashes)  # type: ignore[arg-type]
+        if isinstance(crashes, Mapping) and kind.name in crashes:
+            declared = replace(declared, crashes=crashes[kind.name])
+        by_kind[kind.name] = replace(declared, **overrides)
+    common = reduce(and_, by_kind.values())
+    if scenario.traffic is not None and not scenario.traffic.options.network_duplicates:
+        common = replace(common, duplicates=False)
+    models = {name: one.crashes for name, one in by_kind.items()}
+    by_node = {node: models[kind.name] for kind in scenario.kinds for node in kind.nodes}
+    return FaultModel(common, models, by_node)

@@ -1,0 +1,273 @@
+"""Frequent faults at a system's time scale, within its assumptions.
+
+Each seed uses only a few kinds (swarm testing: Groce et al., ISSTA 2012), because one kind of fault
+often masks the bugs that another would expose.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.auto.fault_model import FaultModel
+from splitbrain.scenarios.auto.pilot import Pilot
+from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.auto.timeline import Timeline
+from splitbrain.sim.faults.faults import (
+    Crash,
+    Fault,
+    Hold,
+    Link,
+    Partition,
+    Pause,
+    Target,
+    Targets,
+)
+from splitbrain.sim.faults.targets import ALL
+
+_SHARE_NOISY = 0.3
+_WEIGHTS = {
+    **{"crash": 2, "restart": 2, "pause": 1, "isolate": 2, "split": 2, "one-way": 2},
+    **{"bridge": 1, "hold": 1, "delay": 1, "lost-replies": 1},
+}
+
+
+def possible_kinds(model: FaultModel, pilot: Pilot, has_clients: bool) -> list[str]:
+    """Return the kinds of fault that fit the assumptions and the size of the cluster."""
+    nodes, recovers = len(model.crashes), bool(model.nodes_that("recover"))
+    crashes = model.assumptions.max_failures != 0
+    is_possible = {
+        "crash": crashes and recovers,
+        "restart": crashes and recovers,
+        "crash-stop": crashes and bool(model.nodes_that("stop")),
+        "pause": model.is_asynchronous,
+        **dict.fromkeys(("isolate", "one-way"), model.allows_loss and nodes > 1),
+        **dict.fromkeys(("split", "bridge"), model.allows_loss and nodes > 2),
+        "hold": model.is_asynchronous and nodes > 1,
+        "delay": nodes > 1 and (model.is_asynchronous or _slack_us(model, pilot) > 0),
+        "lost-replies": model.allows_loss and has_clients,
+    }
+    return [kind for kind, possible in is_possible.items() if possible]
+
+
+def _slack_us(model: FaultModel, pilot: Pilot) -> int:
+    """Return the delay that may be added under a bound. The pilot saw only some latencies."""
+    return (model.assumptions.max_delay or 0) - 2 * pilot.max_latency_us
+
+
+@dataclass(slots=True)
+class FaultPlanner:
+    """Draws the faults of one seed.
+
+    Attributes:
+        clients: The clients whose links may fail.
+        mid_step: Whether nodes can crash between two messages of one step.
+    """
+
+    model: FaultModel
+    pilot: Pilot
+    line: Timeline
+    scale_us: int
+    draw: Sampler
+    clients: Sequence[NodeId] = ()
+    mid_step: bool = True
+    _faults: list[Fault] = field(default_factory=list)
+    _leader_share: float = 0
+
+    def plan(self, *, permanent_crash: bool = False) -> list[Fault]:
+        """Draw the faults. With ``permanent_crash``, a node stays down even if it could recover."""
+        kinds = possible_kinds(self.model, self.pilot, bool(self.clients))
+        if self.pilot.leader_role:
+            self._leader_share = self.draw.choice((0, 0.3, 0.7, 1))
+        timed = [kind for kind in kinds for _ in range(_WEIGHTS.get(kind, 0))]
+        if permanent_crash:
+            self._crash_for_good(self.model.nodes_that("stop", "recover"))
+        elif "crash-stop" in kinds and (not timed or self.draw.chance(0.7)):
+            self._crash_for_good(self.model.nodes_that("stop"))
+        if timed:
+            self._add_timed_faults(self.draw.subset(timed, self.draw.choice((1, 2, 2, 3, 4))))
+        if self.model.is_asynchronous and len(self._nodes) > 1 and self.draw.chance(_SHARE_NOISY):
+            self._add_noise()
+        faults = sorted(self._faults, key=lambda fault: fault.at_us)
+        return [replace(fault, optional=True) for fault in faults]
+
+    @property
+    def _nodes(self) -> list[NodeId]:
+        return list(self.model.crashes)
+
+    def _scaled(self, low: float, high: float) -> int:
+        return self.draw.time(self.scale_us * self.draw.log_uniform(low, high))
+
+    # -- times ----------------------------------------------------------------------------
+
+    def _add_timed_faults(self, kinds: Sequence[str]) -> None:
+        """Start a fault every few time scales: at random, or each in place of the last."""
+        draw, line = self.draw, self.line
+        is_rolling, follows_calls, gap_us = draw.chance(), draw.chance(), self._scaled(1, 3)
+        at_us = line.start_us + draw.time(self.scale_us * draw.uniform(0, 2))
+        at_us = min(at_us, draw.time((line.start_us + line.heal_us) / 2))
+        while at_us < line.heal_us:
+            step_us = draw.time(gap_us * draw.uniform(*((0.6, 1.4) if is_rolling else (0, 2))))
+            for_us = step_us * draw.uniform(0.9, 1.3) if is_rolling else self._scaled(0.7, 4)
+            start_us = self._during_next_call(at_us, gap_us) if follows_calls else at_us
+            until_us = min(start_us + draw.time(for_us), line.heal_us)
+            if start_us < until_us:
+                self._faults += _KINDS[draw.choice(kinds)](self, start_us, until_us)
+            at_us += step_us
+
+    def _during_next_call(self, at_us: int, within_us: int) -> int:
+        """Postpone a time into the next operation: a sparse workload leaves the system idle."""
+        calls = self.line.calls_us
+        index = bisect_left(calls, at_us)
+        if index == len(calls) or calls[index] > at_us + within_us:
+            return at_us
+        busy_us = max(self.pilot.operation_us, 3 * self.pilot.latency_us)
+        return self.draw.time(calls[index] + self.draw.uniform(0, 1.5 * min(busy_us, within_us)))
+
+    # -- targets --------------------------------------------------------------------------
+
+    def _target(self) -> Targets:
+        if self.draw.chance(self._leader_share):
+            return (Target("role", self.pilot.leader_role),)
+        return _named([self.draw.choice(self._nodes)])
+
+    def _ends(self) -> tuple[Targets, Targets]:
+        """Draw the senders and the receivers of some links."""
+        if self.draw.chance(0.25):
+            one = self.draw.choice(self._nodes)
+            return _named([one]), _named([self.draw.choice([n for n in self._nodes if n != one])])
+        return (self._target(), (ALL,)) if self.draw.chance() else ((ALL,), self._target())
+
+    # -- crashes --------------------------------------------------------------------------
+
+    def _crash_for_good(self, candidates: Sequence[NodeId]) -> None:
+        draw, line, limit = self.draw, self.line, self.model.assumptions.max_failures
+        limit = max(1, (len(self._nodes) - 1) // 2) if limit is None else limit
+        if limit := min(limit, len(candidates), len(self._nodes) - 1):
+            for node in draw.subset(candidates, draw.choice(range(1, limit + 1))):
+                at_us = draw.time(draw.uniform(line.start_us, line.heal_us))
+                at_us = min(self._during_next_call(at_us, 2 * self.scale_us), line.heal_us)
+                self._faults.append(Crash(at_us=at_us, targets=_named([node])))
+
+    def _crash(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        draw, limit = self.draw, self.model.assumptions.max_failures
+        candidates = self.model.nodes_that("recover")
+        size = draw.choice((1, 1, 1, 1, 1, 2, len(candidates)))
+        if limit is not None:
+            size = min(size, limit - len(self._crashed_between(at_us, until_us)))
+        # A role may select any nodes, and so can respect neither a limit nor an exemption.
+        if size == 1 and limit is None and candidates == self._nodes:
+            targets = self._target()
+        else:
+            targets = _named(draw.subset(candidates, max(0, size)))
+        is_mid_step = self.mid_step and until_us - at_us >= self.scale_us and draw.chance(0.2)
+        escape = draw.choice(range(min(3, len(self._nodes)))) if is_mid_step else None
+        if targets:
+            yield Crash(at_us=at_us, until_us=until_us, targets=targets, escape=escape)
+
+    def _crashed_between(self, from_us: int, until_us: int) -> set[Target]:
+        return {
+            target
+            for fault in self._faults
+            if isinstance(fault, Crash) and _overlaps(fault, from_us, until_us)
+            for target in fault.targets
+        }
+
+    def _restart(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        """Restart so quickly that messages to the previous incarnation are still in flight."""
+        down_us = 1 if self.draw.chance() else self._scaled(0.02, 0.5)
+        return self._crash(at_us, min(at_us + down_us, until_us))
+
+    def _pause(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        yield Pause(at_us=at_us, until_us=until_us, targets=self._target())
+
+    # -- the network ----------------------------------------------------------------------
+
+    def _partition(self, at_us: int, until_us: int, **shape: Any) -> Iterator[Fault]:
+        yield Partition(at_us=at_us, until_us=until_us, keep_in_flight=self.draw.chance(), **shape)
+
+    def _isolate(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        return self._partition(at_us, until_us, shape="isolate", groups=(self._target(),))
+
+    def _split(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        if self.draw.chance(self._leader_share):
+            leader = (Target("role", self.pilot.leader_role),)
+            return self._partition(at_us, until_us, shape="minority", groups=(leader,))
+        side = _named(self.draw.subset(self._nodes, len(self._nodes) // 2))
+        return self._partition(at_us, until_us, groups=(side,))
+
+    def _one_way(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        return self._partition(at_us, until_us, shape="one_way", groups=self._ends())
+
+    def _bridge(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        bridge = _named([self.draw.choice(self._nodes)])
+        return self._partition(at_us, until_us, shape="bridge", groups=(bridge,))
+
+    def _hold(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        src, dst = self._ends()
+        yield Hold(at_us=at_us, until_us=until_us, src=src, dst=dst, both=self.draw.chance())
+
+    def _delay(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        (src, dst), delay_us = self._ends(), self._scaled(0.3, 2)
+        if not self.model.is_asynchronous:
+            delay_us = round(_slack_us(self.model, self.pilot) * self.draw.uniform(0.3, 1))
+            links = (fault for fault in self._faults if isinstance(fault, Link))
+            if any(_overlaps(fault, at_us, until_us) for fault in links):  # delays would add up
+                return
+        # The delayed messages must arrive before the healed phase begins.
+        until_us = min(until_us, self.line.heal_us - delay_us)
+        if at_us < until_us and delay_us:
+            yield Link(
+                at_us=at_us, until_us=until_us, src=src, dst=dst, both=False, delay_us=delay_us
+            )
+
+    def _lost_replies(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        """Make clients retry operations that have already taken effect."""
+        clients, loss = _named(self.clients), round(self.draw.uniform(0.2, 0.8), 2)
+        yield Link(at_us=at_us, until_us=until_us, src=(ALL,), dst=clients, both=False, loss=loss)
+
+    def _add_noise(self) -> None:
+        """Degrade all links throughout the faults."""
+        draw, assumptions = self.draw, self.model.assumptions
+        effects: list[dict[str, Any]] = [{"jitter_us": self._scaled(0.05, 0.6)}]
+        if assumptions.loss:
+            effects.append({"loss": draw.log_uniform(0.02, 0.3)})
+        if not assumptions.fifo:
+            late_us = self._scaled(0.3, 4)
+            effects.append({"reorder": draw.log_uniform(0.03, 0.3), "reorder_us": late_us})
+        if assumptions.duplicates:
+            late_us = 1 if assumptions.fifo else self._scaled(0.1, 4)
+            effects.append({"duplicate": draw.log_uniform(0.03, 0.4), "duplicate_us": late_us})
+        chosen = draw.subset(effects, draw.choice((1, 2, 2, 3)))
+        options = {key: value for effect in chosen for key, value in effect.items()}
+        late_us = sum(value for key, value in options.items() if key.endswith("_us"))
+        at_us, until_us = self.line.start_us, self.line.heal_us - late_us
+        if at_us < until_us:
+            self._faults.append(
+                Link(at_us=at_us, until_us=until_us, src=(ALL,), dst=(ALL,), **options)
+            )
+
+
+_KINDS: dict[str, Callable[[FaultPlanner, int, int], Iterator[Fault]]] = {
+    "crash": FaultPlanner._crash,
+    "restart": FaultPlanner._restart,
+    "pause": FaultPlanner._pause,
+    "isolate": FaultPlanner._isolate,
+    "split": FaultPlanner._split,
+    "one-way": FaultPlanner._one_way,
+    "bridge": FaultPlanner._bridge,
+    "hold": FaultPlanner._hold,
+    "delay": FaultPlanner._delay,
+    "lost-replies": FaultPlanner._lost_replies,
+}
+
+
+def _named(nodes: Iterable[NodeId]) -> Targets:
+    return tuple(Target("node", node) for node in nodes)
+
+
+def _overlaps(fault: Fault, from_us: int, until_us: int) -> bool:
+    return fault.at_us <= until_us and (fault.until_us is None or from_us <= fault.until_us)

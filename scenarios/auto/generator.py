@@ -1,0 +1,133 @@
+"""Generate the scenario of each seed for a scenario with ``nemesis: auto``."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from random import Random
+from typing import Any
+
+from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
+from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
+from splitbrain.scenarios.auto.pilot import Pilot, run_pilot
+from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.auto.timeline import Needs, TimelinePlanner
+from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.process.node_kinds import Kinds
+from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
+from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
+from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.rng import Streams
+from splitbrain.sim.units import format_duration
+
+
+@dataclass(frozen=True, slots=True)
+class AutoSettings:
+    """What ``nemesis: auto`` has chosen for a scenario, before any seed is drawn."""
+
+    scenario: Scenario
+    pilot: Pilot
+
+    @property
+    def time_scale_us(self) -> int:
+        """The unit of all fault times: the scenario's ``time_scale``, or the pilot's estimate."""
+        return self.scenario.time_scale_us or self.pilot.time_scale_us
+
+    @property
+    def model(self) -> FaultModel:
+        """The assumptions that the faults stay within."""
+        return fault_model(self.scenario, self.pilot.client_kinds)
+
+    @property
+    def _has_fallible_clients(self) -> bool:
+        traffic = self.scenario.traffic
+        return traffic is not None and not isinstance(traffic, MaelstromTraffic)
+
+    def generate(self, rng: Random, *, vary_load: bool = True) -> dict[str, Any]:
+        """Draw an ordinary scenario, as plain data, that lists its faults and needs no pilot."""
+        scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
+        finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
+        draw, needs = Sampler(rng, 10 ** (len(str(finest_us)) - 1)), Needs.of(scenario.checks)
+        line = TimelinePlanner(scenario, pilot, needs, scale_us, draw).plan(vary_load=vary_load)
+        clients = [f"c{n + 1}" for n in range(line.clients * self._has_fallible_clients)]
+        planner = FaultPlanner(
+            model, pilot, line, scale_us, draw, clients, mid_step=not scenario.kinds.has_programs
+        )
+        faults = planner.plan(permanent_crash=needs.permanent_crash)
+        raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
+        if model.assumptions.fifo and not (link := raw.get("link") or {}).get("reorder"):
+            raw["link"] = {**link, "fifo": True}
+        return {
+            **raw,
+            **line.changes,
+            "time_scale": format_duration(scale_us),
+            "assumptions": model.to_value(),
+            "faults": serialize_plan(Plan((*scenario.faults, *faults))),
+            "duration": format_duration(line.duration_us),
+        }
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the settings and the measurements behind them as plain data."""
+        pilot, model = self.pilot, self.model
+        return {
+            "time_scale_us": self.time_scale_us,
+            "time_scale_given": self.scenario.time_scale_us is not None,
+            "pilot": {
+                "timer_us": pilot.timer_us,
+                "latency_us": pilot.latency_us,
+                "recovery_us": pilot.recovery_us,
+            },
+            "assumptions": model.to_value(),
+            "faults": possible_kinds(model, pilot, self._has_fallible_clients),
+        }
+
+    def lines(self) -> list[str]:
+        """Describe the settings, and name the keys that override them."""
+        pilot = self.pilot
+        measured = {"timers": pilot.timer_us, "latency": pilot.latency_us}
+        measured["recovery"] = pilot.recovery_us
+        basis = ", ".join(f"{name} {_roughly(us)}" for name, us in measured.items() if us)
+        basis = "given" if self.scenario.time_scale_us else basis or "no timers and no messages"
+        return [
+            "nemesis: auto",
+            f"  time_scale:  {format_duration(self.time_scale_us)} ({basis})",
+            f"  assumptions: {self.model}",
+            f"  faults:      {', '.join(self.to_json()['faults']) or 'none fit the assumptions'}",
+        ]
+
+
+def _roughly(us: int) -> str:
+    return format_duration(int(float(f"{us:.2g}")))
+
+
+class AutoNemesis:
+    """The ``draw`` function of a scenario with ``nemesis: auto``. It runs the pilot only once."""
+
+    def __init__(self, base: Scenario) -> None:
+        self._base = base
+        self._pilot: tuple[Kinds, Pilot] | None = None
+
+    def pilot(self, scenario: Scenario) -> Pilot:
+        """Return the pilot of ``scenario``: the base scenario, perhaps with other classes."""
+        if self._pilot is None or self._pilot[0] != scenario.kinds:
+            self._pilot = scenario.kinds, run_pilot(scenario)
+        return self._pilot[1]
+
+    def __call__(self, scenario: Scenario, seed: int) -> Scenario:
+        """Draw the scenario's own settings, and then its load and faults."""
+        drawn = replace(scenario, draw=self._base.draw).for_seed(seed)
+        if drawn.nemesis != AUTO:
+            return drawn
+        raw = AutoSettings(drawn, self.pilot(scenario)).generate(Streams(seed)["auto-nemesis"])
+        concrete = read_with_draw(raw, scenario.source)
+        kept = keep_replaced(self._base, scenario, concrete)
+        faults, duration_us = concrete.faults, concrete.duration_us
+        return replace(
+            kept, faults=faults, duration_us=duration_us, nemesis=None, from_auto_nemesis=True
+        )
+
+
+def auto_settings(scenario: Scenario) -> AutoSettings:
+    """Return what ``nemesis: auto`` chooses for a scenario, whether or not the scenario uses it."""
+    draw = scenario.draw
+    pilot = draw.pilot(scenario) if isinstance(draw, AutoNemesis) else run_pilot(scenario)
+    return AutoSettings(scenario, pilot)

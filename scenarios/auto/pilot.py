@@ -1,0 +1,181 @@
+"""Pilot runs, which measure how fast a system is before any fault is generated for it."""
+
+from __future__ import annotations
+
+import warnings
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from statistics import median_low
+from typing import Any
+
+from splitbrain.protocols.values import MS, NodeId
+from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runner import build, run_scenario
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.node import RunError
+from splitbrain.sim.cluster.roles import role_of
+from splitbrain.sim.faults.faults import Crash, Fault, Partition, Target
+from splitbrain.sim.faults.plan import Plan
+
+Event = dict[str, Any]
+
+_SEED = 0
+_MAX_EVENTS = 5_000
+_ROUND_TRIPS = 5  # the least time scale: a fault must outlast a short exchange of messages
+_SCALES_PER_RUN = 8  # anything slower happens too rarely in a run to set the pace of faults
+_STEPS = (10, 15, 20, 30, 50, 70, 100)
+
+
+@dataclass(frozen=True, slots=True)
+class Pilot:
+    """What the pilot runs showed. Times are in µs, and 0 if there was nothing to measure.
+
+    Attributes:
+        latency_us: The median delay of a message between nodes.
+        max_latency_us: The longest such delay.
+        timer_us: The longest timeout that is short enough to matter within a run.
+        recovery_us: How long the others took to react when the busiest node failed.
+        operation_us: The time within which nine in ten client operations completed.
+        last_operation_us: The time of the last client operation, if the pilot ran to the end.
+        leader_role: A role that exactly one of several nodes held, or "".
+        client_kinds: The kinds of program that only act as clients of the others.
+    """
+
+    latency_us: int
+    max_latency_us: int
+    timer_us: int
+    recovery_us: int
+    operation_us: int
+    last_operation_us: int
+    leader_role: str
+    client_kinds: frozenset[str]
+
+    @property
+    def time_scale_us(self) -> int:
+        """The time that the system needs to notice a failure and act on it.
+
+        It is rounded, so that a small change to the code seldom changes the faults of a seed.
+        """
+        measured = max(self.timer_us, self.recovery_us, 2 * _ROUND_TRIPS * self.latency_us, MS)
+        unit: int = 10 ** (len(str(measured)) - 2)
+        return min((step * unit for step in _STEPS), key=lambda one: abs(one - measured))
+
+
+def run_pilot(scenario: Scenario) -> Pilot:
+    """Measure a scenario without faults and, unless it sets ``time_scale``, with one failure."""
+    bare = replace(scenario, draw=None, nemesis=None, checks=(), metrics=(), sometimes={})
+    cluster, events = _record(bare, ())
+    nodes, longest_us = set(scenario.nodes), scenario.duration_us // _SCALES_PER_RUN
+    client_kinds = _client_kinds(scenario, cluster)
+    clients = {node for kind in scenario.kinds if kind.name in client_kinds for node in kind.nodes}
+    latencies = [
+        event["t"] - events[event["cause"]]["t"]
+        for event in events
+        if event["kind"] == "message" and event["node"] in nodes and event["cause"] is not None
+    ]
+    took = sorted(op.completed_us - op.invoked_us for op in cluster.history if op.completed_us)
+    is_complete = cluster.now >= scenario.duration_us and bool(cluster.history)
+    servers = [node for node in scenario.nodes if node not in clients]
+    recovery_us = 0 if scenario.time_scale_us else _recovery(bare, cluster.now, events, servers)
+    return Pilot(
+        latency_us=median_low(latencies or [0]),
+        max_latency_us=max(latencies, default=0),
+        timer_us=max((us for us in _timeouts(events, nodes) if us <= longest_us), default=0),
+        recovery_us=min(recovery_us, longest_us),
+        operation_us=took[len(took) * 9 // 10] if took else 0,
+        last_operation_us=cluster.history[-1].invoked_us if is_complete else 0,
+        leader_role=_leader_role(scenario, cluster),
+        client_kinds=client_kinds,
+    )
+
+
+class _EnoughEvents(Exception):
+    """Ends a pilot run early."""
+
+
+def _record(scenario: Scenario, faults: Sequence[Fault]) -> tuple[Cluster, list[Event]]:
+    """Run until the end, an exception or `_MAX_EVENTS`. The seeds will report any problem."""
+    clusters: list[Cluster] = []
+
+    def stop_if_enough(*_: int) -> None:
+        recorder = clusters[-1].recorder
+        if recorder is not None and recorder.next_id > _MAX_EVENTS:
+            raise _EnoughEvents
+
+    plan = Plan(tuple(faults))
+    with suppress(_EnoughEvents, RunError), warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        run_scenario(scenario, _SEED, plan=plan, prepare=clusters.append, progress=stop_if_enough)
+    cluster = clusters[-1] if clusters else build(scenario, _SEED)
+    return cluster, cluster.recorder.events() if cluster.recorder else []
+
+
+def _timeouts(events: Iterable[Event], nodes: set[NodeId]) -> Iterator[int]:
+    """Yield the typical delay of each type of timer that the nodes set."""
+    delays: dict[str, list[int]] = defaultdict(list)
+    for event in events:
+        for effect in event.get("effects", ()) if event["node"] in nodes else ():
+            if "set" in effect:
+                delays[_type_name(effect["set"])].append(effect["after"])
+    return (median_low(some) for some in delays.values())
+
+
+def _type_name(value: object) -> str:
+    """Return the class of a value in a trace, including that of a value that it wraps."""
+    if not isinstance(value, dict) or "$" not in value:
+        return ""
+    return f"{value['$']} {_type_name(value.get('value'))}" if value["$"] == "Inner" else value["$"]
+
+
+def _recovery(
+    scenario: Scenario, end_us: int, fault_free: Sequence[Event], servers: Sequence[NodeId]
+) -> int:
+    """Fail the busiest node, and return when the others did what they otherwise do not.
+
+    This finds timeouts that no timer shows, such as those that a program polls for.
+    """
+    at_us, programs = end_us // 3, scenario.kinds.has_programs
+    sent = Counter(e["src"] for e in fault_free if e["kind"] == "message" and e["t"] < at_us)
+    busiest = max(servers, key=lambda node: sent[node])
+    model, target = fault_model(scenario), (Target("node", busiest),)
+    if model.crashes[busiest] != "none":
+        fault: Fault = Crash(at_us=at_us, targets=target)
+    elif model.allows_loss:
+        fault = Partition(at_us=at_us, shape="isolate", groups=(target,))
+    else:
+        return 0
+    others = set(servers) - {busiest}
+    if not others:
+        return 0
+
+    def first_times(events: Iterable[Event]) -> dict[object, int]:
+        first: dict[object, int] = {}
+        for event in (e for e in events if e["t"] >= at_us and e["node"] in others):
+            for effect in event.get("effects", ()):
+                # A program's messages are opaque, so new behaviour shows only in who talks to whom.
+                if programs and effect.get("send") in others:
+                    first.setdefault((event["node"], effect["send"]), event["t"])
+                elif not programs and ("send" in effect or "observe" in effect):
+                    value = effect.get("observe") or effect.get("value")
+                    first.setdefault(_type_name(value), event["t"])
+        return first
+
+    usual, now = first_times(fault_free), first_times(_record(scenario, (fault,))[1])
+    return median_low([time - at_us for what, time in now.items() if what not in usual] or [0])
+
+
+def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
+    nodes = cluster.nodes
+    held = Counter(role_of(nodes[node].process) for node in scenario.nodes if node in nodes)
+    sole = [role for role in scenario.kinds.roles if held[role] == 1]
+    return sole[0] if len(sole) == 1 and held.total() > 2 else ""
+
+
+def _client_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
+    """Return the kinds of program that record operations, provided that other kinds do not."""
+    kinds, callers = scenario.kinds, {operation.node for operation in cluster.history}
+    calling = frozenset(kind.name for kind in kinds if callers.intersection(kind.nodes))
+    return calling if kinds.has_asyncio and len(calling) < len(kinds.each) else frozenset()
