@@ -102,6 +102,13 @@ def drawn(page: Any) -> None:
     page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
 
 
+def resize(page: Any, width: int, height: int) -> None:
+    """Resize the window, and wait for the page's handlers, which run only in the next frame."""
+    page.set_viewport_size({"width": width, "height": height})
+    until(page, f"innerWidth === {width} && innerHeight === {height}")
+    drawn(page)
+
+
 def accessibility_violations(page: Any, context: str | None = None) -> list[tuple[str, list[str]]]:
     """Return the serious accessibility violations that axe-core finds, with example elements."""
     from axe_playwright_python.sync_playwright import Axe

@@ -21,7 +21,7 @@ from splitbrain.classroom.live.shared_session import Room
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes, from_value
 from splitbrain.scenarios.runner import run_scenario
-from tests.browser.conftest import Open, accessibility_violations, until
+from tests.browser.conftest import Open, accessibility_violations, resize, until
 from tests.classroom.live.test_server import ask, do
 from tests.classroom.live.test_session import RAFT
 
@@ -223,7 +223,7 @@ def test_the_map_fits_beside_a_lesson_and_its_key_closes_it(
 ) -> None:
     page = opened(browser, lesson_server, lesson_server.teacher)
     for width, height in ((1920, 1080), (1366, 768)):
-        page.set_viewport_size({"width": width, "height": height})
+        resize(page, width, height)
         for _ in range(2):  # the lesson alone, then with all tools
             page.keyboard.press("L")
             box = page.locator("svg.map").bounding_box()

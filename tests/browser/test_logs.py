@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.browser.conftest import Open, accessibility_violations, until
+from tests.browser.conftest import Open, accessibility_violations, resize, until
 
 ENTRIES = """() => Object.fromEntries([...document.querySelectorAll('.logs .line')].map((line) => [
   line.dataset.node,
@@ -75,7 +75,7 @@ def test_figure_7_logs_converge_and_fit_any_screen(open_page: Open) -> None:
         page.evaluate("(theme) => { splitbrain.setTheme(theme); splitbrain.drawNow(); }", theme)
         assert accessibility_violations(page, "#panel-logs") == [], theme
     page.evaluate("splitbrain.setTheme('light')")
-    page.set_viewport_size({"width": 390, "height": 844})
+    resize(page, 390, 844)
     indexes = "[...document.querySelectorAll('.logs .index')].map((one) => Number(one.textContent))"
     until(page, f"{indexes}.length === 12")  # a phone shows all of it
     page.evaluate("splitbrain.setTheme('light', 1.5)")  # larger texts

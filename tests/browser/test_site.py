@@ -28,7 +28,7 @@ from splitbrain.cli.site import example_item
 from splitbrain.scenarios.loader import from_bytes, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
-from tests.browser.conftest import accessibility_violations
+from tests.browser.conftest import accessibility_violations, resize
 from tests.browser.conftest import until as _until
 from tests.classroom.site.test_exercises import wrong_attempt
 from tests.classroom.site.test_pyodide_runtime import served
@@ -405,7 +405,7 @@ def test_workspace_is_accessible_and_resizable(page: Any) -> None:
     page.mouse.move(683, 400)
     page.mouse.up()
     assert page.locator("#write").bounding_box()["width"] == 683
-    page.set_viewport_size({"width": 390, "height": 844})
+    resize(page, 390, 844)
     assert page.evaluate("document.documentElement.scrollWidth") <= 390
     assert page.locator("#view").bounding_box()["height"] > 500
     page.get_by_role("button", name="Editor", exact=True).click()
