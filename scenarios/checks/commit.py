@@ -11,6 +11,7 @@ from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
+from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.sim.check.commit import (
     AC3,
     AC4,
@@ -22,7 +23,7 @@ from splitbrain.sim.check.commit import (
 )
 from splitbrain.sim.check.commit_evidence import find_inconclusive_reasons
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.linearizable import Budget, Call, Model, analyse_history
+from splitbrain.sim.check.linearizable import Call, Model, analyse_history
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.from_simulation import history_from_records
 
@@ -103,7 +104,7 @@ def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> 
     if not any(r.outcome is not None and r.outcome.kind == "ok" for r in records):
         return Evidence(SUCCESSES).verdict()
     history = history_from_records(records, model=TRANSACTIONS.name)
-    analysis = analyse_history(history, TRANSACTIONS, Budget(steps=int(parameters["steps"])))
+    analysis = analyse_history(history, TRANSACTIONS, search_budget(run, parameters))
     run.attached["atomic-transactions"] = analysis
     return analysis.result
 

@@ -7,6 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.machines.bank import Balance, Bank, Total, Transfer
+from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.scenarios.checks.user_models import load_model
 from splitbrain.scenarios.process.machines import fits_bundled_model
 from splitbrain.scenarios.process.plugins import Registry
@@ -52,7 +53,7 @@ def check_linearizability(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     """Check that the run's history is linearizable, and store the analysis in ``run.attached``."""
     try:
         history, model = _history(run, str(parameters["model"]))
-        analysis = _analysis(run, history, model, Budget(steps=int(parameters["steps"])))
+        analysis = _analysis(run, history, model, search_budget(run, parameters))
     except ModelError as error:
         return Evidence().undecided(CONSISTENCIES["linearizable"].rule, str(error))
     run.attached["linearizable"] = analysis
@@ -63,7 +64,7 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
     """Return the checker for a consistency model weaker than linearizability."""
 
     def checker(run: RunResult, parameters: Mapping[str, Any]) -> Result:
-        budget = Budget(steps=int(parameters.get("steps", PARAMETERS["steps"])))
+        budget = search_budget(run, parameters)
         try:
             history, model = _history(run, str(parameters["model"]))
             try_linearizable = "linearizable" in CONSISTENCIES[name].first

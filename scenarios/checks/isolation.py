@@ -7,9 +7,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
+from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.sim.check.consistency_models import MODELS
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.linearizable import Budget
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.history.from_simulation import CallDescription, history_from_records
 from splitbrain.sim.history.operations import TRANSACTION, Operation
@@ -34,7 +34,7 @@ def isolation_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], Res
             )
         recorded = history_from_records(records, model=TRANSACTION, describe=_micro_operations)
         history = replace(recorded, operations=tuple(map(_with_read_values, recorded)))
-        budget = Budget(steps=int(parameters["steps"]))
+        budget = search_budget(run, parameters)
         from splitbrain.sim.check.consistency import check_consistency
 
         return check_consistency(history, consistencies=[name], budget=budget)[name]

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.scenarios.traffic.maelstrom.spec import (
     COUNTERS,
     RECOVERY_US,
@@ -16,7 +17,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import (
 )
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.linearizable import Budget, ModelError, analyse_history
+from splitbrain.sim.check.linearizable import ModelError, analyse_history
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.workloads import final_reads, offset_logs
 from splitbrain.sim.check.workloads.final_reads import check_final_counter, check_final_set
@@ -115,7 +116,7 @@ def check_maelstrom(run: RunResult, parameters: Mapping[str, Any]) -> Result | d
 def _check_workload(
     run: RunResult, history: Sequence[Operation], parameters: Mapping[str, Any]
 ) -> dict[str, Result]:
-    workload, budget = workload_of(run), Budget(steps=parameters["steps"])
+    workload, budget = workload_of(run), search_budget(run, parameters)
     if workload.startswith("txn-"):
         models = parameters["consistency_models"].split(",")
         from splitbrain.sim.check.consistency import check_consistency

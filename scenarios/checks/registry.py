@@ -42,6 +42,7 @@ from splitbrain.scenarios.checks.leadership import (
     watch_leaders,
 )
 from splitbrain.scenarios.checks.ordering import check_snapshots
+from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
 from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.plugins import Registry
@@ -60,6 +61,7 @@ from splitbrain.sim.check import (
 )
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
+from splitbrain.sim.check.linearizable import SearchDeferred
 from splitbrain.sim.check.liveness import PROGRESS, check_bounded_progress
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.suspicion_timeline import PairRecord
@@ -136,15 +138,31 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
         with run.cluster.wrap_timeout_and_exit_errors():
-            outcome = check_under_contract(
-                run, spec.id, partial(check.evaluate, run, _parameters(spec))
-            )
+            try:
+                outcome = check_under_contract(
+                    run, spec.id, partial(check.evaluate, run, _parameters(spec))
+                )
+            except SearchDeferred:
+                if DEFERRAL not in spec.parameters:
+                    raise
+                outcome = spec.parameters[DEFERRAL].record()
         if isinstance(outcome, dict):
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
             results.append((_name(spec.id, spec.parameters), outcome))
     run.known.clear()  # drop the cache: the run may continue and be checked again
     return results
+
+
+def with_deferral(scenario: Scenario, deferral: Deferral) -> Scenario:
+    """Return a concrete scenario whose bundled checks abandon long searches."""
+    checks = (
+        replace(spec, parameters={**spec.parameters, DEFERRAL: deferral})
+        if spec.id in _BUNDLED
+        else spec
+        for spec in scenario.checks
+    )
+    return replace(scenario, checks=tuple(checks))
 
 
 def _from_monitor(check: str) -> Checker:

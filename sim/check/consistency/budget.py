@@ -21,7 +21,11 @@ class BudgetMeter:
 
     @property
     def steps_left(self) -> int:
-        """The number of steps left in the budget; 0 once the deadline has passed."""
+        """The number of steps left in the budget; 0 once the deadline has passed.
+
+        Every search consults this before it continues, so this is where one is deferred.
+        """
+        self._budget.defer_if_spent(self.steps)
         if self._until is not None and monotonic() >= self._until:
             return 0
         return max(0, self._budget.steps - self.steps)

@@ -18,6 +18,7 @@ from splitbrain.sim.check.linearizable.checker import (
     Analysis,
     Budget,
     Part,
+    SearchDeferred,
     analyse_history,
     check,
 )
@@ -41,6 +42,7 @@ __all__ = [
     "Model",
     "ModelError",
     "Part",
+    "SearchDeferred",
     "analyse_history",
     "as_single_object_model",
     "check",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from time import monotonic
 from typing import Any, Literal
 
@@ -37,6 +37,10 @@ NO_INVOCATIONS = (
 )
 
 
+class SearchDeferred(Exception):
+    """A search was abandoned at its budget's ``defer_after``, before the budget was exhausted."""
+
+
 @dataclass(frozen=True, slots=True)
 class Budget:
     """Resource limits for checking a history. Invalid limits raise ValueError.
@@ -46,11 +50,14 @@ class Budget:
         seconds: Wall-clock limit. With None, the verdict is the same on every machine.
         explain: Steps for each extra search that explains a violation. None means twice the steps
             that the verdict took; 0 reports only where the search got stuck.
+        defer_after: Raise ``SearchDeferred`` if a search needs more than about this many steps.
+            Campaigns use it to check hard histories last. It never changes a result.
     """
 
     steps: int = 2_000_000
     seconds: float | None = None
     explain: int | None = None
+    defer_after: int | None = field(default=None, repr=False, kw_only=True)
 
     def __post_init__(self) -> None:
         if self.steps < 1:
@@ -62,6 +69,11 @@ class Budget:
                 f"Budget.explain, the step limit for explaining a violation, must be at "
                 f"least 0 or None, got {self.explain}"
             )
+
+    def defer_if_spent(self, steps: int) -> None:
+        """Raise ``SearchDeferred`` if an unfinished search has taken ``defer_after`` steps."""
+        if self.defer_after is not None and self.defer_after <= steps < self.steps:
+            raise SearchDeferred
 
 
 @dataclass(frozen=True, slots=True)
@@ -251,6 +263,7 @@ class _Checker:
             for each in undecided:
                 if self._is_budget_exhausted():
                     return bad
+                self._budget.defer_if_spent(self._budget.steps - self._left)
                 before = each.steps
                 each.run(min(turn, self._left))
                 self._left -= each.steps - before

@@ -57,13 +57,15 @@ class VersionOrderSearch:
         choices = OrderSolver(self._real_time_inversion_score)
         because: dict[tuple[Pair, ...], list[Dependency]] = {}
         until = monotonic() + (self._budget.seconds or 0)
+        steps = min(self._budget.steps, self._budget.defer_after or self._budget.steps)
         decided: dict[Pair, None] = {}
         while cycles := self._cycles_under_order(decided):
             for cycle in cycles:
                 guesses = [d.reason.guess for d in cycle if d.reason.guess is not None]
                 because.setdefault(choices.add_clause(map(negate_literal, guesses)), cycle)
             choices.steps += 1 + sum(map(len, self._graph.after)) // _EDGES_PER_STEP
-            taken = choices.solve(self._budget.steps)
+            taken = choices.solve(steps)
+            self._budget.defer_if_spent(choices.steps)
             late = self._budget.seconds is not None and monotonic() > until
             if choices.steps >= self._budget.steps or late:
                 raise UncheckableHistory(

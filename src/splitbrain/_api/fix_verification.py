@@ -189,7 +189,9 @@ def fixed(
 
         def run(some: Sequence[int], stop: Stop) -> bool:
             pool = pool_for(trial.plan.scenario, workers)
-            return run_on_pool(trial.plan, some, folder, pool, stop=stop, resumable=out is not None)
+            return run_on_pool(
+                trial.plan, some, folder, pool, stop=stop, resumable=out is not None, defers=False
+            )
 
         trial.run(folder, seeds, run, time_s)
         return trial.finish(folder)

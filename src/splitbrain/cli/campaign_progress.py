@@ -63,6 +63,8 @@ class Progress:
             if self._limit_s is not None:
                 left = min(left, max(0, self._limit_s - took))
             text += f", {_rate(done / took)}, {_time(left)} left"
+        if self._folder.deferred:
+            text += f", {len(self._folder.deferred):,} deferred"
         return f"{text}, {len(self._folder.bad):,} failed{self._failures()}"
 
     def _done(self, now: float) -> tuple[int, float]:

@@ -116,7 +116,9 @@ def command(
 
     def run(some: Sequence[int], stop: Stop) -> bool:
         pool = pool_of(None, workers)
-        return run_seeds(plan, some, folder, pool, stop=stop, quiet=quiet, advises=False)
+        return run_seeds(
+            plan, some, folder, pool, stop=stop, quiet=quiet, advises=False, defers=False
+        )
 
     ended = trial.run(folder, seeds, run, time_s)
     result = trial.finish(folder)

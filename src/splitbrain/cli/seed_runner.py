@@ -73,7 +73,8 @@ def run_seeds(
         ended = True
     except KeyboardInterrupt as error:
         resume = "use --resume" if advises else "repeat the command"
-        done = "1 seed is" if len(folder) == 1 else f"{len(folder):,} seeds are"
+        count = len(folder) - len(folder.deferred)
+        done = "1 seed is" if count == 1 else f"{count:,} seeds are"
         note(f"\ninterrupted; {done} complete and stored; {resume} to continue")
         for where in getattr(error, "__notes__", ()):
             note(where)

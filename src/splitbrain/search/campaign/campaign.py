@@ -13,8 +13,8 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -39,6 +39,11 @@ __all__ = [
     "plan_campaign",
     "run_campaign",
 ]
+
+FIRST_ROUND = 1000
+"""The number of seeds in the first round. Each further round doubles the total."""
+_DEFERRING_SHARE = 0.5
+"""The part of a time limit after which deferred seeds go before new ones."""
 
 
 def plan_campaign(
@@ -84,13 +89,17 @@ def run_campaign(
     chunk: int | None = None,
     seed_s: float = SEED_S,
     resumable: bool = True,
+    defers: bool = True,
     progress: Callable[[Row | None], None] = lambda row: None,
     clock: Callable[[], float] = time.monotonic,
 ) -> bool:
     """Run the seeds that have no result in ``folder`` yet, and return whether all are now done.
 
+    Seeds run in rounds. Unless ``defers`` is false, a round's first pass abandons long searches of
+    the history checks, and its second pass runs those seeds again with the full budget.
+
     Each result is written as soon as it arrives. With ``stop.failures`` = N, results after the Nth
-    failing seed are discarded, so the output does not depend on the number of workers.
+    failing seed in this order are discarded, so the output does not depend on the worker count.
 
     A seed that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung, and the others
     continue. ``progress`` is called with each new result row, and periodically with None.
@@ -98,42 +107,95 @@ def run_campaign(
 
     Unless ``resumable`` is false, the folder also records the data files that the seeds read.
     """
-    began, before = clock(), len(folder)
-    pending = [seed for seed in seeds if seed not in folder] if before else seeds
-
-    def enough(next_seed: int) -> bool:
-        if stop.after_s is not None and clock() - began >= stop.after_s:
-            return True
-        if stop.failures is None or len(folder.bad) < stop.failures:
-            return False
-        before_this = [seed for seed in folder.bad if seed < next_seed]
-        return len(before_this) >= stop.failures  # higher seeds are from an earlier campaign
-
-    new: list[int] = []
-
-    def keep(seed: int, row: Row) -> None:
-        folder.keep(row)
-        new.append(seed)
-        progress(row)
-
     job = replace(campaign.job(), limit_s=seed_s, watches_data=resumable)
-    try:
-        run_jobs(
-            lambda notes: replace(job, notes=notes), pending, pool, keep,
-            inputs=folder.inputs, chunk=chunk, stop=enough, tick=lambda: progress(None),
-        )  # fmt: skip
-    finally:
-        if stop.failures is not None:
-            last = _last_seed_to_keep(pending, folder, stop.failures)
-            folder.forget(seed for seed in new if seed > last)
-    return all(seed in folder for seed in seeds)
+    passes = _Passes(job, folder, pool, stop, chunk, progress, clock)
+    for some, highest in _rounds(seeds):
+        # This pass may end early, to leave time for the deferred seeds. The last one completes it.
+        passes.run([seed for seed in some if seed not in folder], defers=defers)
+        deferred = sorted(seed for seed in folder.deferred if seed <= highest)
+        if not passes.run(deferred, earlier={seed for seed in folder.bad if seed <= highest}):
+            return False
+        if not passes.run([seed for seed in some if seed not in folder]):
+            return False
+    return True
 
 
-def _last_seed_to_keep(pending: Sequence[int], folder: Folder, failures: int) -> float:
-    """Return the highest seed to keep when a campaign stops after ``failures`` failing seeds.
+def _rounds(seeds: Sequence[int]) -> Iterator[tuple[Sequence[int], float]]:
+    """Yield each round's seeds, and the highest deferred seed to finish at its end.
 
-    If an interrupt left a seed unfinished, all higher seeds are discarded, because the unfinished
-    seed might have failed and ended the campaign before them.
+    Workers idle at the end of a round, so the rounds grow to keep their number small.
     """
-    gap = next((seed - 1 for seed in pending if seed not in folder), math.inf)
-    return min(gap, sorted(folder.bad)[failures - 1] if len(folder.bad) >= failures else gap)
+    start, end = 0, FIRST_ROUND
+    while end < len(seeds):
+        yield seeds[start:end], seeds[end - 1]
+        start, end = end, 2 * end
+    yield seeds[start:], math.inf
+
+
+@dataclass(slots=True)
+class _Passes:
+    """Runs passes over some of a campaign's seeds, within the campaign's limits."""
+
+    job: SeedJob
+    folder: Folder
+    pool: Pool
+    stop: Stop
+    chunk: int | None
+    progress: Callable[[Row | None], None]
+    clock: Callable[[], float]
+    began: float = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.began = self.clock()
+
+    def run(
+        self, seeds: Sequence[int], *, defers: bool = False, earlier: Collection[int] = ()
+    ) -> bool:
+        """Run ascending seeds, and return whether all of them got a new row.
+
+        ``earlier`` are failing seeds that precede the whole pass, whatever their number.
+        """
+        if not seeds:
+            return True
+        folder = self.folder
+        replaced = {seed: folder.row(seed) for seed in seeds if seed in folder}
+        done: set[int] = set()
+
+        def keep(seed: int, row: Row) -> None:
+            folder.keep(row)
+            done.add(seed)
+            self.progress(row)
+
+        def enough(next_seed: int) -> bool:
+            return self._is_time_up(defers) or next_seed > self._last_seed(earlier)
+
+        try:
+            run_jobs(
+                lambda notes: replace(self.job, notes=notes, defers=defers), seeds, self.pool, keep,
+                inputs=folder.inputs, chunk=self.chunk, stop=enough,
+                tick=lambda: self.progress(None),
+            )  # fmt: skip
+        finally:
+            if self.stop.failures is not None:
+                # A seed that an interrupt left unfinished might have ended the campaign.
+                gap = next((seed - 1 for seed in seeds if seed not in done), math.inf)
+                last = min(gap, self._last_seed(earlier))
+                folder.forget(late := sorted(seed for seed in done if seed > last))
+                done.difference_update(late)
+                for seed in late:
+                    if seed in replaced:
+                        folder.keep(replaced[seed])
+        return done.issuperset(seeds)
+
+    def _is_time_up(self, defers: bool) -> bool:
+        if self.stop.after_s is None:
+            return False
+        share = _DEFERRING_SHARE if defers and self.folder.deferred else 1
+        return self.clock() - self.began >= share * self.stop.after_s
+
+    def _last_seed(self, earlier: Collection[int]) -> float:
+        """Return the seed at which this pass reaches the limit on failures, as far as is known."""
+        if self.stop.failures is None or len(self.folder.bad) < self.stop.failures:
+            return math.inf
+        order = sorted(-math.inf if seed in earlier else seed for seed in self.folder.bad)
+        return order[self.stop.failures - 1]

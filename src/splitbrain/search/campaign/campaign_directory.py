@@ -49,7 +49,8 @@ class Folder:
 
     With ``resume``, existing rows are reused, except for seeds that hung or whose worker died. The
     predicate ``fails`` selects the rows that count as failures. With ``discard_stale``, rows whose
-    inputs have changed are dropped instead of refused.
+    inputs have changed are dropped instead of refused. ``deferred`` has the seeds whose rows are
+    provisional, because their checks are unfinished.
 
     Raises:
         CampaignError: If the folder belongs to another campaign, if a file that its results depend
@@ -70,6 +71,7 @@ class Folder:
         self._first: dict[str, int] = {}  # abstract state → the lowest seed that reached it
         self._lines: dict[int, bytes] = {}
         self.bad: dict[int, None] = {}
+        self.deferred: dict[int, None] = {}
         self.kinds: dict[str, int] = {}  # failure kind → count
         self._check(resume)
         self.inputs = StoredInputs(path)
@@ -107,8 +109,12 @@ class Folder:
         """Iterate over the stored rows in arrival order."""
         return map(decode_row, self._lines.values())
 
+    def row(self, seed: int) -> Row:
+        """Return the stored row of a seed."""
+        return decode_row(self._lines[seed])
+
     def keep(self, row: Row) -> None:
-        """Append one seed's result row to the results file.
+        """Append one seed's result row to the results file. It replaces a deferred row.
 
         A row lists the cluster states that its run visited, for coverage statistics. To save space,
         states already listed for a lower seed are omitted.
@@ -121,12 +127,14 @@ class Folder:
     def forget(self, seeds: Iterable[int]) -> None:
         """Discard the stored results of ``seeds``.
 
-        These must be all seeds, or the highest-numbered of those added since the folder was opened.
+        These must be all seeds, or the highest-numbered of those added since the folder was opened,
+        or seeds whose earlier rows are then restored with `keep`.
         """
         dropped = {seed: self._lines.pop(seed) for seed in seeds}
         if dropped:
             self._first.clear()
             self.bad.clear()
+            self.deferred.clear()
             self.kinds.clear()
             for seed, line in self._lines.items():
                 self._index_row(seed, decode_row(line))
@@ -186,6 +194,10 @@ class Folder:
             self._lines[seed] = line
 
     def _index_row(self, seed: int, row: Row) -> None:
+        if row.get("deferred"):
+            self.deferred[seed] = None
+        else:
+            self.deferred.pop(seed, None)
         if self._fails(row):
             self.bad[seed] = None
         for failure in row["failures"]:

@@ -23,6 +23,8 @@ from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain._version import __version__
 from splitbrain.scenarios.checks.metrics import with_single_run_metrics
+from splitbrain.scenarios.checks.registry import with_deferral
+from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.nondeterminism import Finding
@@ -146,6 +148,7 @@ class SeedJob:
         references: The scenario's references to code.
         watches_data: Whether the row's ``inputs`` include data files, besides modules.
         coverage: Whether to measure coverage and flatten the metrics, as a campaign does.
+        defers: Whether to abandon long searches. The row is then ``unknown`` and ``deferred``.
     """
 
     raw: bytes
@@ -160,6 +163,7 @@ class SeedJob:
     references: tuple[str, ...] = ()
     watches_data: bool = False
     coverage: bool = True
+    defers: bool = False
 
     @classmethod
     def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
@@ -194,6 +198,18 @@ class SeedJob:
             scenario = _scenario(self).for_seed(seed)
         except ScenarioError as error:
             raise CampaignError(str(error)) from None
+        if not self.defers:
+            return self._checked_row(scenario, seed)
+        deferral = Deferral()
+        row = self._checked_row(with_deferral(scenario, deferral), seed)
+        if not deferral.occurred:
+            return row
+        if row["verdict"] in FAILING_VERDICTS:
+            # A failure may end the campaign, and must list what `splitbrain run` finds.
+            return self._checked_row(scenario, seed)
+        return {**row, "deferred": True}
+
+    def _checked_row(self, scenario: Scenario, seed: int) -> Row:
         probe = Probe(scenario.nodes)
         with recorded_warnings() as warned:
             row = self._outcome(scenario, seed, probe)

@@ -33,13 +33,14 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         tally.add(row)
     done, counts = totals.seeds, tally.verdicts
     bad = counts["violated"] + counts["error"]
+    deferred = {"deferred": totals.deferred} if totals.deferred else {}
     return {
         "schema": SCHEMA,
         "version": campaign.identity["version"],
         "scenario": campaign.scenario.name,
         "command": shlex.join(campaign.command),
         "campaign": campaign.digest,
-        "seeds": {"done": len(done), "which": ranges(done)},
+        "seeds": {"done": len(done), "which": ranges(done), **deferred},
         **tally.to_json(),
         "failing": _share(bad, len(done)),
         "failures": _kinds(totals.failures, len(done), campaign.command),
@@ -63,6 +64,7 @@ class _Totals:
         self.new_states = array("q")
         self.states = 0
         self.delivered = 0
+        self.deferred = 0
 
     def add(self, row: Row) -> None:
         seed = row["seed"]
@@ -83,6 +85,7 @@ class _Totals:
         self.states += len(row["new_states"])
         self.new_states.append(len(row["new_states"]))
         self.delivered += row["delivered"]
+        self.deferred += row.get("deferred", False)
 
     def _fail(self, seed: int, failure: Mapping[str, Any]) -> None:
         known = self.failures.setdefault(failure["kind"], {"seeds": [], "first": failure})

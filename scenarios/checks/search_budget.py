@@ -1,0 +1,48 @@
+"""The budget of the checks that search, and how a campaign defers their long searches.
+
+A deferred search is abandoned, not given a smaller budget. The checkers divide their budget among
+objects and models, so a smaller one could change a result even if it is not exhausted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.linearizable import Budget
+from splitbrain.sim.check.result import Obligation, Result
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+DEFERRAL = "deferral"
+"""The parameter that holds a check's `Deferral`. A scenario file cannot set it."""
+QUICK_STEPS = 20_000
+"""The search steps after which the check of a short run is deferred: about a tenth of a second."""
+_STEPS_PER_EVENT = 4
+_DEFERRED = Obligation("deferred")
+
+
+class Deferral:
+    """Lets the checks of one run abandon long searches. ``occurred`` says whether one did."""
+
+    def __init__(self) -> None:
+        self.occurred = False
+
+    def record(self) -> Result:
+        """Record that a search was abandoned, and return the result of its check."""
+        self.occurred = True
+        why = "the check of a hard history was deferred; resume the campaign to finish it"
+        return replace(Evidence().undecided(_DEFERRED, why), evaluated=())
+
+
+def search_budget(run: RunResult, parameters: Mapping[str, Any]) -> Budget:
+    """Return the budget of a check with the given parameters."""
+    budget = Budget(int(parameters["steps"])) if "steps" in parameters else Budget()
+    if DEFERRAL not in parameters:
+        return budget
+    # A deferred seed is simulated twice, which only pays if its search costs more than its run.
+    events = len(run.cluster.history) + run.cluster.delivered_count
+    return replace(budget, defer_after=QUICK_STEPS + _STEPS_PER_EVENT * events)
