@@ -82,10 +82,9 @@ bases:
     nodes: 5
     parameters: {learners: [n4, n5]}
     bugs: [counts-learners]
-  raft-no-noop:  # no `progress`, since a new leader's reads wait for the next write
+  raft-no-noop:
     extends: raft
     parameters: {noop: false}
-    checks: &safety [replicated-log, linearizable]
     bugs: [commits-old-terms, reads-before-own-term]
   raft-plain-elections:
     extends: raft
@@ -127,7 +126,6 @@ bases:
   raft-members-no-noop:
     extends: raft-members
     parameters: {noop: false}
-    checks: *safety
     bugs: [changes-before-own-term]
   raft-joint-changes:  # servers leave and return in pairs
     extends: raft-no-check-quorum
