@@ -2,7 +2,9 @@
 
 pilot        measures the system's time scale in a fault-free run and after one failure
 fault_model  combines the assumptions of the scenario and its protocols
-timeline     varies the load, and places the faults and the healed phase
+needs        derives from the checks what a run must offer
+load         varies the clients and moves the workload
+timeline     places the period with faults and the healed phase
 faults       draws frequent faults of a few kinds
 generator    puts these together behind `Scenario.for_seed`
 """

@@ -11,9 +11,12 @@ from typing import Any
 from splitbrain.protocols.assumptions import Assumptions, Crashes, assumptions_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.system_model import (
+    describe_crashes,
+    describe_model,
+    describe_network,
+)
 from splitbrain.sim.units import format_duration
-
-_CRASH_MODEL_NAMES = {"none": "no crashes", "stop": "crash-stop", "recover": "crash-recovery"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,19 +61,13 @@ class FaultModel:
 
     def __str__(self) -> str:
         common, models = self.assumptions, self.crashes_by_kind
-        differ = len(set(models.values())) > 1
-        parts = [
-            _CRASH_MODEL_NAMES[model] + (f" for {kind}" if differ else "")
+        if len(set(models.values())) == 1:
+            return describe_model(common)
+        crashes = (
+            f"{kind}: {describe_crashes(replace(common, crashes=model))}"
             for kind, model in models.items()
-        ]
-        if common.max_failures is not None:
-            parts.append(f"at most {common.max_failures} down")
-        if common.max_delay is None:
-            parts += ["asynchronous network", *["no loss"] * (not common.loss)]
-        else:
-            parts.append(f"delays of at most {format_duration(common.max_delay)}")
-        parts += ["FIFO"] * common.fifo + ["no duplicates"] * (not common.duplicates)
-        return ", ".join(dict.fromkeys(parts))
+        )
+        return "; ".join((*crashes, describe_network(common)))
 
 
 def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) -> FaultModel:

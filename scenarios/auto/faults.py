@@ -63,6 +63,7 @@ class FaultPlanner:
     """Draws the faults of one seed.
 
     Attributes:
+        calls_us: The times of the operations that are known in advance, in order.
         clients: The clients whose links may fail.
         mid_step: Whether nodes can crash between two messages of one step.
     """
@@ -70,8 +71,8 @@ class FaultPlanner:
     model: FaultModel
     pilot: Pilot
     line: Timeline
-    scale_us: int
     draw: Sampler
+    calls_us: Sequence[int] = ()
     clients: Sequence[NodeId] = ()
     mid_step: bool = True
     _faults: list[Fault] = field(default_factory=list)
@@ -99,7 +100,7 @@ class FaultPlanner:
         return list(self.model.crashes)
 
     def _scaled(self, low: float, high: float) -> int:
-        return self.draw.time(self.scale_us * self.draw.log_uniform(low, high))
+        return self.draw.time(self.line.pace_us * self.draw.log_uniform(low, high))
 
     # -- times ----------------------------------------------------------------------------
 
@@ -107,7 +108,7 @@ class FaultPlanner:
         """Start a fault every few time scales: at random, or each in place of the last."""
         draw, line = self.draw, self.line
         is_rolling, follows_calls, gap_us = draw.chance(), draw.chance(), self._scaled(1, 3)
-        at_us = line.start_us + draw.time(self.scale_us * draw.uniform(0, 2))
+        at_us = line.start_us + draw.time(self.line.pace_us * draw.uniform(0, 2))
         at_us = min(at_us, draw.time((line.start_us + line.heal_us) / 2))
         while at_us < line.heal_us:
             step_us = draw.time(gap_us * draw.uniform(*((0.6, 1.4) if is_rolling else (0, 2))))
@@ -120,7 +121,7 @@ class FaultPlanner:
 
     def _during_next_call(self, at_us: int, within_us: int) -> int:
         """Postpone a time into the next operation: a sparse workload leaves the system idle."""
-        calls = self.line.calls_us
+        calls = self.calls_us
         index = bisect_left(calls, at_us)
         if index == len(calls) or calls[index] > at_us + within_us:
             return at_us
@@ -149,7 +150,7 @@ class FaultPlanner:
         if limit := min(limit, len(candidates), len(self._nodes) - 1):
             for node in draw.subset(candidates, draw.choice(range(1, limit + 1))):
                 at_us = draw.time(draw.uniform(line.start_us, line.heal_us))
-                at_us = min(self._during_next_call(at_us, 2 * self.scale_us), line.heal_us)
+                at_us = min(self._during_next_call(at_us, 2 * self.line.pace_us), line.heal_us)
                 self._faults.append(Crash(at_us=at_us, targets=_named([node])))
 
     def _crash(self, at_us: int, until_us: int) -> Iterator[Fault]:
@@ -163,7 +164,7 @@ class FaultPlanner:
             targets = self._target()
         else:
             targets = _named(draw.subset(candidates, max(0, size)))
-        is_mid_step = self.mid_step and until_us - at_us >= self.scale_us and draw.chance(0.2)
+        is_mid_step = self.mid_step and until_us - at_us >= self.line.pace_us and draw.chance(0.2)
         escape = draw.choice(range(min(3, len(self._nodes)))) if is_mid_step else None
         if targets:
             yield Crash(at_us=at_us, until_us=until_us, targets=targets, escape=escape)

@@ -8,9 +8,11 @@ from typing import Any
 
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
+from splitbrain.scenarios.auto.load import Load
+from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
-from splitbrain.scenarios.auto.timeline import Needs, TimelinePlanner
+from splitbrain.scenarios.auto.timeline import draw_timeline
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
@@ -47,10 +49,17 @@ class AutoSettings:
         scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
         finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
         draw, needs = Sampler(rng, 10 ** (len(str(finest_us)) - 1)), Needs.of(scenario.checks)
-        line = TimelinePlanner(scenario, pilot, needs, scale_us, draw).plan(vary_load=vary_load)
-        clients = [f"c{n + 1}" for n in range(line.clients * self._has_fallible_clients)]
+        load = Load(scenario, needs, draw)
+        line = draw_timeline(load, pilot, scale_us, vary_load=vary_load)
+        clients = [f"c{n + 1}" for n in range(load.clients * self._has_fallible_clients)]
         planner = FaultPlanner(
-            model, pilot, line, scale_us, draw, clients, mid_step=not scenario.kinds.has_programs
+            model,
+            pilot,
+            line,
+            draw,
+            load.calls_us(),
+            clients,
+            mid_step=not scenario.kinds.has_programs,
         )
         faults = planner.plan(permanent_crash=needs.permanent_crash)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
@@ -58,7 +67,7 @@ class AutoSettings:
             raw["link"] = {**link, "fifo": True}
         return {
             **raw,
-            **line.changes,
+            **load.to_value(),
             "time_scale": format_duration(scale_us),
             "assumptions": model.to_value(),
             "faults": serialize_plan(Plan((*scenario.faults, *faults))),

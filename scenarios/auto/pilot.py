@@ -71,11 +71,10 @@ def run_pilot(scenario: Scenario) -> Pilot:
     nodes, longest_us = set(scenario.nodes), scenario.duration_us // _SCALES_PER_RUN
     client_kinds = _client_kinds(scenario, cluster)
     clients = {node for kind in scenario.kinds if kind.name in client_kinds for node in kind.nodes}
-    latencies = [
-        event["t"] - events[event["cause"]]["t"]
-        for event in events
-        if event["kind"] == "message" and event["node"] in nodes and event["cause"] is not None
-    ]
+    received = [e for e in events if e["kind"] == "message" and e["node"] in nodes]
+    between_nodes = [event for event in received if event["src"] in nodes] or received
+    latencies = [event["t"] - events[event["cause"]]["t"] for event in between_nodes]
+    timeouts = list(_timeouts(events, nodes))
     took = sorted(op.completed_us - op.invoked_us for op in cluster.history if op.completed_us)
     is_complete = cluster.now >= scenario.duration_us and bool(cluster.history)
     servers = [node for node in scenario.nodes if node not in clients]
@@ -83,7 +82,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
     return Pilot(
         latency_us=median_low(latencies or [0]),
         max_latency_us=max(latencies, default=0),
-        timer_us=max((us for us in _timeouts(events, nodes) if us <= longest_us), default=0),
+        timer_us=max([us for us in timeouts if us <= longest_us] or [longest_us * bool(timeouts)]),
         recovery_us=min(recovery_us, longest_us),
         operation_us=took[len(took) * 9 // 10] if took else 0,
         last_operation_us=cluster.history[-1].invoked_us if is_complete else 0,

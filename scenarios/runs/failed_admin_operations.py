@@ -16,6 +16,7 @@ from splitbrain.scenarios.traffic.workload import call_of, operation_class
 if TYPE_CHECKING:
     from splitbrain.protocols.values import NodeId
     from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.traffic.spec import WorkItem
     from splitbrain.sim.cluster import OperationRecord
 
     Observation = tuple[int, NodeId, object, int]
@@ -26,6 +27,12 @@ ADMINISTRATIVE = "splitbrain.protocols.consensus.raft."
 def is_administrative(record: OperationRecord) -> bool:
     """Return whether an operation manages the cluster, as a membership change does."""
     return type(record.call).__module__.startswith(ADMINISTRATIVE)
+
+
+def is_administrative_entry(scenario: Scenario, item: WorkItem) -> bool:
+    """Return whether a workload entry invokes an operation that manages the cluster."""
+    cls = operation_class(scenario.kinds, item.invoke, item.node)
+    return cls.__module__.startswith(ADMINISTRATIVE)
 
 
 @dataclass(slots=True)
@@ -80,8 +87,8 @@ def optional_operations(scenario: Scenario) -> list[str]:
         return []
     optional: dict[str, bool] = {}
     for item in scenario.workload:
-        cls = operation_class(scenario.kinds, item.invoke, item.node)
-        if cls.__module__.startswith(ADMINISTRATIVE):
+        if is_administrative_entry(scenario, item):
+            cls = operation_class(scenario.kinds, item.invoke, item.node)
             name = kind_of(call_of(item, cls, 1))
             optional[name] = optional.get(name, True) and item.optional
     return [name for name in optional if optional[name]]

@@ -1,0 +1,170 @@
+"""Variations of a scenario's load: its clients, and the times of its operations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative_entry
+from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
+from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
+from splitbrain.sim.units import format_duration
+
+_MAX_REPEATS = 3  # times as many calls as the scenario has
+
+
+@dataclass(slots=True)
+class Load:
+    """The load of one seed, which starts as the scenario's own.
+
+    Attributes:
+        workload: The operations that are invoked directly on nodes.
+        traffic_changes: New values for keys of the scenario's ``traffic`` section.
+        first_us: The start of the load.
+        last_us: The end of the load, or None if it lasts as long as the run.
+    """
+
+    scenario: Scenario
+    needs: Needs
+    draw: Sampler
+    workload: tuple[WorkItem, ...] = field(init=False)
+    traffic_changes: dict[str, Any] = field(init=False, default_factory=dict)
+    first_us: int = field(init=False)
+    last_us: int | None = field(init=False)
+
+    def __post_init__(self) -> None:
+        traffic, self.workload = self.scenario.traffic, self.scenario.workload
+        times, is_endless = self.calls_us(), False
+        if traffic is not None and not traffic.calls:
+            times += [traffic.from_us, traffic.until_us or traffic.from_us]
+            is_endless = traffic.until_us is None
+        self.first_us = min(times, default=0)
+        self.last_us = None if is_endless or not times else max(times)
+
+    def calls_us(self) -> list[int]:
+        """Return the times of the operations that are known in advance, in order."""
+        traffic = self.scenario.traffic
+        scripted = [call.at_us for call in (*traffic.calls, *traffic.also)] if traffic else []
+        return sorted([*scripted, *_call_times(self.workload)])
+
+    @property
+    def clients(self) -> int:
+        """The number of traffic clients."""
+        written = self.scenario.traffic.clients if self.scenario.traffic else 0
+        return int(self.traffic_changes.get("clients", written))
+
+    def to_value(self) -> dict[str, Any]:
+        """Serialize to the sections ``traffic`` and ``workload`` of a scenario."""
+        raw, sections = self.scenario.raw, dict[str, Any]()
+        if self.traffic_changes:
+            sections["traffic"] = {**raw["traffic"], **self.traffic_changes}
+        if self.workload:
+            entries = zip(raw["workload"], self.workload, strict=False)
+            sections["workload"] = [self._entry(entry, item) for entry, item in entries]
+        return sections
+
+    def _entry(self, written: dict[str, Any], item: WorkItem) -> dict[str, Any]:
+        entry = {**written, "at": format_duration(item.at_us)}
+        if "every" in written:
+            entry |= {"every": format_duration(item.every_us), "times": item.times}
+        if is_administrative_entry(self.scenario, item):  # the faults may make every call fail
+            entry["optional"] = True
+        return entry
+
+    # -- times ----------------------------------------------------------------------------
+
+    @property
+    def is_movable(self) -> bool:
+        """Whether nothing but the load depends on the scenario's times."""
+        scenario, traffic = self.scenario, self.scenario.traffic
+        is_scripted = traffic is not None and bool(traffic.calls or traffic.also)
+        # A denser load could overload nodes of limited capacity, which would not be their fault.
+        is_limited = scenario.service is not None or scenario.inbox is not None
+        is_own = scenario.kinds.has_programs and traffic is None
+        return not (is_scripted or is_limited or is_own or scenario.faults or self.needs.same_times)
+
+    def fit_into(self, length_us: int, spread_us: int) -> None:
+        """Move the load to the start of the run, and make it last ``length_us``.
+
+        The workload's entries keep their order, except that repeated ones may be shifted against
+        each other by up to ``spread_us``.
+        """
+        traffic = self.scenario.traffic
+        self.first_us = traffic.from_us if isinstance(traffic, MaelstromTraffic) else 0
+        end_us = self.first_us + length_us
+        if traffic is not None:
+            self.traffic_changes["from"] = format_duration(self.first_us)
+        if traffic is not None and traffic.until_us is not None:
+            self.traffic_changes["until"] = format_duration(end_us)
+        if self.workload:
+            must_fill = self.needs.late_operations and traffic is None
+            share = 1 if must_fill else self.draw.log_uniform(0.25, 1)
+            factor = share * end_us / max(1, self.calls_us()[-1])
+            spread_us *= self.draw.chance()  # otherwise simultaneous calls stay simultaneous
+            self.workload = tuple(self._scaled(i, factor, spread_us, end_us) for i in self.workload)
+        if self.last_us is not None:
+            self.last_us = max([*self.calls_us()[-1:], end_us if traffic else 0])
+
+    def _scaled(self, item: WorkItem, factor: float, spread_us: int, end_us: int) -> WorkItem:
+        at_us = self.draw.time(item.at_us * factor) if item.at_us else 0
+        if item.times == 1:
+            return replace(item, at_us=at_us)
+        every_us, times = self.draw.time(item.every_us * factor), item.times
+        if spread_us:
+            at_us += self.draw.time(self.draw.uniform(0, min(spread_us, every_us / 2)))
+        if not self.needs.same_calls:
+            times = max(times, min(_MAX_REPEATS * times, 1 + (end_us - at_us) // every_us))
+        return replace(item, at_us=at_us, every_us=every_us, times=times)
+
+    # -- clients --------------------------------------------------------------------------
+
+    def vary_clients(self, pace_us: int, operation_us: int) -> None:
+        """Vary the number and the speed of the clients, and make their operations collide."""
+        traffic, varied = self.scenario.traffic, dict[str, Any]()
+        if traffic is None or traffic.calls or traffic.also or self.needs.same_times:
+            return
+        if isinstance(traffic, MaelstromTraffic) and traffic.rate is not None:
+            per_minute = round(60 * traffic.rate * self.draw.log_uniform(0.5, 3))
+            varied = {"rate": f"{max(1, per_minute)}/m"}
+        elif type(traffic) is Traffic and traffic.loop == "closed" and traffic.operations is None:
+            varied = self._closed_loop(traffic, pace_us, operation_us)
+        for key, value in varied.items():
+            if not self._is_drawn(f"traffic.{key}"):
+                self.traffic_changes[key] = value
+
+    def _closed_loop(self, traffic: Traffic, pace_us: int, operation_us: int) -> dict[str, Any]:
+        scenario, draw, written = self.scenario, self.draw, self.scenario.raw["traffic"]
+        varied: dict[str, Any] = {}
+        clients = traffic.clients
+        if scenario.service is None:
+            # Faults and links may name clients, and a single client may be an assumption.
+            if clients > 1 and not scenario.faults and "topology" not in scenario.raw:
+                clients = varied["clients"] = draw.choice(range(2, max(6, clients) + 1))
+            think_us = draw.time(clients * pace_us * draw.log_uniform(0.05, 0.8))
+            varied["think"] = f"1us..{format_duration(think_us)}"
+        timeout_us = draw.time(max(3 * operation_us, pace_us * draw.log_uniform(0.3, 2)))
+        if timeout_us < traffic.options.timeout_us and traffic.options.hedge_us is None:
+            base_us = draw.time(pace_us / 20)
+            backoff = {"base": format_duration(base_us), "cap": format_duration(10 * base_us)}
+            impatient = {"timeout": format_duration(timeout_us), "backoff": backoff}
+            varied["client"] = {**impatient, **(written.get("client") or {})}
+        if traffic.machine == "kv" and not traffic.workload:
+            varied["keys"] = min(traffic.keys, draw.choice((1, 1, 2, traffic.keys)))
+            if "mix" not in written and draw.chance(0.4):
+                varied["mix"] = {"get": "75%", "put": "25%"}
+        return varied
+
+    def _is_drawn(self, path: str) -> bool:
+        """Return whether the scenario's ``draw`` section chose this setting or a part of it."""
+        return any(
+            f"{one}.".startswith(f"{path}.") or path.startswith(f"{one}.")
+            for one in self.scenario.drawn
+        )
+
+
+def _call_times(items: Iterable[WorkItem]) -> list[int]:
+    return [item.at_us + n * item.every_us for item in items for n in range(item.times)]

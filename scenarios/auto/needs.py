@@ -1,0 +1,58 @@
+"""What a scenario's checks need from a generated run in order to reach a sound verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.model import CheckSpec
+from splitbrain.sim.check.detectors import STRONG_COMPLETENESS
+from splitbrain.sim.check.liveness import PROGRESS
+
+
+@dataclass(frozen=True, slots=True)
+class Needs:
+    """The demands of all checks of a scenario on its timeline and its faults.
+
+    Attributes:
+        bound_us: The longest time bound, which runs from the end of the last fault.
+        final_state: Whether a check looks at the end of the run, without saying how long the
+            system may take to get there.
+        late_operations: Whether operations must be invoked after the last fault.
+        permanent_crash: Whether a node must crash for good.
+        same_calls: Whether the user's code checks the run, and so may count on its operations.
+        same_times: Whether a check counts on the scenario's own times.
+    """
+
+    bound_us: int
+    final_state: bool
+    late_operations: bool
+    permanent_crash: bool
+    same_calls: bool
+    same_times: bool
+
+    @classmethod
+    def of(cls, specs: Iterable[CheckSpec]) -> Needs:
+        """Derive the needs from the checks' parameters and obligations."""
+        checks = [(CHECKS.find(spec.id), spec) for spec in specs]
+        given = [{**check.parameters, **spec.parameters} for check, spec in checks]
+        obligations = [one for check, _ in checks for one in check.obligations]
+        opaque = any(not check.obligations or check.id == "finally" for check, _ in checks)
+        unbounded = any(
+            any(one.liveness for one in check.obligations) and not _bounds(parameters)
+            for (check, _), parameters in zip(checks, given, strict=True)
+        )
+        return cls(
+            bound_us=max((us for parameters in given for us in _bounds(parameters)), default=0),
+            final_state=opaque or unbounded,
+            late_operations=PROGRESS in obligations,
+            permanent_crash=STRONG_COMPLETENESS in obligations,
+            same_calls=opaque or any("that" in parameters for parameters in given),
+            same_times=opaque or any(parameters.get("from_us") for parameters in given),
+        )
+
+
+def _bounds(parameters: dict[str, Any]) -> list[int]:
+    return [parameters[name] for name in ("bound_us", "within_us") if name in parameters]
