@@ -45,7 +45,12 @@ tuning:
    snapshot-keeps-old-configuration, reads-at-once, retry-applied-twice, lease-from-reply,
    retracts-its-vote, repeats-names, stores-with-its-vote, reads-without-locks, prefers-its-own,
    misplaces-chosen, keeps-only-its-own-votes, reads-without-writing-back, accepts-any-ballot,
-   believes-one-acceptor]
+   believes-one-acceptor, forgets-too-early, pause-forgives, waits-for-own-entries,
+   new-majority-alone, snapshot-held-by-index, ignores-request-times, moves-on-too-early,
+   repeats-hints, acks-before-sync, votes-twice, stays-with-its-choice, silence-is-no-need,
+   no-locks-after-recovery, stale-counted, keeps-its-old-copy, believes-any-reply, believes-answers,
+   applies-twice, leases-outlast-its-patience, begins-anew, aborts-at-takeover, trusts-the-links,
+   stale-leader-heard, vote-not-durable]
 
 defaults: {nodes: 3, link: {latency: 1ms..20ms}, duration: 10s}
 

@@ -29,6 +29,7 @@ from splitbrain.sim.faults.faults import (
 from splitbrain.sim.faults.targets import ALL
 
 _SHARE_NOISY = 0.3
+_MIN_FAULTS = 4
 _WEIGHTS = {
     **{"crash": 2, "restart": 2, "pause": 1, "isolate": 2, "split": 2, "one-way": 2},
     **{"bridge": 1, "hold": 1, "delay": 1, "lost-replies": 1},
@@ -107,9 +108,9 @@ class FaultPlanner:
     def _add_timed_faults(self, kinds: Sequence[str]) -> None:
         """Start a fault every few time scales: at random, or each in place of the last."""
         draw, line = self.draw, self.line
-        is_rolling, follows_calls, gap_us = draw.chance(), draw.chance(), self._scaled(1, 3)
-        at_us = line.start_us + draw.time(self.line.pace_us * draw.uniform(0, 2))
-        at_us = min(at_us, draw.time((line.start_us + line.heal_us) / 2))
+        is_rolling, follows_calls = draw.chance(), draw.chance(0.6)
+        gap_us = min(self._scaled(1, 3), draw.time((line.heal_us - line.start_us) / _MIN_FAULTS))
+        at_us = line.start_us + draw.time(gap_us * draw.log_uniform(0.02, 1))
         while at_us < line.heal_us:
             step_us = draw.time(gap_us * draw.uniform(*((0.6, 1.4) if is_rolling else (0, 2))))
             for_us = step_us * draw.uniform(0.9, 1.3) if is_rolling else self._scaled(0.7, 4)
