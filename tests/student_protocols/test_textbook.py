@@ -139,7 +139,7 @@ RAFT_WITH_PARAMETERS = [
 @pytest.mark.parametrize(
     ("assignment", "example", "replacements", "score"),
     [
-        ("failure-detector", "phi_accrual", [], 65),
+        ("failure-detector", "phi_accrual", [], 50),
         ("failure-detector", "phi_accrual", TUNED_DETECTOR, 100),
         ("gossip", "gossip", RENAMED_GOSSIP, 100),
         ("raft", "raft", RAFT_WITH_PARAMETERS, 100),

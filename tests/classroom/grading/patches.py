@@ -42,6 +42,17 @@ SENDS_AT_ONCE = (
 COMMITS_OLD_TERMS = " and self.term_at(m.index) == self.current_term", ""
 GOSSIP_PUSH = "ctx.send(ctx.choose(self.peers), Rumors(self.rumors))"
 
+
+def on_query(condition: str, action: str) -> tuple[str, str]:
+    """Add a case to the commit protocol's handler for queries about undecided transactions."""
+    answer = "        if m.tx in self.decisions:\n"
+    return answer, f"        if m.tx not in self.decisions and {condition}: {action}\n{answer}"
+
+
+NOT_VOTED = "m.tx not in self.prepared + self.begun"
+ANSWER_ABORT = "ctx.send(src, Decision(m.tx, False))"
+ABORTS_IF_NOT_VOTED = on_query(NOT_VOTED, "self.decide(ctx, m.tx, False)")
+
 # Each bug is the stage that must catch it, followed by its patch.
 BUGS: dict[str, dict[str, tuple[str, ...]]] = {
     "failure-detector": {
@@ -53,6 +64,25 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         "durable-suspicions": ("recovery", "volatile(frozenset", "durable(frozenset"),
         "chatty": ("cost", "250", "50"),
         "fixed-timeout": ("adaptation", "2 * self", "self"),
+        "low-cap": ("adaptation", "2 * self.timeout[src]", "5 * sb.SECOND"),
+        "suspects-once": (
+            "adaptation",
+            "self.suspected -= {src}",
+            "pass",
+            "2 * self.timeout[src]",
+            "5 * sb.SECOND",
+        ),
+        "floods-suspects": (
+            "cost",
+            "ctx.send(",
+            "for _ in range(5 if peer in self.suspected else 1): ctx.send(",
+        ),
+        "ignores-suspects": ("recovery", "ctx.send(", "peer in self.suspected or ctx.send("),
+        "no-timer-after-trust": (
+            "chaos",
+            "ctx.set_timer(Timeout(src)",
+            "else: ctx.set_timer(Timeout(src)",
+        ),
     },
     "gossip": {
         "overwrites": ("mesh", "|= rumors", "= rumors"),
@@ -159,6 +189,33 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "if m.tx in self.decisions",
             "if m.tx in self.begun and m.tx in self.decisions",
         ),
+        "forgets-vote-and-aborts": (
+            "participant-crash",
+            *volatile("prepared: tuple"),
+            *ABORTS_IF_NOT_VOTED,
+            # The coordinator repeats its decision, so only agreement is at stake.
+            "self.conclude(ctx, timer.tx, False)",
+            "self.conclude(ctx, timer.tx, False); ctx.set_timer(timer, after=sb.SECOND)",
+        ),
+        "presumes-abort-while-collecting": (
+            "network",
+            *on_query("m.tx in self.begun", ANSWER_ABORT),
+        ),
+        "answers-abort-and-votes-yes": ("network", *on_query(NOT_VOTED, ANSWER_ABORT)),
+        "aborts-after-a-minute": (
+            "cooperation",
+            "@sb.process",
+            "@sb.process(clock=True)",
+            "self.broadcast(ctx, Query(timer.tx))",
+            "self.broadcast(ctx, Query(timer.tx))\n"
+            "            if ctx.now() > 70 * sb.SECOND: self.decide(ctx, timer.tx, False)",
+        ),
+        "refuser-does-not-answer": (
+            "cooperation",
+            "if m.tx in self.decisions",
+            "if m.tx not in self.refuses and m.tx in self.decisions",
+        ),
+        "recovers-one-transaction": ("chaos", "in self.prepared:", "in self.prepared[-1:]:"),
     },
     "raft": {
         "no-heartbeats": ("election", "ctx.set_timer(timer, after=self.heartbeat_us)", "pass"),
@@ -364,6 +421,7 @@ ALTERNATIVES: dict[str, tuple[str, ...]] = {
     ),
     "patient-coordinator": ("two-phase-commit", "500", "2000"),
     "impatient-coordinator": ("two-phase-commit", "500", "200"),
+    "aborts-if-not-voted": ("two-phase-commit", *ABORTS_IF_NOT_VOTED),
     "backtracks-per-heartbeat": ("raft", "self.send_entries(ctx, src)", "pass"),
     "batches": ("raft", "m))\n            self.replicate(ctx, Heartbeat())", "m))"),
     "no-op-entry": ("raft", *NO_OP),

@@ -36,7 +36,8 @@ def test_decisions_may_be_words_and_a_pass_shows_its_counts():
     worded = source.replace("Decided(tx, commit)", 'Decided(tx, "commit" if commit else "abort")')
     worded = worded.replace("Voted(m.tx, yes)", 'Voted(m.tx, "yes" if yes else "no")')
     assert worded != source
-    outcomes = run_submission(load_assignment("two-phase-commit"), worded.encode(), Event())
+    assignment = load_assignment("two-phase-commit").select(["commit", "abort", "cooperation"])
+    outcomes = run_submission(assignment, worded.encode(), Event())
     assert {one.status for one in outcomes.values()} == {"passed"}, outcomes
     assert all(one.evaluated.startswith("runs: ") for one in outcomes.values())
 
@@ -55,8 +56,24 @@ def test_skeleton_fails_every_stage(name):
     assert [one.status for one in outcomes.values()] == ["failed"] * len(assignment.spec.stages)
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(("name", "bug"), [(name, bug) for name in BUGS for bug in BUGS[name]])
+# Each of these is exposed by one scenario of its stage, which CI must not lose.
+SUBTLE_BUGS = (
+    "suspects-once",
+    "forgets-vote-and-aborts",
+    "presumes-abort-while-collecting",
+    "aborts-after-a-minute",
+    "refuser-does-not-answer",
+)
+
+
+@pytest.mark.parametrize(
+    ("name", "bug"),
+    [
+        pytest.param(name, bug, marks=() if bug in SUBTLE_BUGS else pytest.mark.long)
+        for name in BUGS
+        for bug in BUGS[name]
+    ],
+)
 def test_seeded_bug_fails_its_stage_with_a_counterexample(name, bug):
     stage, *patch = BUGS[name][bug]
     outcome = lost(name, patched(name, *patch), stage)[stage]

@@ -14,10 +14,10 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.report.number_format import format_timestamp
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.user_functions import WitnessedMessage
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import parse_vote_or_decision
+from splitbrain.sim.check.commit import collect_transactions, parse_vote_or_decision
 from splitbrain.sim.check.invariants import ClusterState
 from splitbrain.sim.cluster.roles import role_of
 from splitbrain.sim.units import format_duration
@@ -42,15 +42,18 @@ def message_rate(run: RunResult, limit: int = 25) -> bool | str:
     return rate <= limit or f"nodes sent {rate:.1f} messages per second each; the limit is {limit}"
 
 
-def few_suspicions(run: RunResult, limit: int = 6) -> bool | str:
-    """No node starts to suspect the same peer more often than the limit."""
+def few_suspicions(run: RunResult, limit: int = 6, until_us: int = 0) -> bool | str:
+    """No node starts to suspect the same peer more often than the limit.
+
+    Suspicions after ``until_us``, if it is given, do not count: by then the peer may have crashed.
+    """
     last: dict[tuple[str, str], str] = {}
     suspicions: dict[tuple[str, str], list[tuple[int, int]]] = {}  # the time and event of each
     for at_us, node, value, event in run.observations:
         kind, pair = kind_of(value), (node, str(_get(value, "peer")))
         if kind in ("Suspect", "Trust") and last.get(pair) != kind:
             last[pair] = kind
-            if kind == "Suspect":
+            if kind == "Suspect" and not 0 < until_us < at_us:
                 suspicions.setdefault(pair, []).append((at_us, event))
     if not (over := [pair for pair, found in suspicions.items() if len(found) > limit]):
         return True
@@ -153,6 +156,8 @@ def outcomes(run: RunResult, calm_us: int = 0) -> bool | str:
         settings = run.scenario.raw.get("node_parameters", {})
         refusing = [node for node in peers if tx in settings.get(node, {}).get("refuses", ())]
         if not any(kind == "Began" for kind, _, _ in events):
+            if operation.outcome != ok() and operation.invoked_us < calm_us:
+                continue  # the coordinator was down
             why = f"{coordinator} did not emit Began for {tx}"
             return WitnessedMessage(why, nodes=[coordinator], operations=[operation], keys=[tx])
         for node in peers:
@@ -169,6 +174,30 @@ def outcomes(run: RunResult, calm_us: int = 0) -> bool | str:
                 if decisions.get(node) != (not refusing):
                     why = f"{node} did not {'abort' if refusing else 'commit'} {tx}"
                     return _about_transaction(run, tx, node, why)
+    return True
+
+
+def voters_decide(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
+    """Voters decide in time, unless the coordinator is down and no live node has decided."""
+    live, downs, stable_us = _live(run), down_times(run), stable_from(run)
+    for tx, one in collect_transactions(run.stream).items():
+        start_us = max(stable_us, one.began_us)
+        if one.coordinator not in live:
+            known_us = min((at for at, node, _, _ in one.decided if node in live), default=None)
+            if known_us is None:
+                continue
+            start_us = max(start_us, known_us)
+        due = [*one.yes, *one.no]
+        # Under presumed abort, a coordinator that crashes may forget an undecided transaction.
+        if not any(start >= one.began_us for start, _ in downs.get(one.coordinator, ())):
+            due.append(one.coordinator)
+        deadline_us = start_us + bound_us
+        for node in due:
+            decided_us = one.decided_us(node)
+            late = decided_us is None or decided_us > deadline_us
+            if late and node in live and deadline_us <= run.end_us:
+                why = f"{node} had not decided {tx} by {format_timestamp(deadline_us)}"
+                return _about_transaction(run, tx, node, why)
     return True
 
 
