@@ -226,6 +226,10 @@ def _progress(run: RunResult, p: Parameters) -> Result:
     if not stable_us and (stable_us := stable_from(run)):
         # At the very instant of the last recovery the node may not be back yet.
         records = [record for record in records if record.invoked_us > stable_us]
+    # A workload also calls nodes that have crashed for good, and no protocol can answer there.
+    downs = down_times(run).items()
+    gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}
+    records = [r for r in records if r.node not in gone or r.invoked_us < gone[r.node]]
     return check_bounded_progress(
         records, stable_us=stable_us, bound_us=p["bound_us"], end_us=run.end_us
     )

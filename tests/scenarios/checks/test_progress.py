@@ -32,3 +32,30 @@ def test_progress_covers_operations_after_the_last_fault_or_a_given_time(
     }
     ((_, result),) = run_scenario(from_value(raw), 1, trace=False).checks
     assert result.verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("crashed", "called", "verdict"),
+    [
+        (["n1"], ["n1", "n2"], "ok"),
+        (["n1"], ["n1"], "unknown"),
+        (["n1", "n3"], ["n1", "n2"], "violated"),  # n2 is up, and has no majority
+    ],
+)
+def test_progress_ignores_calls_at_a_permanently_crashed_node(
+    crashed: list[str], called: list[str], verdict: str
+) -> None:
+    raw = {
+        "name": "x",
+        "title": "X",
+        "protocol": "paxos",
+        "nodes": 3,
+        "workload": [
+            {"at": "2s", "node": node, "invoke": "Propose", "with": {"value": 1}} for node in called
+        ],
+        "faults": [{"at": "1s", "crash": crashed}],
+        "checks": [{"progress": {"bound": "1s"}}],
+        "duration": "4s",
+    }
+    ((_, result),) = run_scenario(from_value(raw), 1, trace=False).checks
+    assert result.verdict == verdict
