@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from splitbrain.protocols.assumptions import CRASH_MODELS, NAMES
-from splitbrain.sim.units import parse_positive_duration
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
     FieldError,
     Fields,
@@ -26,7 +26,7 @@ def parse_assumptions(value: object, kinds: Sequence[str]) -> dict[str, Any]:
     parsers: dict[str, Callable[[object], Any]] = {
         "crashes": partial(_parse_crashes, kinds=kinds),
         **dict.fromkeys(("fifo", "duplicates", "loss"), parse_flag),
-        "max_delay": _or_unbounded(parse_positive_duration),
+        "max_delay": _or_unbounded(parse_duration),
         "max_failures": _or_unbounded(parse_integer),
     }
     fields = Fields(value, NAMES, "assumptions")

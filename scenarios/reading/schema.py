@@ -398,7 +398,7 @@ def _assumptions() -> Schema:
     keys: dict[str, Schema] = {
         "crashes": _any(model, {"type": "object", "additionalProperties": model}),
         **{key: {"type": "boolean"} for key in ("fifo", "duplicates", "loss")},
-        "max_delay": _any(_ref("positive_duration"), {"type": "null"}),
+        "max_delay": _any(_ref("duration"), {"type": "null"}),
         "max_failures": _any(_integer(0), {"type": "null"}),
     }
     return _mapping({}, keys)
