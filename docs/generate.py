@@ -93,9 +93,9 @@ def assumption_table() -> str:
 
     rows = []
     for name, protocol in sorted(PROTOCOLS.items()):
-        # No declaration depends on a parameter without a default, such as the node's id.
+        # Of the parameters without a default, declarations read only `peers`.
         required = [k for k, default in spec_of(protocol.cls).params.items() if default is _MISSING]
-        model = assumptions_of(protocol.cls(**dict.fromkeys(required)))
+        model = assumptions_of(protocol.cls(**dict.fromkeys(required, ("n2", "n3"))))
         if model != Assumptions():
             rows.append(row(f"`{name}`", model))
     return table(("protocol", "nodes", "network"), [*rows, row("all others", Assumptions())])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, fields
 from typing import Any, Literal, TypeVar, get_args
 
@@ -106,3 +106,17 @@ def assumptions_of(process: object) -> Assumptions:
     """Return what the class of a newly constructed process declares, given its parameters."""
     declared = _declared(type(process)).items()
     return Assumptions(**{name: one(process) if callable(one) else one for name, one in declared})
+
+
+def common_assumptions(processes: Iterable[object]) -> Assumptions:
+    """Return the model that fits all of ``processes``, which are one or more of the same class.
+
+    Only the first is consumed if no declared value depends on the process.
+    """
+    remaining = iter(processes)
+    first = next(remaining)
+    common = assumptions_of(first)
+    if any(map(callable, _declared(type(first)).values())):
+        for process in remaining:
+            common &= assumptions_of(process)
+    return common

@@ -8,7 +8,8 @@ Paper
   TR 94-1425, 1994: reliable broadcast by message diffusion.
 Assumptions
   Crash-stop, and no message loss; messages may be delayed, duplicated and reordered. A node that
-  restarts never gets what it missed. For retransmission see
+  restarts never gets what it missed. Fewer nodes crash than any node has neighbours, which keeps a
+  ring, grid, tree or full mesh connected. For retransmission see
   :mod:`splitbrain.protocols.broadcast.fifo`.
 Left out
   Ordering guarantees.
@@ -29,7 +30,7 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import contract
 
 
-@assumes(crashes="stop", loss=False)
+@assumes(crashes="stop", loss=False, max_failures=lambda self: max(len(self.peers) - 1, 0))
 @contract(emits=("Sent", "Delivered"))
 @process
 class Flooding:

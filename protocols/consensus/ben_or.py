@@ -10,7 +10,7 @@ Paper
 Assumptions
   Messages between live servers eventually arrive, in any order and possibly duplicated. The paper
   assumes crash-stop. Here state is durable, and a recovering server asks for the messages that it
-  missed.
+  missed, so only permanent crashes count against ``tolerates``.
 Left out
   Byzantine servers (protocol B), and a common coin for faster termination.
 Invariants
@@ -93,7 +93,7 @@ class Decided:
 ValuesByNode = Map[str, int | None]
 
 
-@assumes(loss=False, max_failures=lambda self: max(self.bears, 0))
+@assumes(loss=False)
 @contract(emits=("Proposed", "Decided"))
 @process
 class BenOr:

@@ -8,7 +8,7 @@ Paper
   Generation Computer Systems 22(3), 2006; Kokolis et al., HPCA 2025, for the default failure rate.
 Assumptions
   Machines and racks fail as Poisson processes, standbys included. Repairs run in parallel. The
-  process models these failures, and does not crash itself.
+  process models these failures, and itself neither crashes nor pauses.
 Left out
   Stragglers, silent data corruption, false suspicions and elastic resizing.
 Invariants
@@ -85,7 +85,7 @@ def _draw_uniform(ctx: Context) -> float:
     return value
 
 
-@assumes(crashes="none")
+@assumes(crashes="none", max_delay=0)
 @process
 class TrainingCluster:
     """A job on ``gpus`` GPUs. Failure rates are per 1,000 machine-days or rack-days."""

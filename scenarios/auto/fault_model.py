@@ -8,7 +8,7 @@ from functools import reduce
 from operator import and_
 from typing import Any
 
-from splitbrain.protocols.assumptions import Assumptions, Crashes, assumptions_of
+from splitbrain.protocols.assumptions import Assumptions, Crashes, common_assumptions
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.system_model import (
@@ -80,7 +80,7 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     crashes = overrides.pop("crashes", {})
     by_kind: dict[str, Assumptions] = {}
     for kind in (kind for kind in scenario.kinds if kind.nodes):
-        declared = assumptions_of(make(kind.nodes[0]))
+        declared = common_assumptions(map(make, kind.nodes))
         if kind.name in client_kinds:
             declared = replace(declared, crashes="none")
         elif isinstance(crashes, str):

@@ -28,11 +28,7 @@ def test_show_describes_each_scenario(splitbrain: Splitbrain, name: str) -> None
     [
         (["rumor-push"], "crash-recovery; asynchronous"),
         (["chandy-lamport"], "no crashes; asynchronous, FIFO, no loss, no duplicates"),
-        (["flooding-grid"], "crash-stop; asynchronous, no loss"),
-        (
-            ["ben-or-crashes", "--set", "parameters.tolerates=2"],
-            "crash-recovery, at most 2 down; asynchronous, no loss",
-        ),
+        (["flooding-grid"], "crash-stop, at most 1 down; asynchronous, no loss"),
         (
             ["bully-leader-returns", "--set", "node_parameters={n4: {answer_timeout: 41us}}"],
             "crash-recovery; synchronous, delay at most 20us, no loss",

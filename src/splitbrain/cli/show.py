@@ -6,8 +6,6 @@ import sys
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
-from functools import reduce
-from operator import and_
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -59,16 +57,10 @@ def command(
 
 def _declared(scenario: Scenario) -> dict[str, Assumptions]:
     """Return what the protocol of each node kind assumes, given the scenario's parameters."""
-    from splitbrain.protocols.assumptions import assumptions_of
+    from splitbrain.protocols.assumptions import common_assumptions
 
     make = scenario.maker()
-    models = {}
-    for kind in scenario.kinds:
-        # One node stands for all that share the parameters, since there may be thousands.
-        own = [node for node in kind.nodes if node in scenario.node_parameters]
-        shared = [node for node in kind.nodes if node not in scenario.node_parameters]
-        models[kind.name] = reduce(and_, (assumptions_of(make(n)) for n in (*own, *shared[:1])))
-    return models
+    return {kind.name: common_assumptions(map(make, kind.nodes)) for kind in scenario.kinds}
 
 
 def _as_json(scenario: Scenario) -> dict[str, Any]:
