@@ -154,7 +154,7 @@ local-reads:
 
 maelstrom:
   protocol: maelstrom
-  parameters: {bin: examples/maelstrom/broadcast.py, topology: line}
+  parameters: {bin: broadcast.py, topology: line}
   nodes: [n0, n1, n2]
   traffic: {maelstrom: broadcast, rate: 4/s, until: 6s}
   checks: [maelstrom]

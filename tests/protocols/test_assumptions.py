@@ -18,7 +18,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.runner import run_scenario
-from tests.interpreters import ROOT
+from tests.maelstrom.conftest import examples, virtual_time  # noqa: F401 (fixtures)
 
 SCENARIOS = yaml.safe_load(Path(__file__).with_name("auto_scenarios.yaml").read_text("utf-8"))
 DEFAULTS = asdict(Assumptions())
@@ -27,12 +27,6 @@ NOT_SHOWN = {
     ("training-cluster", "crashes"): "under crash-stop one node stays up, and there is no other",
 }
 """The declared assumptions for which no violation is expected when they are lifted, and why."""
-
-
-@pytest.fixture(autouse=True)
-def maelstrom_example(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
-    monkeypatch.chdir(ROOT)
 
 
 def scenario(name: str, **changes: Any) -> Scenario:
@@ -82,7 +76,12 @@ def test_round_trip_of_bully_fits_both_timeouts(
 @pytest.mark.slow
 @pytest.mark.parametrize("seeds", [3, pytest.param(30, marks=pytest.mark.long)])
 @pytest.mark.parametrize("name", SCENARIOS)
-def test_protocol_passes_under_its_assumptions(name: str, seeds: int) -> None:
+def test_protocol_passes_under_its_assumptions(
+    name: str, seeds: int, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if name == "maelstrom":
+        request.getfixturevalue("virtual_time")
+        monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
     passed = 0
     # Faults can starve a run of evidence, so go on until enough runs have been conclusive.
     for seed, result in enumerate(verdicts(scenario(name), 2 * seeds + 10), 1):
