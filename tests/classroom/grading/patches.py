@@ -121,6 +121,24 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "if op.rumor in self.rumors: return\n        self.learn(ctx, frozenset(",
         ),
         "publish-postpones-round": ("mesh", "ctx.reply(", "self.on_start(ctx); ctx.reply("),
+        "answers-late": (
+            "mesh",
+            *with_field("pending: tuple = sb.volatile(())"),
+            "ctx.reply(id, sb.ok())",
+            "self.pending += (id,)",
+            GOSSIP_PUSH,
+            f"for id in self.pending: ctx.reply(id, sb.ok())\n        {GOSSIP_PUSH}",
+        ),
+        "loses-publish-after-restart": (
+            "chaos",
+            *with_field("syncing: bool = sb.volatile(False)"),
+            "ctx.set_timer(Round(),",
+            "self.syncing = bool(self.rumors); ctx.set_timer(Round(),",
+            "self.learn(ctx, frozenset(",
+            "if not self.syncing: self.learn(ctx, frozenset(",
+            "self.learn(ctx, m.rumors)",
+            "self.learn(ctx, m.rumors); self.syncing = False",
+        ),
         "one-partner": ("mesh", "ctx.choose(self.peers)", "self.peers[0]"),
         "compares-sizes": (
             "partition",
@@ -311,6 +329,17 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "if not self.is_current(m.term) or self.role",
             "self.is_current(m.term)\n        if self.role",
         ),
+        "old-acknowledgement-confirms-read": (
+            "reordering",
+            *with_field("reads: tuple = sb.volatile(())"),
+            "else:",
+            "elif self.machine.read_only(m.command) and self.term_at(self.commit_index) == "
+            "self.current_term and len(self.peers) == 2: self.reads += (m,)\n        else:",
+            "            copies =",
+            "            for r in self.reads: ctx.send(r.client, sb.Response("
+            "r.session, r.sequence, sb.ok(self.machine.apply(r.command)[1])))\n"
+            "            self.reads = ()\n            copies =",
+        ),
         "match-goes-back": ("reordering", "max(self.match_index[src], m.index)", "m.index"),
         "ignores-retries": ("exactly-once", "number >= latest", "number > latest"),
         "retry-gets-no-result": ("exactly-once", "(number, result))", "(number, None))"),
@@ -350,12 +379,17 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "(m.last >= self.last() or m.last[1] > len(self.log))",
         ),
         "wants-term-and-length": (
-            "chaos",
+            "partitions",
             "m.last >= self.last()",
             "m.last[0] >= self.last()[0] and m.last[1] >= len(self.log)",
         ),
         "ignores-length": ("chaos", "m.last >= self.last()", "m.last[0] >= self.last()[0]"),
-        "follower-wins": ("chaos", ' and self.role == "candidate"', ' and self.role != "leader"'),
+        "vote-does-not-reset-timer": ("election", "src\n            self.wait(ctx)", "src"),
+        "new-term-resets-timer": (
+            "partitions",
+            "        grant = ",
+            "        if m.term > self.current_term: self.wait(ctx)\n        grant = ",
+        ),
         "leader-wins-again": (
             "chaos",
             ' and self.role == "candidate"',
@@ -377,6 +411,7 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "        if current: self.commit(ctx, min(m.commit, len(self.log)))\n"
             "        if not current or m.prev",
         ),
+        "backtracks-per-heartbeat": ("chaos", "self.send_entries(ctx, src)", "pass"),
         "commit-goes-back": ("chaos", "max(self.commit_index, index)", "index"),
         "steps-back-on-every-rejection": (
             "chaos",
@@ -393,7 +428,7 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "        self.wait(ctx)\n        for index, entry",
         ),
         "stale-candidate-gets-vote": (
-            "chaos",
+            "reordering",
             "grant = self.is_current(m.term) and",
             "grant = (self.is_current(m.term) or True) and",
         ),
@@ -422,10 +457,10 @@ ALTERNATIVES: dict[str, tuple[str, ...]] = {
     "patient-coordinator": ("two-phase-commit", "500", "2000"),
     "impatient-coordinator": ("two-phase-commit", "500", "200"),
     "aborts-if-not-voted": ("two-phase-commit", *ABORTS_IF_NOT_VOTED),
-    "backtracks-per-heartbeat": ("raft", "self.send_entries(ctx, src)", "pass"),
     "batches": ("raft", "m))\n            self.replicate(ctx, Heartbeat())", "m))"),
     "no-op-entry": ("raft", *NO_OP),
-    "eight-entries-per-message": ("raft", *in_batches(8), *SENDS_AT_ONCE),
+    "eight-entries-per-message": ("raft", *in_batches(8)),
+    "one-entry-per-round-trip": ("raft", *in_batches(1), *SENDS_AT_ONCE),
     "durable-commit-index": (
         "raft",
         "commit_index: int = sb.volatile",

@@ -246,6 +246,8 @@ def applied_everywhere(run: RunResult) -> bool | str:
         for other, peer in live.items():
             if _get(process, "machine") != _get(peer, "machine"):
                 why = f"{node} and {other} end with different state machines"
+                if applied != (theirs := _get(peer, "last_applied")):
+                    why += f", after applying {applied} and {theirs} entries"
                 return _about_state(why, (node, other), "machine")
     return True
 
@@ -284,12 +286,35 @@ def others_follow(run: RunResult) -> bool | str:
     return True
 
 
+def only_followers(run: RunResult) -> bool | str:
+    """Servers that have just restarted are followers."""
+    for node, process in _live(run).items():
+        if (role := role_of(process)) != "follower":
+            return _about_state(f"{node} restarted as a {role}", [node], "role")
+    return True
+
+
+def votes_go_to_candidates(state: ClusterState) -> bool | str:
+    """A server votes only for a candidate of its current term."""
+    servers = dict(state.items())
+    for node, voter in servers.items():
+        vote, term = _get(voter, "voted_for"), _get(voter, "current_term")
+        candidate = servers.get(vote) if isinstance(vote, str) else None
+        own = _get(candidate, "current_term")
+        if not isinstance(own, int) or not isinstance(term, int):
+            continue
+        if own < term or (own == term and _get(candidate, "voted_for") != vote):
+            return f"{node} voted for {vote} in term {term}, in which {vote} was no candidate"
+    return True
+
+
 def match_index_is_replicated(state: ClusterState) -> bool | str:
     """A leader's match_index names only entries that the peer holds."""
-    for node, leader in state.items():
+    servers = state.items()
+    for node, leader in servers:
         if role_of(leader) != "leader" or not isinstance(match := _get(leader, "match_index"), Map):
             continue
-        for peer, follower in state.items():
+        for peer, follower in servers:
             index = match.get(peer)
             # In a later term, another leader may have overwritten what the peer acknowledged.
             if not index or _get(follower, "current_term") != _get(leader, "current_term"):

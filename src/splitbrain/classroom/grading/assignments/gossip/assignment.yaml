@@ -14,6 +14,7 @@ defaults:
     - splitbrain.classroom.grading.checks:answered_at_once
   duration: 10s
   seeds: 1..3
+# A fault is optional if a correct solution may send nothing that it affects.
 stages:
   - name: mesh
     title: Reach every node of a full mesh
@@ -51,22 +52,22 @@ stages:
     title: Converge after a long partition
     points: 15
     scenarios:
-      - {faults: [{at: 500ms, for: 15s, partition: [[n1, n2, n3]]}], duration: 24s}
+      - {faults: [{at: 500ms, for: 15s, partition: [[n1, n2, n3]], optional: true}], duration: 24s}
       - title: For a minute, both sides hold equally many rumors
         nodes: 4
         workload:
           - {at: 1s, node: n1, invoke: Publish, with: {rumor: z}}
           - {at: 10s, every: 10ms, times: 140, node: n1, invoke: Publish, with: {rumor: "a{i}"}}
           - {at: 10s, every: 10ms, times: 140, node: n4, invoke: Publish, with: {rumor: "b{i}"}}
-        faults: [{at: 9s, for: 60s, partition: [[n1, n2]]}]
+        faults: [{at: 9s, for: 60s, partition: [[n1, n2]], optional: true}]
         duration: 77s
         seeds: 1..2
       - title: The only link between the sides is cut in one direction, then in the other
         nodes: 5
         topology: {line: null, mode: links}
         faults:
-          - {at: 500ms, until: 10s, partition: {from: n2, to: n3}}
-          - {at: 500ms, until: 20s, partition: {from: n3, to: n2}}
+          - {at: 500ms, until: 10s, partition: {from: n2, to: n3}, optional: true}
+          - {at: 500ms, until: 20s, partition: {from: n3, to: n2}, optional: true}
         duration: 28s
         seeds: [1]
   - name: crashes
@@ -74,7 +75,7 @@ stages:
     points: 15
     scenarios:
       - faults:
-          - {at: 0s, until: 4s, partition: [[n1]]}
+          - {at: 0s, until: 4s, partition: [[n1]], optional: true}
           - {at: 2s, for: 1s, crash: n1}
           - {at: 500ms, until: 4s, crash: n3}
         duration: 13s
@@ -90,7 +91,7 @@ stages:
         topology: {line: null, mode: links}
         workload: [{at: 1s, node: n1, invoke: Publish, with: {rumor: a}}]
         faults:
-          - {at: 0s, until: 11s, partition: [[n1, n2]]}
+          - {at: 0s, until: 11s, partition: [[n1, n2]], optional: true}
           - {at: 10s, crash: n1}
           - {at: 10s, for: 500ms, crash: n2}
         duration: 19s

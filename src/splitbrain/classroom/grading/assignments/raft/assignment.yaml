@@ -28,12 +28,14 @@ defaults:
   checks:
     - replicated-log
     - always: {that: "splitbrain.classroom.grading.checks:match_index_is_replicated"}
+    - always: {that: "splitbrain.classroom.grading.checks:votes_go_to_candidates"}
     - linearizable
     - progress: {bound: 3s}
     - splitbrain.classroom.grading.checks:requests_answered: {bound: 3s}
     - splitbrain.classroom.grading.checks:applied_everywhere
   duration: 9500ms
   seeds: 1..3
+# A fault is optional if a correct solution may send nothing that it affects.
 stages:
   - name: election
     title: Elect a leader, and keep it
@@ -63,6 +65,14 @@ stages:
         node_parameters: {n1: {election_timeout: 150ms..151ms}, n2: {election_timeout: 150ms..151ms}}
         checks: [eventual-leader: {bound: 3s}, "splitbrain.classroom.grading.checks:stable_leader": {max_term: 5}, "splitbrain.classroom.grading.checks:others_follow"]
         duration: 4s
+      - title: The voters would time out before the winner's first heartbeat, had they not voted
+        traffic: null
+        link: 20ms
+        parameters: {election_timeout: 130ms..131ms}
+        node_parameters: {n1: {election_timeout: 100ms..101ms}}
+        checks: ["splitbrain.classroom.grading.checks:stable_leader": {max_term: 1}]
+        duration: 3s
+        seeds: [1]
   - name: re-election
     title: Replace a crashed or isolated leader
     points: 10
@@ -80,13 +90,15 @@ stages:
         checks: [eventual-leader: {bound: 3s}, "splitbrain.classroom.grading.checks:stable_leader"]
         duration: 6s
       - title: A deposed leader keeps sending, but hears nothing
-        node_parameters: {n1: {election_timeout: 100ms..120ms}}
+        parameters: {election_timeout: 3s..4s}
+        node_parameters: {n1: {election_timeout: 1s..1100ms}}
         traffic: {clients: 1, think: 150ms, keys: 1, from: 3500ms, until: 6s, client: {timeout: 200ms, deadline: null}}
         faults:
-          - {at: 1s, partition: {from: [n2, n3], to: [n1]}}
-          - {at: 1s, until: 2500ms, partition: [[n1]]}
-          - {at: 2500ms, for: 100ms, crash: [n2, n3]}
-        checks: [progress: {from: 3s, bound: 3s}]
+          - {at: 1500ms, partition: {from: [n2, n3], to: [n1]}, optional: true}
+          - {at: 1500ms, until: 3s, partition: [[n1]]}
+          - {at: 1500ms, restart: [n2, n3], parameters: {election_timeout: 150ms..300ms}}
+          - {at: 3s, for: 100ms, crash: [n2, n3]}
+        checks: [progress: {from: 3500ms, bound: 3s}]
   - name: replication
     title: Replicate and apply commands
     points: 15
@@ -175,7 +187,13 @@ stages:
         seeds: [1]
       - title: A voter restarts between the requests of two candidates
         node_parameters: {n1: {election_timeout: 100ms..101ms}, n2: {election_timeout: 140ms..141ms}, n3: {election_timeout: 500ms..600ms}}
-        faults: [{at: 0s, for: 200ms, partition: {from: [n1], to: [n2]}}, {at: 120ms, for: 1ms, crash: n3}]
+        faults: [{at: 0s, for: 200ms, partition: {from: [n1], to: [n2]}, optional: true}, {at: 120ms, for: 1ms, crash: n3}]
+        seeds: [1]
+      - title: A leader restarts as a follower
+        traffic: null
+        faults: [{at: 1s, for: 10ms, crash: all}]
+        checks: ["splitbrain.classroom.grading.checks:only_followers"]
+        duration: 1011ms
         seeds: [1]
   - name: reordering
     title: Tolerate late and duplicated messages
@@ -184,43 +202,67 @@ stages:
       - title: Votes arrive one term late
         parameters: {election_timeout: 600ms..900ms}
         node_parameters: {n1: {election_timeout: 150ms..160ms}}
-        faults: [{at: 0s, for: 1s, link: n1, delay: 100ms}]
+        faults: [{at: 0s, for: 1s, link: n1, delay: 100ms, optional: true}]
         seeds: [1]
       - title: A minority's votes arrive twice
         nodes: 5
-        faults: [{at: 0s, for: 1s, partition: [[n1, n2]]}, {at: 0s, for: 450ms, link: {from: n1, to: n2}, duplicate: 100%}]
+        faults: [{at: 0s, for: 1s, partition: [[n1, n2]]}, {at: 0s, for: 450ms, link: {from: n1, to: n2}, duplicate: 100%, optional: true}]
         seeds: [1]
       - title: Old requests and replies arrive after new ones
         faults:
-          - {at: 0s, for: 3s, link: {from: [n1, n2, n3], to: [n1, n2, n3]}, duplicate: 20%, duplicate_by: 1s}
+          - {at: 0s, for: 3s, link: {from: [n1, n2, n3], to: [n1, n2, n3]}, duplicate: 20%, duplicate_by: 1s, optional: true}
           - {at: 1500ms, for: 600ms, partition: {isolate: leader}}
       - title: Acknowledgements reach a server in its next term as leader, after their entries were replaced
         nodes: 5
         node_parameters: {n1: {election_timeout: 100ms..120ms}}
         faults:
-          - {at: 1s, until: 3500ms, hold: {from: n2, to: n1}, both: false}
+          - {at: 1s, until: 3500ms, hold: {from: n2, to: n1}, both: false, optional: true}
           - {at: 1s, until: 2s, partition: [[n1, n2, c1, c2], [n3, n4, n5, c3]]}
-          - {at: 1500ms, until: 3500ms, partition: [[n1, n2, n3, n4, n5], [c1, c2, c3]]}
+          - {at: 1500ms, until: 3500ms, partition: [[n1, n2, n3, n4, n5], [c1, c2, c3]], optional: true}
           - {at: 3s, for: 50ms, crash: [n3, n4, n5]}
+      - title: Requests for votes reach a server that has not voted in its later term
+        node_parameters: {n1: {election_timeout: 150ms..160ms}, n2: {election_timeout: 100ms..120ms}, n3: {election_timeout: 2s..3s}}
+        faults:
+          - {at: 0s, until: 1500ms, partition: [[n2]]}
+          - {at: 1500ms, until: 2500ms, partition: {from: n1, to: n2}, optional: true}
+          - {at: 1500ms, until: 2500ms, partition: {from: n2, to: n1}, optional: true}
+          - {at: 1s, for: 10ms, crash: n1}
+          - {at: 1s, until: 2s, hold: {from: n1, to: n3}, both: false, optional: true}
+        seeds: [1]
+      - title: Old acknowledgements reach a deposed leader just after a read
+        node_parameters: {n1: {election_timeout: 100ms..120ms}}
+        faults:
+          - {at: 1s, until: 3550ms, hold: {from: [n2, n3], to: n1}, both: false, optional: true}
+          - {at: 1200ms, until: 3550ms, partition: {from: [n1, c1], to: [n2, n3]}, optional: true}
+          - {at: 1200ms, until: 3550ms, partition: {from: c2, to: n1}, optional: true}
+        traffic:
+          clients: 2
+          client: {timeout: 200ms, deadline: null}
+          calls:
+            - {at: 600ms, client: c1, put: [k1, old]}
+            - {at: 2200ms, client: c2, put: [k1, new]}
+            - {at: 3500ms, client: c1, get: k1}
+            - {at: 5s, client: c2, put: [k1, last]}
+        seeds: [1]
   - name: exactly-once
     title: Apply a retried command once
     points: 10
     scenarios:
       - traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
         faults:
-          - {at: 1s, for: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}}
+          - {at: 1s, for: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}, optional: true}
           - {at: 2s, for: 1s, crash: leader}
       - title: All servers restart before the retries, and old requests arrive again
         traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
         faults:
-          - {at: 1s, until: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}}
+          - {at: 1s, until: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}, optional: true}
           - {at: 1500ms, for: 100ms, crash: all}
-          - {at: 500ms, until: 3s, link: [c1, c2, c3], duplicate: 50%, duplicate_by: 1s}
+          - {at: 500ms, until: 3s, link: [c1, c2, c3], duplicate: 50%, duplicate_by: 1s, optional: true}
       - title: Clients give up on requests that are lost or late
         traffic: {clients: 2, think: 100ms, machine: counter, from: 500ms, until: 7s, client: {timeout: 100ms, deadline: 300ms}}
         faults:
           - {at: 1s, until: 2s, partition: [[n1, n2, n3, c2], [c1]]}
-          - {at: 1s, until: 2s, link: c2, reorder: 50%, reorder_by: 800ms}
+          - {at: 1s, until: 2s, link: c2, reorder: 50%, reorder_by: 800ms, optional: true}
         checks: [replicated-log, linearizable, progress: {from: 5s, bound: 3s}]
         duration: 8s
   - name: chaos
@@ -237,11 +279,23 @@ stages:
           also: [{at: 5100ms, client: c1, put: [k1, last]}, {at: 5200ms, client: c1, get: k1}]
         nemesis: {mode: liveness, stop: 5s, max_down: 5, intensity: 100%, budget: 60}
         draw:
-          nodes: [3, 3, 4, 5, 5]
-          link: [1ms..3ms, 2ms..10ms, 1ms..20ms]
+          cluster:
+            one_of:
+              - {nodes: 3}
+              - {nodes: 3, faults: [{at: 5001ms, crash: n3}]}
+              - {nodes: 3, faults: [{at: 0s, for: 4s, link: c1, duplicate: 50%, duplicate_by: 1s, optional: true}]}
+              - {nodes: 4}
+              - {nodes: 5}
+              - {nodes: 5, faults: [{at: 5001ms, crash: [n4, n5]}]}
+          # Stepping back takes a round trip per entry, so only a fast network gets a long log.
+          load:
+            one_of:
+              - {link: 1ms..3ms, traffic.clients: 4, traffic.think: 40ms}
+              - {link: 2ms..10ms, traffic.clients: 1, traffic.think: 10ms}
+              - {link: 2ms..10ms, traffic.clients: 5, traffic.think: 150ms}
+              - {link: 2ms..10ms, traffic.clients: 2, traffic.think: 400ms}
+              - {link: 1ms..20ms, traffic.clients: 3, traffic.think: 100ms}
           parameters.election_timeout: [100ms..200ms, 80ms..140ms, 150ms..300ms]
-          traffic.clients: 1..5
-          traffic.think: [20ms, 100ms, 300ms]
           traffic.keys: 1..3
           traffic.client.timeout: [50ms, 100ms, 200ms]
           mix:
@@ -279,6 +333,7 @@ stages:
         checks:
           - replicated-log
           - always: {that: "splitbrain.classroom.grading.checks:match_index_is_replicated"}
+          - always: {that: "splitbrain.classroom.grading.checks:votes_go_to_candidates"}
           - linearizable
           - eventual-leader: {bound: 3s}
           - splitbrain.classroom.grading.checks:requests_answered: {bound: 6s}
