@@ -2,9 +2,15 @@
 
 from threading import Event
 
+import msgspec
 import pytest
 
-from splitbrain.classroom.grading.assignment import bundled_names, load_assignment
+from splitbrain.classroom.grading.assignment import (
+    Assignment,
+    Limits,
+    bundled_names,
+    load_assignment,
+)
 from splitbrain.classroom.grading.supervisor import run_submission
 from tests.classroom.grading.patches import ALTERNATIVES, BUGS, SOLUTIONS, patched
 
@@ -80,3 +86,27 @@ def test_seeded_bug_fails_its_stage_with_a_counterexample(name, bug):
     assert outcome.status == "failed"
     assert not outcome.property.startswith("error")
     assert outcome.counterexample, outcome
+
+
+@pytest.mark.parametrize(
+    ("name", "bug", "rule"),
+    [
+        ("raft", "commits-old-batch", "only current-term entries commit directly"),
+        ("raft", "stays-candidate", "others_follow"),
+        ("raft", "stale-leader-resets-timer", "stale_leader_replaced"),
+        ("raft", "matches-the-whole-log", "match_index_is_replicated"),
+        ("raft", "durable-role", "restarted_as_followers"),
+        ("raft", "stale-candidate-gets-vote", "votes_go_to_candidates"),
+        ("raft", "ignores-retries", "requests_answered"),
+        ("gossip", "learns-twice", "learned_once"),
+        ("gossip", "answers-late", "answered_at_once"),
+        ("gossip", "loses-publish-after-restart", "acknowledged_rumors_held"),
+    ],
+)
+def test_seeded_bug_violates_the_rule_of_the_handout(name, bug, rule):
+    stage, *patch = BUGS[name][bug]
+    assignment = load_assignment(name).select([stage])
+    spec = msgspec.structs.replace(assignment.spec, limits=Limits(shrink_runs=0))
+    source = patched(name, *patch).encode()
+    outcome = run_submission(Assignment(spec, assignment.files), source, Event())[stage]
+    assert outcome.status == "failed" and rule in outcome.property, outcome

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from splitbrain.protocols.api import SECOND, Log, Map
+from splitbrain.protocols.api import MS, SECOND, Log, Map
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
 from splitbrain.report.explanation.model import MAX_STEPS
@@ -286,10 +286,24 @@ def others_follow(run: RunResult) -> bool | str:
     return True
 
 
-def only_followers(run: RunResult) -> bool | str:
-    """Servers that have just restarted are followers."""
+def stale_leader_replaced(run: RunResult) -> bool | str:
+    """If a leader of an earlier term is left at the end, the latest term has a leader too."""
+    live = _live(run)
+    terms = {node: term for node in live if type(term := _get(live[node], "current_term")) is int}
+    leaders = {terms[node]: node for node in terms if role_of(live[node]) == "leader"}
+    if not leaders or (latest := max(terms.values())) in leaders:
+        return True
+    term = max(leaders)
+    why = f"{leaders[term]} still leads term {term}, and nobody was elected in term {latest}"
+    return _about_state(why, live, "role", "current_term")
+
+
+def restarted_as_followers(run: RunResult) -> bool | str:
+    """Servers that restarted in the last millisecond of the run are followers."""
+    downs = down_times(run)
     for node, process in _live(run).items():
-        if (role := role_of(process)) != "follower":
+        restarted = any(up_us >= run.end_us - MS for _, up_us in downs.get(node, ()))
+        if restarted and (role := role_of(process)) != "follower":
             return _about_state(f"{node} restarted as a {role}", [node], "role")
     return True
 

@@ -92,13 +92,14 @@ stages:
       - title: A deposed leader keeps sending, but hears nothing
         parameters: {election_timeout: 3s..4s}
         node_parameters: {n1: {election_timeout: 1s..1100ms}}
-        traffic: {clients: 1, think: 150ms, keys: 1, from: 3500ms, until: 6s, client: {timeout: 200ms, deadline: null}}
+        traffic: null
         faults:
           - {at: 1500ms, partition: {from: [n2, n3], to: [n1]}, optional: true}
           - {at: 1500ms, until: 3s, partition: [[n1]]}
           - {at: 1500ms, restart: [n2, n3], parameters: {election_timeout: 150ms..300ms}}
           - {at: 3s, for: 100ms, crash: [n2, n3]}
-        checks: [progress: {from: 3500ms, bound: 3s}]
+        checks: ["splitbrain.classroom.grading.checks:stale_leader_replaced"]
+        duration: 6100ms
   - name: replication
     title: Replicate and apply commands
     points: 15
@@ -192,7 +193,7 @@ stages:
       - title: A leader restarts as a follower
         traffic: null
         faults: [{at: 1s, for: 10ms, crash: all}]
-        checks: ["splitbrain.classroom.grading.checks:only_followers"]
+        checks: ["splitbrain.classroom.grading.checks:restarted_as_followers"]
         duration: 1011ms
         seeds: [1]
   - name: reordering
