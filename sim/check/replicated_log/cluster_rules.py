@@ -258,7 +258,21 @@ def _check_snapshots_agree(s: Step) -> str | None:
     entry = s.known.committed.get(snapshot.last_index)
     if difference is None and entry is not None and entry.term != snapshot.last_term:
         return f"has a snapshot up to {snapshot.last_index} with a wrong last term"
-    return difference
+    return difference or _check_snapshot_configuration(s, snapshot)
+
+
+def _check_snapshot_configuration(s: Step, snapshot: Any) -> str | None:
+    """Check that a snapshot has the configuration as of its last index (dissertation §5.1).
+
+    A wrong one has no effect until a restart, and then only if no entry in the log replaces it.
+    """
+    covered = [one for index, one in s.now.configurations if index <= snapshot.last_index]
+    if covered and covered[-1] == snapshot.configuration:
+        return None
+    return (
+        f"has a snapshot up to {snapshot.last_index} with the configuration "
+        f"{snapshot.configuration}, which is not the one at that index"
+    )
 
 
 def compare_applied_state(s: Step, record: MachineRecord, index: int, state: Any) -> str | None:

@@ -89,10 +89,17 @@ def _check_drift_bound_declared(s: Step) -> str | None:
     return None
 
 
-@_rule("leases are exclusive", "diss. §6.4.1", on.ELECTIONS_AFTER_LEASE, *_ROLE, needs="bundled")
+@_rule(
+    "leases are exclusive",
+    "diss. §6.4.1",
+    on.ELECTIONS_AFTER_LEASE,
+    *_ROLE,
+    "handed_over",
+    needs="bundled",
+)
 def _check_leases_exclusive(s: Step) -> str | None:
     if not s.became_leader():
-        return None
+        return _check_lease_stays_revoked(s)
     for name, state in s.known.latest_states.items():
         if state.is_leader and state.term < s.now.term and _has_valid_lease(s, name, state):
             s.other = name, s.known.elected_in.get(state.term, -1)
@@ -100,11 +107,29 @@ def _check_leases_exclusive(s: Step) -> str | None:
     return None
 
 
+def _check_lease_stays_revoked(s: Step) -> str | None:
+    """Check that a leader which has sent TimeoutNow holds no lease for the rest of its term.
+
+    The message may arrive at any time, and the election that it starts ignores the lease.
+    """
+    before, now = s.before, s.now
+    if before is None or not before.handed_over or now.handed_over:
+        return None
+    if now.is_leader and now.lease_from_us is not None:
+        return f"holds a lease again in term {now.term}, in which it has sent TimeoutNow"
+    return None
+
+
 def _has_valid_lease(s: Step, name: str, state: State) -> bool:
     node: Any = s.known.nodes.get(name)
     if state.lease_from_us is None or node is None or not node.up:
         return False
+    # Reads are served by the live process. It may have stepped down in a step that is not durable.
     process = node.process
-    if process is not state.process or process.handed_over:
+    if process is not state.process or process.current_term != state.term:
+        return False
+    if process.lease_from_us is None or process.handed_over:
+        return False
+    if not process.has_committed_in_own_term:  # until then the lease serves no read
         return False
     return bool(0 <= node.local_time() - state.lease_from_us < process.options.lease_us)

@@ -22,10 +22,11 @@ ATTRIBUTES = (
     *("commit_index", "round", "current_term", "voted_for", "role", "log"),
     *("last_applied", "snapshot", "leader", "match_index", "next_index"),
     *("configurations", "acked", "lease_from_us", "configuration", "machine", "sessions"),
+    "handed_over",
 )
 """The fields that are compared after each step; None stands for one that a process does not have.
 
-Those that change most often come first; the last two only change with ``last_applied``.
+Those that change most often come first. ``machine`` and ``sessions`` change with ``last_applied``.
 """
 
 
@@ -53,6 +54,7 @@ class State(NamedTuple):
     configuration: Any
     machine: Any
     sessions: Any
+    handed_over: bool = False
 
     @property
     def is_leader(self) -> bool:

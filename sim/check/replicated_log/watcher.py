@@ -131,7 +131,7 @@ class _NodeMonitor:
         p, before = node.process, self.values
         (
             process, commit, number, term, vote, role, log, applied, snapshot, leader, match,
-            following, configurations, acked, lease, configuration, _, _,
+            following, configurations, acked, lease, configuration, _, _, handed_over,
         ) = before  # fmt: skip
         if (
             self.fast
@@ -143,6 +143,7 @@ class _NodeMonitor:
             and p.snapshot is snapshot
             and p.configurations is configurations
             and p.configuration is configuration
+            and p.handed_over is handed_over
         ):
             if (
                 p.log is log
@@ -158,7 +159,7 @@ class _NodeMonitor:
             now = (
                 p, p.commit_index, p.round, term, vote, role, p.log, p.last_applied, snapshot,
                 leader, p.match_index, p.next_index, configurations, p.acked, p.lease_from_us,
-                configuration, p.machine, p.sessions,
+                configuration, p.machine, p.sessions, handed_over,
             )  # fmt: skip
             if passes_fast_path(self.known, node.id, before, now, node.step_cause):
                 self.values = self.known.latest[node.id] = now
