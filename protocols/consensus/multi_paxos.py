@@ -20,13 +20,16 @@ The paper's parts
 Left out
   Log compaction, membership changes, reads that bypass the log.
 Invariants
-  ``chosen`` only grows. ``accepted`` has only slots after it, and no ballot above ``ballot``.
+  ``chosen`` only grows. ``accepted`` has only slots after it, and no ballot above ``ballot``
+  (`votes_match_ballots`).
 How to run it
   ``MultiPaxos(me="n1", members=("n1", "n2", "n3"))`` on three nodes, with the clients and state
   machines of Raft.
 """
 
 from __future__ import annotations
+
+from typing import Any
 
 from splitbrain.protocols.api import (
     MS,
@@ -52,7 +55,7 @@ from splitbrain.protocols.machines.kv import KeyValueStore
 from splitbrain.protocols.machines.machine import Machine
 from splitbrain.protocols.spec import check_parameter_minimums
 
-__all__ = ["MultiPaxos", "check_parameters", "shared_parameters"]
+__all__ = ["MultiPaxos", "check_parameters", "shared_parameters", "votes_match_ballots"]
 
 
 @message
@@ -474,3 +477,19 @@ def check_parameters(process: MultiPaxos) -> None:
             f"election_timeout_us {low}..{high} is invalid, expected: a range whose minimum "
             "is positive and no greater than its maximum"
         )
+
+
+def votes_match_ballots(state: Any) -> str | None:
+    """No acceptor has voted above its promise, and each ballot has one value per slot.
+
+    For the check `always`. An acceptor whose promise is below its vote would let an older ballot
+    overwrite that vote, but a second value is chosen only after several more faults.
+    """
+    values: dict[tuple[int, Ballot], Value] = {}
+    for node, server in state.items():
+        for slot, vote in server.accepted.items():
+            if vote.ballot > server.ballot:
+                return f"{node} accepted {vote.ballot} for slot {slot} but promised {server.ballot}"
+            if values.setdefault((slot, vote.ballot), vote.value) != vote.value:
+                return f"{node} accepted a second value in {vote.ballot} for slot {slot}"
+    return None

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from splitbrain.protocols.api import Context, NodeId, on, process
-from splitbrain.protocols.consensus.multi_paxos import MultiPaxos, Promise, Vote
+from splitbrain.protocols.consensus.multi_paxos import Accept, MultiPaxos, Promise, Vote
 from splitbrain.protocols.consensus.paxos import Ballot
+from splitbrain.protocols.election.leading import Role
 
-__all__ = ["KeepsOnlyItsOwnVotes", "LearnsOldVotes", "MisplacesChosen"]
+__all__ = ["AcceptsWithoutPromising", "KeepsOnlyItsOwnVotes", "LearnsOldVotes", "MisplacesChosen"]
 
 
 @process
@@ -43,3 +44,19 @@ class KeepsOnlyItsOwnVotes(MultiPaxos):
 
     def highest_ballot_votes(self) -> dict[int, Vote]:
         return dict(self.accepted.items())
+
+
+@process
+class AcceptsWithoutPromising(MultiPaxos):
+    """A follower accepts a ballot above its promise without raising the promise (§2.2).
+
+    The paper's text allows this reading. A delayed Accept of an older ballot then replaces the
+    vote, and a later leader can miss a chosen value.
+    """
+
+    @on(Accept)
+    def receive_accept(self, ctx: Context, src: NodeId, m: Accept) -> None:
+        promised, was_follower = self.ballot, self.role is Role.FOLLOWER
+        super().receive_accept(ctx, src, m)
+        if was_follower:
+            self.ballot = promised

@@ -111,6 +111,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "OldRoundConfirms": ("hunt-old-rounds",),
         "LeaseFromReply": ("hunt-leases",),
         "LeaseByClockAlone": _RAFT_TESTS + "test_reads.py",
+        "LeaseOutlivesTransfer": ("hunt-late-transfer",),
         "PromiseEndsWithTerm": _RAFT_TESTS + "test_reads.py",
         "LeaseUntilQuorumCheck": ("hunt-leases", "raft-lease-clock-skew"),
     },
@@ -118,6 +119,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "SnapshotOverwritesNewer": ("hunt-snapshots",),
         "SnapshotHeldByIndex": ("hunt-conflicting-snapshot",),
         "SnapshotKeepsOldConfiguration": ("hunt-old-members",),
+        "SnapshotTakesPendingConfiguration": ("hunt-pending-configuration", "fuzz-raft"),
         "SnapshotWithoutSessions": ("hunt-late-follower",),
     },
     ("raft", "raft.clients"): {
@@ -172,7 +174,11 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "VoteNotForced": ("two-phase-participant-crash",),
         "DecidesBeforeAllVotes": ("two-phase-commit",),
         "CountsSilenceAsYes": ("two-phase-commit",),
-        "AbortsInDoubt": ("two-phase-partition", "two-phase-decision-lost"),
+        "AbortsInDoubt": (
+            "two-phase-partition",
+            "two-phase-decision-lost",
+            "fuzz-two-phase-commit",
+        ),
         "AsksOnlyOthers": _COMMIT_TESTS,
         "DecisionNotForced": ("two-phase-decision-lost",),
         "ForgetsTooEarly": ("two-phase-decision-lost", "two-phase-participant-crash"),
@@ -190,6 +196,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "MisplacesChosen": ("hunt-multi-paxos",),
         "LearnsOldVotes": ("hunt-multi-paxos",),
         "KeepsOnlyItsOwnVotes": ("hunt-multi-paxos",),
+        "AcceptsWithoutPromising": ("hunt-missed-prepare", "fuzz-multi-paxos"),
     },
     ("pbft", "pbft"): {
         "ForgetsPrepared": ("hunt-pbft",),

@@ -11,11 +11,12 @@ from splitbrain.protocols.consensus.raft.messages import (
     RequestVote,
 )
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.protocols.consensus.raft.state import LeaseDue
+from splitbrain.protocols.consensus.raft.state import LeaseDue, TransferDue
 
 __all__ = [
     "LeaseByClockAlone",
     "LeaseFromReply",
+    "LeaseOutlivesTransfer",
     "LeaseUntilQuorumCheck",
     "OldRoundConfirms",
     "PromiseEndsWithTerm",
@@ -119,6 +120,18 @@ class LeaseByClockAlone(RaftServer):
     @on_timer(LeaseDue)
     def on_lease_timeout(self, ctx: Context, t: LeaseDue) -> None:
         """Ignore the lease timer, so that only the wall clock ends a lease (the seeded bug)."""
+
+
+class LeaseOutlivesTransfer(RaftServer):
+    """Uses its lease again after a leadership transfer has timed out (dissertation §3.10, §6.4.1).
+
+    TimeoutNow may still be in flight, and the election that it starts ignores the lease.
+    """
+
+    @on_timer(TransferDue)
+    def on_transfer_timeout(self, ctx: Context, t: TransferDue) -> None:
+        super().on_transfer_timeout(ctx, t)
+        self.handed_over = False
 
 
 class PromiseEndsWithTerm(RaftServer):

@@ -13,6 +13,7 @@ __all__ = [
     "SnapshotHeldByIndex",
     "SnapshotKeepsOldConfiguration",
     "SnapshotOverwritesNewer",
+    "SnapshotTakesPendingConfiguration",
     "SnapshotWithoutSessions",
 ]
 
@@ -46,6 +47,19 @@ class SnapshotKeepsOldConfiguration(RaftServer):
 
     def install_snapshot(self, ctx: Context, m: InstallSnapshot) -> None:
         super().install_snapshot(ctx, replace(m, configuration=self.configuration))
+
+
+class SnapshotTakesPendingConfiguration(RaftServer):
+    """Stores the configuration in use in its snapshot, even if uncommitted (dissertation §5.1).
+
+    If that entry is truncated, a restart revives a configuration that the cluster never adopted.
+    """
+
+    def take_snapshot(self, ctx: Context) -> None:
+        previous = self.snapshot
+        super().take_snapshot(ctx)
+        if self.snapshot is not None and self.snapshot is not previous:
+            self.snapshot = replace(self.snapshot, configuration=self.configuration)
 
 
 class SnapshotWithoutSessions(RaftServer):

@@ -60,7 +60,7 @@ def test_seeded_bug_is_caught_where_the_correct_protocol_passes(
 ) -> None:
     scenario = scenario_with_bug(mistake, name)
     seed = SEEDS.get((mistake.name, name), 1)
-    if mistake.protocol != "raft":
+    if mistake.protocol != "raft" or scenario.nemesis == "auto":
         count, _ = search(scenario, seed, 50)
         assert count is not None
         seed += count - 1

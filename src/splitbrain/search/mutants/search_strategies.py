@@ -280,6 +280,7 @@ BUGS_WITH_SHIFTED_FAULTS = (
     "reads-at-any-server",
     "reads-before-own-term",
     "lease-from-reply",
+    "lease-outlives-transfer",
     "snapshot-keeps-old-configuration",
     "new-majority-alone",
     "changes-before-own-term",

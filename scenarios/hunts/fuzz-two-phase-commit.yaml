@@ -1,0 +1,59 @@
+name: fuzz-two-phase-commit
+title: Fuzz two-phase commit with all its options
+text: |
+  Each seed draws the cluster size, the shards, the presumption, the termination protocol, the
+  timeouts, disk latency and clock drift. Transactions on one to three shards read, write and
+  transfer amounts, and some overdraw an account. Decisions must be atomic and be reached once the
+  faults end, conflicting transactions must never be prepared together, and the history must be
+  strictly serializable. In some seeds nodes crash for good, which may block only what the
+  termination protocol cannot resolve.
+protocol: two-phase-commit
+parameters: {vote_timeout: 100ms, inquire: 100ms, resend: 200ms}
+nodes: 3
+link: {latency: 1ms..8ms}
+workload:
+  - {at: 10ms, node: {random: 1}, invoke: Transact, with: {add: {n1/a: 20, n3/b: 20}}}
+  - {at: 50ms, every: 130ms, times: 18, node: {random: 1}, invoke: Transact,
+     with: {read: [n1/x, n2/y], write: {n1/x: "a{i}", n2/y: "a{i}"}}}
+  - {at: 60ms, every: 150ms, times: 16, node: {random: 1}, invoke: Transact,
+     with: {read: [n2/y, n3/z], write: {n3/z: "b{i}"}}}
+  - {at: 70ms, every: 170ms, times: 14, node: {random: 1}, invoke: Transact,
+     with: {read: [n1/x, n3/z], write: {n1/x: "c{i}", n2/w: "c{i}", n3/z: "c{i}"}}}
+  - {at: 80ms, every: 190ms, times: 12, node: {random: 1}, invoke: Transact,
+     with: {read: [n1/a], add: {n1/a: -7, n3/b: 7}}}
+  - {at: 90ms, every: 290ms, times: 8, node: {random: 1}, invoke: Transact,
+     with: {add: {n1/a: 5, n3/b: -5}}}
+  - {at: 100ms, every: 270ms, times: 9, node: {random: 1}, invoke: Transact,
+     with: {read: [n2/w], write: {n2/w: "d{i}"}}}
+  - {at: 110ms, every: 230ms, times: 12, node: {random: 1}, invoke: Transact,
+     with: {read: [n1/x, n1/a, n2/y, n2/w, n3/z, n3/b]}}
+draw:
+  shards:
+    one_of:
+      - {}
+      - {nodes: 2}
+      - {nodes: 4}
+      - {nodes: 4, parameters.shards: [n1, n2, n3]}
+      - {nodes: 5, parameters.shards: [n3, n2, n1]}
+  parameters.presume: [abort, commit, nothing]
+  termination:
+    one_of:
+      - {parameters.cooperative: false, checks.0.may_block: coordinator-down}
+      - {parameters.cooperative: true, checks.0.may_block: all-uncertain}
+  parameters.vote_timeout: 30ms..300ms
+  parameters.inquire: 10ms..200ms
+  parameters.resend: 30ms..400ms
+  assumptions: [null, null, null, {crashes: stop}]
+  link.latency: [1ms..8ms, 1ms..20ms]
+  link.loss: [0%, 0%, 3%]
+  link.duplicate: [0%, 10%]
+  disk: [null, {sync: 1ms..4ms}]
+  clocks: [null, {n1: {ppm: -100000}, n2: {ppm: 100000}}]
+nemesis: auto
+time_scale: 100ms
+checks:
+  - atomic-commit: {bound: 2s, may_block: coordinator-down}
+  - atomic-transactions
+  - always: {that: "splitbrain.protocols.commit.two_phase:no_conflicts_in_doubt"}
+duration: 5s
+seeds: [1, 2, 3]

@@ -1,0 +1,59 @@
+"""The invariants that the general fuzzing scenarios of Raft and Multi-Paxos list can fail."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+from splitbrain.protocols.client import fail, info, ok
+from splitbrain.protocols.clients.messages import SESSION_EXPIRED
+from splitbrain.protocols.consensus.multi_paxos import MultiPaxos, Value, Vote, votes_match_ballots
+from splitbrain.protocols.consensus.raft.admin import TakeSnapshot
+from splitbrain.protocols.consensus.raft.invariants import clients_are_served, members_converged
+from splitbrain.protocols.machines.kv import Get
+from splitbrain.protocols.values import Map
+from tests.protocols.consensus.raft.single_server import accept, elected, hear, put, sent, server
+
+
+def test_members_must_have_the_leaders_log_and_state_but_strangers_need_not():
+    leader, follower = elected(server(1)), server(1, me="n2")
+    state = {"n1": leader, "n2": follower, "n9": server(me="n9")}
+    assert members_converged({"n2": follower}) == "no server leads"
+    assert "n2 lacks entry 2" in members_converged(state)
+    follower.log = leader.log
+    accept(leader, "n2", 2)
+    assert "n2 has a different state machine" in members_converged(state)
+    follower.machine = leader.machine
+    assert members_converged(state) is None
+
+
+def test_without_a_noop_state_machines_may_differ_until_the_leader_appends():
+    leader, follower = elected(server(1, noop=False)), server(1, me="n2", noop=False)
+    follower.machine, _ = follower.machine.apply(put(1).command, 0)
+    assert members_converged({"n1": leader, "n2": follower}) is None
+    assert sent(hear(leader, "c1", put(2)), "c1") == []
+    follower.log = leader.log
+    assert "different state machine" in members_converged({"n1": leader, "n2": follower})
+
+
+def test_only_an_expired_session_excuses_a_clients_last_operation():
+    def served(*outcomes, call=Get("x")):  # noqa: B008
+        history = [SimpleNamespace(node="c1", call=call, outcome=one) for one in outcomes]
+        return clients_are_served(SimpleNamespace(operations=history)) is None
+
+    assert served(fail("timeout"), ok())
+    assert served(info(SESSION_EXPIRED))
+    assert served(None, call=TakeSnapshot())
+    assert not served(ok(), None)
+    assert not served(ok(), fail("timeout"))
+
+
+def test_a_vote_must_be_promised_and_unique_to_its_ballot():
+    def acceptor(promised, time_us):
+        made = MultiPaxos(me="n1", members=("n1", "n2"))
+        made.ballot = (promised, "n1")
+        made.accepted = Map({1: Vote((2, "n1"), Value(None, time_us))})
+        return made
+
+    assert votes_match_ballots({"n1": acceptor(2, 0), "n2": acceptor(3, 0)}) is None
+    assert "but promised" in votes_match_ballots({"n1": acceptor(1, 0)})
+    assert "second value" in votes_match_ballots({"n1": acceptor(2, 0), "n2": acceptor(2, 1)})
