@@ -23,7 +23,6 @@ from splitbrain.classroom.site.build import items, site
 from splitbrain.classroom.site.pyodide_runtime import MissingRuntime, load_runtime
 from splitbrain.classroom.site.sharing import read_shared_run
 from splitbrain.cli import main
-from splitbrain.cli.new import skeleton
 from splitbrain.cli.site import example_item
 from splitbrain.scenarios.loader import from_bytes, load
 from splitbrain.scenarios.runner import run_scenario
@@ -37,7 +36,7 @@ until = partial(_until, limit_s=120)
 READY = "lab.engine === 'ready'"
 IDLE = f"{READY} && !lab.session.state.running"
 YAML, PYTHON = "textarea[aria-label*=YAML]", "textarea[aria-label*=Python]"
-OWN = skeleton("mine")
+OWN = example_item()
 
 
 @pytest.fixture(scope="module")
@@ -127,7 +126,7 @@ def test_first_screen_plays_elections_without_python(browser: Any, tmp_path: Pat
 
 def test_shared_link_restores_sources_and_shows_code_first(browser: Any, tmp_path: Path) -> None:
     """Sharing a link needs a page served over HTTP, but not the Python runtime."""
-    own = {"scenario": OWN["mine.yaml"], "protocol": OWN["mine.py"]}
+    own = {"scenario": OWN["scenario"], "protocol": OWN["protocol"]}
     item = {"group": "Your own", "name": "own", "title": "Your own", **own}
     (tmp_path / "index.html").write_text(build.page([*items(["flp"]), item], [], ""))
     context = browser.new_context(permissions=["clipboard-read", "clipboard-write"])
@@ -227,9 +226,9 @@ def test_bundled_protocol_can_be_read_and_modified(page: Any) -> None:
 @pytest.mark.slow
 def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> None:
     open_item(page, "own")
-    right = OWN["mine.py"]
+    right = OWN["protocol"]
     install_sources({"mine.py": right.encode()})
-    assert digest_shown(page) == run_scenario(from_bytes(OWN["mine.yaml"].encode()), 1).digest
+    assert digest_shown(page) == run_scenario(from_bytes(OWN["scenario"].encode()), 1).digest
     type_text(page, right.replace("self.learn(m.number)", "ctx.sned(m)"))
     run_shown(page)
     assert "ctx has no attribute 'sned'; did you mean send?" in page.inner_text("#mistakes")
@@ -245,11 +244,11 @@ def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> Non
 @pytest.mark.slow
 def test_failing_run_is_explained_with_links_to_the_editor(page: Any) -> None:
     open_item(page, "own")
-    wrong = OWN["mine.py"].replace("if number > self.highest:", "if self.highest == 0:")
-    type_text(page, wrong.replace("self.learn(op.number)", "self.highest = op.number"))
-    assert "Violated" in run_shown(page)
+    wrong = OWN["protocol"].replace("number > self.highest", "number != self.highest")
+    type_text(page, wrong)
+    assert "Violated in seed" in run_shown(page)
     frame = page.frame_locator("#view")
-    assert "converged" in frame.locator(".violation h2").inner_text()
+    assert "keeps_proposals" in frame.locator(".violation h2").inner_text()
     link = frame.locator(".steps code button").last
     file, line = link.inner_text().split(":")
     page.locator("#tab-scenario").click()

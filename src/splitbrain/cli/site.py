@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from importlib import resources
 from pathlib import Path
 
 import click
@@ -110,9 +111,7 @@ def command(
 
 
 def example_item() -> dict[str, str]:
-    """Return the browser lab's default example, the template of ``splitbrain new protocol``."""
-    from splitbrain.cli.new import skeleton
-
-    files = skeleton(STARTER_MODULE)
-    own = {"scenario": files[f"{STARTER_MODULE}.yaml"], "protocol": files[f"{STARTER_MODULE}.py"]}
+    """Return the protocol and scenario that "Write your own" opens in the browser lab."""
+    folder = resources.files("splitbrain.classroom.site") / "starter"
+    own = {part: (folder / f"{part}.txt").read_text("utf-8") for part in ("scenario", "protocol")}
     return {"group": "Your own", "name": "own", "title": "A protocol of your own", **own}

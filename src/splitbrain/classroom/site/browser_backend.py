@@ -13,6 +13,7 @@ from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import replace
 from importlib import import_module
 from io import StringIO
+from itertools import islice
 from traceback import walk_tb
 from typing import TYPE_CHECKING, Any
 
@@ -23,6 +24,7 @@ from splitbrain.classroom.site.sharing import module_name
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.metrics import further_seeds, measure
 from splitbrain.scenarios.loader import from_bytes, from_value
+from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
@@ -41,6 +43,8 @@ __all__ = ["Lab", "LabInputError", "import_all"]
 UpdateCallback = Callable[[str], object]
 MAX_OUTPUT = 100_000
 """The number of printed characters that the page is sent per command."""
+MAX_SEEDS, MAX_SEARCH_EVENTS = 20, 50_000
+"""A search for a failing seed starts no further run once it has reached either limit."""
 
 
 class LabInputError(Exception):
@@ -108,12 +112,19 @@ class Lab:
     def do_run(self, scenario: str, protocol: str = "", seed: int | None = None) -> dict[str, Any]:
         """Run and check the user's scenario.
 
-        The verdict is sent to the page first, before the metrics and the viewer are ready.
+        Without a ``seed``, a scenario with ``nemesis: auto`` is searched for one that fails. The
+        verdict is sent to the page first, before the metrics and the viewer are ready.
         """
-        read = load_user_scenario(scenario, protocol)
+        read, searched = load_user_scenario(scenario, protocol), ""
+        if read.nemesis == AUTO:
+            # The pilot's output shows while it runs, since it may never end, and is then removed.
+            read.for_seed(read.seeds[0])
+            self._notify(told="clear")
+            if seed is None:
+                seed, searched = self._search(read)
         run = self._run(read, read.seeds[0] if seed is None else seed)
         verdict = run.verdict
-        about: dict[str, Any] = {"verdict": verdict.verdict, "why": verdict.why}
+        about: dict[str, Any] = {"verdict": verdict.verdict, "why": searched + verdict.why}
         about |= {"digest": run.digest, "seed": run.seed, "name": read.name}
         about["evaluated"] = format_activity(run.checks) if run.passed else []
         self._notify(told="verdict", **about)
@@ -124,6 +135,28 @@ class Lab:
             run.metrics = measure(run, others)
         lines = "\n".join(report(run, "RUN"))
         return {**about, "report": re.sub(r"\x1b\[;[0-9]*m", "", lines), "page": page(run)}
+
+    def _search(self, scenario: Scenario) -> tuple[int, str]:
+        """Choose the first seed that fails, or else one that passes, and describe the search."""
+        bare, events = replace(scenario, metrics=()), 0
+        passed: dict[int, bool] = {}
+        for seed in islice(scenario.seeds, MAX_SEEDS):
+            self._notify(told="seed", seed=seed)
+            with redirect_stdout(_Output(len)):
+                run = run_scenario(bare, seed, trace=False, raises=False)
+            if run.error is not None or run.verdict.verdict == "violated":
+                return seed, f"in seed {seed}: "
+            passed[seed] = run.passed
+            events += run.cluster.engine.events_processed
+            if events >= MAX_SEARCH_EVENTS:
+                break
+        shown, unknown = max(passed, key=passed.__getitem__), sum(not ok for ok in passed.values())
+        if len(passed) == 1:
+            return shown, f"in seed {shown}: "
+        if 0 < unknown < len(passed):
+            count = f"{len(passed) - unknown} of {len(passed)} seeds ({unknown} inconclusive)"
+            return shown, f"in {count}. Seed {shown}: "
+        return shown, f"in {len(passed)} seeds. Seed {shown}: "
 
     def _run(self, scenario: Scenario, seed: int) -> RunResult:
         def progress(done: int, whole: int) -> None:

@@ -64,6 +64,8 @@ const ask = async (command) => {
 
 const hear = (news, input) => {
   if (news.told === 'progress') update({ status: `Running: ${Math.round(100 * news.part)} %` });
+  else if (news.told === 'seed') update({ status: `Trying seed ${news.seed}…` });
+  else if (news.told === 'clear') update({ output: '' });
   else if (news.told === 'verdict') update({ verdict: { ...news, ...input }, status: 'Rendering…' });
   else if (news.told === 'output') print(news);
 };
