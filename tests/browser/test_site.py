@@ -228,7 +228,8 @@ def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> Non
     open_item(page, "own")
     right = OWN["protocol"]
     install_sources({"mine.py": right.encode()})
-    assert digest_shown(page) == run_scenario(from_bytes(OWN["scenario"].encode()), 1).digest
+    digest, seed = digest_shown(page), page.evaluate("lab.session.state.verdict.seed")
+    assert digest == run_scenario(from_bytes(OWN["scenario"].encode()), seed).digest
     type_text(page, right.replace("self.learn(m.number)", "ctx.sned(m)"))
     run_shown(page)
     assert "ctx has no attribute 'sned'; did you mean send?" in page.inner_text("#mistakes")
