@@ -8,9 +8,11 @@ Paper
   Chen, Toueg, Aguilera, "On the quality of service of failure detectors", IEEE Transactions on
   Computers 51(5), 2002: NFD-S §3 (figure 6), NFD-E §6.3 (figure 9).
 Assumptions
-  Heartbeat i = 1, 2, … leaves at i·η on the sender's clock; crash-stop (a sender that restarts
-  numbers anew; the hosting process then starts a fresh estimator). NFD-S: clocks synchronised,
-  so that i·η is known. NFD-E: clocks that merely run at one speed.
+  Heartbeat i = 1, 2, … leaves at i·η on the sender's clock; NFD-S: clocks synchronised, so that
+  i·η is known. NFD-E: clocks that merely run at one speed.
+Beyond the paper
+  A sender may restart, and its monitors then start fresh estimators. For NFD-S it must resume with
+  the number that its clock shows, which ``PushHeartbeat`` does if its own ``detectors`` have NFD-S.
 Left out
   NFD-U (known expected arrival times), which NFD-E with a long window comes close to.
 Invariants
@@ -68,6 +70,11 @@ class NfdS(Estimator):
         if not self.highest:
             return self.origin_us
         return self.origin_us + (self.highest + 1) * self.eta_us + self.delta_us
+
+    def heartbeats_before(self, now_us: int) -> int:
+        """Return the number of heartbeats whose send time i·η is before ``now_us``."""
+        # A restarted sender that counted from 1 would send only heartbeats that are long stale.
+        return max(0, (now_us - self.origin_us - 1) // self.eta_us)
 
 
 @dataclass(frozen=True, slots=True)

@@ -34,9 +34,16 @@ class Estimator(ABC):
     def deadline_us(self) -> int | None:
         """Return the first µs at which the peer is suspected if nothing more arrives.
 
-        None means that the peer is never suspected. A time in the past means that the peer is
-        already suspected.
+        None means that there are too few heartbeats to tell. A time in the past means that the peer
+        is already suspected.
         """
+
+    def heartbeats_before(self, now_us: int) -> int:
+        """Return how many sequence numbers a sender must skip if it restarts at ``now_us``.
+
+        This is 0, unless the estimator derives a heartbeat's send time from its number.
+        """
+        return 0
 
     def is_peer_suspected(self, now_us: int) -> bool:
         """Whether the peer is suspected at ``now_us`` if nothing arrived since the last beat."""

@@ -20,14 +20,15 @@ Beyond the papers, from detectors in use
   * Stale heartbeats don't count: (generation, sequence) must have advanced (Cassandra's gossiper;
     chitchat #132: dead nodes briefly appeared alive). The generation is an incarnation number, so a
     restarted peer's heartbeats are not taken as stale. A new generation resets the statistics.
-  * A peer that is never heard is suspected after ``initial_grace_us`` (Akka's first-beat problem).
+  * While an estimator has too few heartbeats for a deadline, the peer is suspected after a silence
+    of ``initial_grace_us`` (Akka's first-beat problem).
   * Local pause guard (Cassandra, ``max_local_pause_us``): a timer that fires much too late says
     that *this* node was paused, so new suspicions are suppressed for ``max_local_pause_us``.
 Left out
   Piggybacking on other traffic; disseminating suspicions (that is membership).
 Invariants
   Suspect and Trust alternate for each (detector, peer). While a peer is trusted and its estimator
-  has a deadline, exactly one Expire timer is set for it.
+  has a deadline or ``initial_grace_us`` is set, exactly one Expire timer is set for it.
 How to run it
   ``PushHeartbeat(me="n1", peers=("n2", "n3"), detectors=(("heartbeat", FixedTimeout(3 * SECOND)),
   ("phi", akka())))`` in a cluster; crash a peer and watch the observations.
@@ -108,7 +109,8 @@ class PushHeartbeat:
         detectors: Pairs of a name and a fresh estimator.
         first_beat_us: The delay or delay range before the first heartbeat. None draws it from one
             interval, so that nodes that boot together are not synchronized.
-        initial_grace_us: The time until a peer that was never heard from is suspected; None: never.
+        initial_grace_us: The timeout while an estimator has no deadline, as before the first
+            heartbeat. None means that the peer is not suspected meanwhile.
         max_local_pause_us: The timer lateness that triggers the local pause guard; None disables
             it.
         sample_every_us: The interval between SuspicionLevel observations; 0 disables them.
@@ -125,7 +127,7 @@ class PushHeartbeat:
     sample_every_us: int = 0
 
     generation: int = durable(0)  # incarnation number, from 1
-    sequence: int = volatile(0)  # intervals started in this incarnation
+    sequence: int = volatile(0)  # the number of this incarnation's last heartbeat
     beat_due_us: int | None = volatile(None)  # when the next heartbeat is due, at the latest
     watched: Map[NodeId, Watch] = volatile(Map())
     suspected: frozenset[tuple[str, NodeId]] = volatile(frozenset())
@@ -163,6 +165,13 @@ class PushHeartbeat:
         due = now if self.beat_due_us is None else self.beat_due_us
         if not self.sequence:
             due = min(due, now)  # the first one may come earlier
+            if self.generation > 1:
+                skipped = (estimator.heartbeats_before(due) for _, estimator in self.detectors)
+                self.sequence = max(skipped, default=0)
+        if due - now > self.estimator_reset_gap_us:
+            # The clock was set back, so the intervals skipped in a pause cannot be counted. A new
+            # generation makes monitors forget what they expected from the old numbering.
+            self.generation += 1
         self.detect_local_pause(now, due)
         self.sequence += 1 + max(0, now - due) // self.interval_us
         heartbeat = Heartbeat(self.generation, self.sequence)
@@ -193,9 +202,9 @@ class PushHeartbeat:
         for name, fresh in self.detectors:
             known = estimators[name]
             gap = 0 if known.last_us is None else now - known.last_us
-            # Timers measure elapsed time, so a real gap this long normally causes a suspicion.
-            # Without one, assume that this node's clock jumped, which says nothing about the peer.
-            if restarted or gap < 0 or (gap > limit_us and (name, src) not in self.suspected):
+            # A gap this long is an outage or a jump of this node's clock. Neither says anything
+            # about the peer's next interval.
+            if restarted or not 0 <= gap <= limit_us:
                 known = fresh
             estimator = known.heartbeat(number[1], now)
             estimators = estimators.set(name, estimator)
@@ -216,7 +225,7 @@ class PushHeartbeat:
         # event would ever make this node suspect it.
         if deadline is not None:
             ctx.set_timer(Expire(name, peer), after=deadline - now)
-        elif estimator.last_us is None and self.initial_grace_us is not None:
+        elif self.initial_grace_us is not None:
             ctx.set_timer(Expire(name, peer), after=self.initial_grace_us)
         else:
             ctx.cancel_timer(Expire(name, peer))
@@ -233,6 +242,10 @@ class PushHeartbeat:
         """Suspect ``peer``, or postpone the suspicion if this node was itself recently paused."""
         if (name, peer) in self.suspected:
             return
+        # The first step after a pause may be any queued event, such as an old heartbeat or the end
+        # of the initial grace. The overdue heartbeat of this node reveals the pause to all of them.
+        if self.beat_due_us is not None:
+            self.detect_local_pause(ctx.now(), self.beat_due_us)
         wait = self.pause_guard_remaining_us(ctx.now())
         if wait:
             # The silence may be this node's own, with the peer's heartbeats still queued. The
