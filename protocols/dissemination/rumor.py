@@ -48,7 +48,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import Enum
-from typing import Literal
+from typing import Any, Literal
 
 from splitbrain.protocols.api import (
     SECOND,
@@ -315,11 +315,20 @@ class RumorMongering:
         self.sync_cycle_with_clock(ctx)
         if self.connection_limit is None:
             return True
-        if self.accepted >= self.connection_limit:
+        if self.accepted < self.connection_limit:
+            self.accepted += 1
+        elif not self.is_cycle_stalled(ctx):
             ctx.send(src, Refused(cycle))
             return False
-        self.accepted += 1
         return True
+
+    def is_cycle_stalled(self, ctx: Context) -> bool:
+        """Return whether this cycle cannot end until a clock that was set back has caught up.
+
+        An idle site has no timer to end it. Under a connection limit, it would refuse every rumor.
+        """
+        began_us = self.cycle * self.period_us + (self.phase_us or 0)
+        return self.mode == "push" and not self.hot and ctx.now() < began_us
 
     @on(Refused)
     def receive_connection_refused(self, ctx: Context, src: NodeId, m: Refused) -> None:
@@ -402,3 +411,31 @@ def check_parameters(site: RumorMongering) -> None:
             "no gossip partners; give members (all nodes of the cluster) or neighbours (only the "
             "nodes that this node may contact)"
         )
+
+
+def no_rumor_is_hot(state: Any) -> str | None:
+    """No site still spreads a rumor.
+
+    Use this predicate with the `finally` check, if ``k`` is set.
+    """
+    for node, site in state.items():
+        if site is not None and site.hot:
+            return f"{node} still spreads {min(site.hot)!r}"
+    return None
+
+
+def counters_are_within_limits(state: Any) -> str | None:
+    """No site exceeds ``k`` unnecessary contacts, its connection limit or its hunt limit.
+
+    Use this predicate with the `always` check.
+    """
+    for node, site in state.items():
+        if site is None:
+            continue
+        if site.k is not None and any(heat.counter >= site.k for heat in site.hot.values()):
+            return f"{node} still spreads a rumor after {site.k} unnecessary contacts"
+        if site.connection_limit is not None and site.accepted > site.connection_limit:
+            return f"{node} accepted {site.accepted} connections in one cycle"
+        if site.hunted > site.hunt_limit:
+            return f"{node} tried {site.hunted} other partners in one cycle"
+    return None

@@ -178,7 +178,7 @@ class Lifeguard(Swim):
         after_us = remaining_suspicion_us(
             len(self.accusers[member]) - 1,
             self.confirmations if group_size - 2 >= self.confirmations else 0,
-            ctx.now() - self.began_us[member],
+            max(0, ctx.now() - self.began_us[member]),  # the clock may have been set back
             min_us,
             min_us * self.patience,
         )

@@ -523,3 +523,13 @@ def test_parameters_out_of_range_are_refused(parameters: Any, said: str) -> None
 def test_traffic_counts_the_updates_carried() -> None:
     messages = [Push(("q", "r"), 1), Exchange((), 1), Answer(("r",), 1), Pull(1), Refused(1)]
     assert [count_rumors(m) for m in messages] == [2, 0, 1, 0, 0]
+
+
+@pytest.mark.parametrize(("now_s", "learns"), [(100, False), (40, True)])
+def test_idle_site_accepts_pushes_while_its_clock_is_behind(now_s: int, learns: bool) -> None:
+    site = RumorMongering(me="n1", members=ALL, connection_limit=1)
+    site.known = Map({"old": 0})
+    step(site, Start(), now_us=100 * SECOND)
+    step(site, Receive("n2", Push(("old",), 100)), now_us=100 * SECOND)
+    step(site, Receive("n3", Push(("new",), 100)), now_us=now_s * SECOND)
+    assert ("new" in site.known) is learns

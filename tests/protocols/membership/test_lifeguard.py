@@ -10,7 +10,8 @@ from splitbrain.protocols.membership.lifeguard import (
     only_the_unwell_fail,
     remaining_suspicion_us,
 )
-from splitbrain.protocols.membership.swim import News, State
+from splitbrain.protocols.membership.swim import Everything, News, State, SuspicionDue
+from splitbrain.protocols.step import Receive, SetTimer, step
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
 
 
@@ -58,3 +59,12 @@ def test_only_a_crashed_or_unwell_member_may_be_declared_failed() -> None:
     accuser.known = Map({"n2": News("n2", State.FAILED, 0, "n1")})
     assert only_the_unwell_fail({"n1": accuser, "n2": None}) is None
     assert only_the_unwell_fail({"n1": accuser, "n2": accused})
+
+
+def test_clock_set_back_does_not_extend_a_suspicion() -> None:
+    member = Lifeguard(me="n1", members=("n1", "n2", "n3", "n4", "n5"))
+    for accuser, now_s in (("n3", 3600), ("n4", 0)):
+        news = News("n2", State.SUSPECTED, 0, accuser)
+        effects = step(member, Receive(accuser, Everything((news,), False)), now_us=now_s * SECOND)
+    # One of three confirmations: halfway from 24 s to 4 s.
+    assert effects == (SetTimer(SuspicionDue("n2"), 14 * SECOND),)
