@@ -260,20 +260,50 @@ def stable_from(run: RunResult) -> int:
     is triggered by an event, the times observed in the run are used. A fault that duplicates
     messages lasts until the last duplicate can arrive.
     """
+    return max((end_us for _, end_us in _fault_ends(run)), default=0)
+
+
+def pause_times(run: RunResult) -> dict[NodeId, list[Span]]:
+    """Return the intervals during which each node was paused."""
+    pauses: dict[NodeId, list[Span]] = {node: [] for node in run.cluster.nodes}
+    since: dict[NodeId, int] = {}
+    for at, node, kind in run.cluster.lifecycle:
+        if kind == "pause":
+            since.setdefault(node, at)
+        elif kind in ("resume", "crash") and node in since:
+            pauses[node].append((since.pop(node), at))
+    for node, at in since.items():
+        pauses[node].append((at, run.end_us + 1))
+    return pauses
+
+
+def disturbances(run: RunResult) -> list[Span]:
+    """Return when each fault other than a crash or pause could affect the nodes."""
+    return [
+        (fault.at_us, end_us + _longest_added_delay(fault))
+        for fault, end_us in _fault_ends(run)
+        if not isinstance(fault, (f.Crash, f.CrashLoop, f.Recover, f.Restart, f.Pause, f.Resume))
+    ]
+
+
+def _longest_added_delay(fault: f.Fault) -> int:
+    if isinstance(fault, f.Link):
+        reordered = bool(fault.reorder) + bool(fault.duplicate and not fault.duplicate_us)
+        return fault.delay_us + fault.jitter_us + reordered * fault.reorder_us
+    return fault.by_us if isinstance(fault, f.OneMessage) else 0
+
+
+def _fault_ends(run: RunResult) -> Iterator[tuple[f.Fault, int]]:
+    """Yield each fault that was not left waiting for its trigger, and the time at which it ends."""
     fired = {usage.index: usage.fired for usage in run.usage if usage.fired is not None}
     timed = [fired.get(at, fault) for at, fault in enumerate(run.plan.faults)]
     plan = [fault for fault in timed if fault.after is None]
     ends = {usage.index: usage.used_up_us for usage in run.usage if usage.used_up_us is not None}
-    return max(
-        (
-            ends[at] + getattr(fault, "by_us", 0)
-            if at in ends
-            else _fault_end(fault, plan, run.end_us)
-            for at, fault in enumerate(timed)
-            if fault.after is None
-        ),
-        default=0,
-    )
+    for at, fault in enumerate(timed):
+        if fault.after is None and at in ends:
+            yield fault, ends[at] + getattr(fault, "by_us", 0)
+        elif fault.after is None:
+            yield fault, _fault_end(fault, plan, run.end_us)
 
 
 def _fault_end(fault: f.Fault, plan: Sequence[f.Fault], end_us: int) -> int:

@@ -207,6 +207,7 @@ _TRAINING = Contract(
 CHECK_CONTRACTS: Mapping[str, Contract] = {
     **dict.fromkeys(("strong-completeness", "strong-accuracy"), _DETECTOR),
     **dict.fromkeys(("eventual-strong-accuracy", "eventually-perfect"), _DETECTOR),
+    "timely-detection": _DETECTOR,
     "delivered-to-all": _GOSSIP,
     **dict.fromkeys(("reliable-broadcast", "fifo-order", "causal-order"), _BROADCAST),
     "total-order": replace(_BROADCAST, required=("Delivered",)),

@@ -13,9 +13,11 @@ from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, orde
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
     describe_stray_output,
+    disturbances,
     down_times,
     is_bundled,
     pair_records,
+    pause_times,
     rumor_arrivals,
     stable_from,
 )
@@ -52,6 +54,7 @@ from splitbrain.sim.check import (
     broadcast,
     clocks,
     commit,
+    detector_timing,
     detectors,
     gossip,
     invariants,
@@ -192,6 +195,19 @@ def _per_detector(
     return checker
 
 
+def _check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
+    bounds = detector_timing.TimingBounds(
+        detection_us=p["bound_us"],
+        trust_us=p["trust_us"] or p["bound_us"],
+        memory_us=p["memory_us"],
+        max_mistake_us=p["max_mistake_us"],
+        pause_guard_us=p["pause_guard_us"],
+    )
+    return detector_timing.check_timely_detection(
+        records, bounds, disturbances(run), pause_times(run)
+    )
+
+
 def _check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
     downs, stable_us = down_times(run), stable_from(run)
     results: dict[str, Result] = {
@@ -287,6 +303,14 @@ _BUNDLED: dict[str, Check] = {
                 lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"]),
             ),
             obligations=(detectors.STRONG_ACCURACY,),
+        ),
+        Check(
+            "timely-detection",
+            "between faults, crashed nodes are suspected and live ones trusted within the time "
+            "bounds",
+            {**_BOUND, "trust_us": 0, "memory_us": 0, "max_mistake_us": 0, "pause_guard_us": 0},
+            _per_detector(detector_timing.DETECTION_TIME, _check_timing),
+            obligations=detector_timing.OBLIGATIONS,
         ),
         Check(
             "delivered-to-all",

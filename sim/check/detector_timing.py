@@ -1,0 +1,164 @@
+"""Checks a failure detector's time bounds throughout a run, not only after its last fault.
+
+A timeout-based detector promises nothing while a fault delays or drops its messages. But in every
+stable period of a monitor and its target, its output must be right once a bound has passed: the
+detection time if the target is down, and the time to regain trust if it is up.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Span
+from splitbrain.sim.units import format_duration as shown
+
+DETECTION_TIME = Obligation(
+    "detection-time",
+    "periods with a crashed target",
+    "no node stayed down for the bound without another fault: detection was not exercised",
+    text="a node that is down is suspected within the time bound",
+    liveness=True,
+)
+TRUST_TIME = Obligation(
+    "trust-time",
+    "periods with a live target",
+    "monitor and target were never up for long enough without a fault: trust was not exercised",
+    text="a node that is up is trusted within the time bound, and until the next fault",
+    liveness=True,
+)
+OBLIGATIONS = (DETECTION_TIME, TRUST_TIME)
+
+
+@dataclass(frozen=True, slots=True)
+class TimingBounds:
+    """What a detector promises in a stable period. All times are in µs.
+
+    Attributes:
+        detection_us: The time until a target that is down is suspected.
+        trust_us: The time until a target that is up is trusted.
+        memory_us: For how long an adaptive detector's timeout may stay inflated after a fault.
+            Until it has seen the target up for that long, or either node has restarted, a crash
+            need not be detected in time.
+        max_mistake_us: False suspicions that are shorter than this are tolerated.
+        pause_guard_us: If not 0, a longer pause of the monitor itself excuses no false suspicion.
+    """
+
+    detection_us: int
+    trust_us: int
+    memory_us: int = 0
+    max_mistake_us: int = 0
+    pause_guard_us: int = 0
+
+
+def check_timely_detection(
+    records: Sequence[PairRecord],
+    bounds: TimingBounds,
+    faults: Sequence[Span],
+    pauses: Mapping[str, Sequence[Span]],
+) -> Result:
+    """Check that each monitor's output is right in every stable period, within ``bounds``.
+
+    Args:
+        records: One record for every monitor-target pair.
+        bounds: What the detector promises.
+        faults: When a fault other than a crash or pause may have affected any pair.
+        pauses: When each node was paused.
+    """
+    evidence, violations = Evidence(*OBLIGATIONS), []
+    for record in records:
+        own, others = pauses.get(record.monitor, ()), [*faults, *pauses.get(record.target, ())]
+        for rule, periods in (
+            (DETECTION_TIME, _detection_periods(record, bounds, [*others, *own])),
+            (TRUST_TIME, _trust_periods(record, bounds, others, own)),
+        ):
+            for period in periods:
+                evidence.count(rule)
+                if wrong := _find_wrong_output(record, rule, period, bounds):
+                    violations.append((wrong, rule, record, period[0]))
+    if violations:
+        wrong, rule, record, due_us = min(violations, key=lambda one: one[0].time_us)
+        state, verb = ("down", "trusted") if rule is DETECTION_TIME else ("up", "suspected")
+        what = (
+            f"{record.monitor} {verb} {record.target} at {shown(wrong.time_us)}, although "
+            f"{record.target} was {state} and the time bound had passed at {shown(due_us)}"
+        )
+        nodes, events = (record.monitor, record.target), (wrong.event_id,)
+        evidence.violate(
+            rule, what, nodes, wrong.time_us, events, explanation=what, keys=[record.target]
+        )
+    return evidence.verdict()
+
+
+def _detection_periods(
+    record: PairRecord, bounds: TimingBounds, faults: Sequence[Span]
+) -> Iterator[Span]:
+    """Yield the periods in which the monitor must suspect the target."""
+    excuses = _extended([*faults, *record.monitor_downs], bounds.detection_us)
+    for crash_us, recovery_us in record.target_downtimes():
+        down = (crash_us + bounds.detection_us, min(recovery_us, record.end_us))
+        for period in _without(down, excuses):
+            earlier = [fault for fault in faults if fault[0] < period[0]]
+            if not _may_remember_fault(record, bounds, earlier, crash_us):
+                yield period
+
+
+def _may_remember_fault(
+    record: PairRecord, bounds: TimingBounds, faults: Sequence[Span], crash_us: int
+) -> bool:
+    if not faults or not bounds.memory_us:
+        return False
+    stable_us = max(end for _, end in faults)
+    for start, end, after in record.both_up_intervals():
+        # The monitor learns of a restart only from a message, which takes up to the trust bound.
+        restarted = after != "start" and start >= stable_us
+        needed_us = bounds.trust_us if restarted else bounds.memory_us
+        if min(end, crash_us) - max(start, stable_us) >= needed_us:
+            return False
+    return True
+
+
+def _trust_periods(
+    record: PairRecord, bounds: TimingBounds, faults: Sequence[Span], own_pauses: Sequence[Span]
+) -> list[Span]:
+    """Return the periods in which the monitor must trust the target."""
+    boot = (record.start_us, record.start_us)
+    excuses = _extended([boot, *faults, *record.target_and_monitor_downtimes()], bounds.trust_us)
+    for start, end in own_pauses:
+        # A guard prevents new suspicions. It cannot withdraw one that another fault has caused.
+        undisturbed = _without((start, end), excuses) == [(start, end)]
+        if not (undisturbed and 0 < bounds.pause_guard_us < end - start):
+            excuses.append((start, end + bounds.trust_us))
+    return _without((record.start_us, record.end_us), excuses)
+
+
+def _find_wrong_output(
+    record: PairRecord, rule: Obligation, period: Span, bounds: TimingBounds
+) -> Change | None:
+    start, last = period[0], period[1] - 1
+    if rule is DETECTION_TIME:
+        return record.find_first_output_equal_to(False, start, last)
+    while mistake := record.find_first_output_equal_to(True, start, last):
+        correction = record.find_first_output_equal_to(False, mistake.time_us, last)
+        start = period[1] if correction is None else correction.time_us
+        if start - mistake.time_us >= bounds.max_mistake_us:
+            return mistake
+        if correction is None:
+            break
+    return None
+
+
+def _extended(spans: Sequence[Span], by_us: int) -> list[Span]:
+    return [(start, end + by_us) for start, end in spans]
+
+
+def _without(whole: Span, holes: Sequence[Span]) -> list[Span]:
+    """Return the non-empty parts of ``whole`` that no hole covers."""
+    (at, until), parts = whole, []
+    for start, end in sorted([*holes, (until, until)]):
+        if at < min(start, until):
+            parts.append((at, min(start, until)))
+        at = max(at, end)
+    return parts
