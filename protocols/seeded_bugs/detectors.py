@@ -20,6 +20,7 @@ from splitbrain.protocols.detectors.window import Window
 
 __all__ = [
     "AsksOnlyTheTrusted",
+    "KeepsHistoryAcrossRestarts",
     "LearnsFromSetClocks",
     "NeverTrustsAgain",
     "PauseForgives",
@@ -151,6 +152,27 @@ class LearnsFromSetClocks(PushHeartbeat):
     @property
     def estimator_reset_gap_us(self) -> int:
         return 1 << 62
+
+
+@process(clock=True)
+class KeepsHistoryAcrossRestarts(PushHeartbeat):
+    """Keeps a peer's φ statistics when it restarts, and so records its downtime as an interval.
+
+    That one sample inflates the standard deviation, and the peer's next crash is detected late.
+    """
+
+    def record_heartbeat(
+        self, ctx: Context, src: NodeId, watch: Watch, number: tuple[int, int], now: int
+    ) -> None:
+        super().record_heartbeat(ctx, src, watch, number, now)
+        if number[0] == watch.heard[0]:
+            return
+        estimators = self.watched[src].estimators
+        for name, old in watch.estimators.items():
+            if isinstance(old, PhiAccrual):
+                estimators = estimators.set(name, old.heartbeat(number[1], now))
+                self.update_suspicion(ctx, name, src, estimators[name])
+        self.watched = self.watched.set(src, Watch(number, estimators))
 
 
 @message

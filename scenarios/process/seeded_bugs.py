@@ -146,6 +146,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "WaitsForSecondBeat": _DETECTOR_TESTS,
         "cassandra_with_wrong_unit": _DETECTOR_TESTS,
         "LearnsFromSetClocks": _DETECTOR_TESTS,
+        "KeepsHistoryAcrossRestarts": ("fuzz-heartbeat",),
         "StaleCounted": ("hunt-late-copies",),
         "SenderClockTrusted": ("hunt-detectors",),
         "PauseUnguarded": ("hunt-own-pauses",),
@@ -154,7 +155,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "TimerNotRearmed": ("hunt-detectors",),
     },
     ("ping-ack", "detectors"): {
-        "AsksOnlyTheTrusted": ("hunt-silence",),
+        "AsksOnlyTheTrusted": ("hunt-silence", "fuzz-ping-ack"),
         "TimesOnlyTheLastPing": _DETECTOR_TESTS,
     },
     ("rumor", "dissemination"): {
@@ -162,13 +163,13 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "CountsNeeded": _GOSSIP_TESTS,
         "JudgesOnArrival": _GOSSIP_TESTS,
         "CyclesByClockAlone": _GOSSIP_TESTS,
-        "SilenceIsNoNeed": ("hunt-rumors",),
+        "SilenceIsNoNeed": ("hunt-rumors", "fuzz-rumor"),
     },
     ("anti-entropy", "dissemination"): {
         "DeletesWithoutCertificate": ("hunt-last-writes",),
         "CountsFromOneAgain": _GOSSIP_TESTS,
         "ArrivalWins": ("hunt-last-writes",),
-        "KeepsOwnOnTie": ("hunt-ties",),
+        "KeepsOwnOnTie": ("hunt-ties", "fuzz-anti-entropy"),
     },
     ("two-phase-commit", "commit"): {
         "VoteNotForced": ("two-phase-participant-crash",),
@@ -231,10 +232,10 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
     },
     ("swim", "membership"): {
         "KeepsAccusationsSecret": ("swim-crash",),
-        "RefutesInTheSameIncarnation": ("swim-crash", "hunt-swim"),
+        "RefutesInTheSameIncarnation": ("swim-crash", "hunt-swim", "fuzz-swim"),
     },
     ("lifeguard", "membership"): {
-        "NeverFeelsWell": ("hunt-slow-members", "hunt-lifeguard"),
+        "NeverFeelsWell": ("hunt-slow-members", "hunt-lifeguard", "fuzz-lifeguard"),
         "BelievesOneAccuser": ("hunt-slow-members",),
     },
     ("primary-backup", "primary_backup"): {

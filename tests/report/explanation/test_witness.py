@@ -87,6 +87,7 @@ VIOLATIONS = {
     "strong-completeness": ("hunt-stalling-watcher", 0, "mistake=pause-forgives"),
     "eventual-strong-accuracy": ("hunt-silence", 2, "mistake=asks-only-the-trusted"),
     "eventually-perfect": ("hunt-silence", 2, "mistake=asks-only-the-trusted"),
+    "timely-detection": ("fuzz-heartbeat", 0, "mistake=never-trusts-again", "nemesis=null"),
     "strong-accuracy": ("hunt-own-pauses", 0, "mistake=pause-unguarded"),
     "reliable-broadcast": ("fifo-broadcast", 0, "mistake=takes-what-comes"),
     "fifo-order": ("fifo-broadcast", 0, "mistake=takes-what-comes"),
