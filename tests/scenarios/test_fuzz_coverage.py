@@ -20,7 +20,10 @@ from splitbrain.scenarios.reading.setting_paths import with_values
 from splitbrain.scenarios.traffic.workload import call_of, operations_of
 from splitbrain.sim.units import parse_duration
 
-CORE = ("raft", "multi-paxos", "two-phase-commit")
+CORE = (
+    *("raft", "multi-paxos", "two-phase-commit"),
+    *("heartbeat", "ping-ack", "rumor", "anti-entropy", "swim", "lifeguard"),
+)
 EXEMPT = dict.fromkeys(AUTOMATIC, "the cluster supplies it, from `nodes` and `topology`")
 
 
