@@ -40,6 +40,7 @@ SENDS_AT_ONCE = (
     "fresh = m.index > self.match_index[src]\n        if m.success:",
 )
 COMMITS_OLD_TERMS = " and self.term_at(m.index) == self.current_term", ""
+TOLERATES_BAD_INDEX = "term if index else", "term if 0 < index <= len(self.log) else"
 GOSSIP_PUSH = "ctx.send(ctx.choose(self.peers), Rumors(self.rumors))"
 
 
@@ -326,6 +327,7 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         ),
         "counts-old-acknowledgements": (
             "reordering",
+            *TOLERATES_BAD_INDEX,
             "if not self.is_current(m.term) or self.role",
             "self.is_current(m.term)\n        if self.role",
         ),
@@ -362,6 +364,7 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         "accepts-stale-leader": ("chaos", "if not current or m.prev", "if m.prev"),
         "acknowledges-its-whole-log": (
             "chaos",
+            *TOLERATES_BAD_INDEX,
             "True, m.prev + len(m.entries))",
             "True, len(self.log))",
         ),
@@ -397,6 +400,7 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         ),
         "deposed-leader-sends": (
             "chaos",
+            *TOLERATES_BAD_INDEX,
             'if self.role == "leader":\n            for',
             'if self.role != "candidate":\n            for',
         ),
@@ -413,13 +417,6 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
         ),
         "backtracks-per-heartbeat": ("chaos", "self.send_entries(ctx, src)", "pass"),
         "commit-goes-back": ("chaos", "max(self.commit_index, index)", "index"),
-        "steps-back-on-every-rejection": (
-            "chaos",
-            "elif self.match_index[src] < m.index < self.next_index[src]:",
-            "else:",
-            "self.next_index.set(src, m.index)",
-            "self.next_index.set(src, self.next_index[src] - 1)",
-        ),
         "rejection-does-not-reset-timer": (
             "chaos",
             '"follower"\n            self.wait(ctx)',
