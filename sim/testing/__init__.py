@@ -1,12 +1,6 @@
-"""Hypothesis strategies for property-based testing: fault plans, workloads and scenarios.
+"""Hypothesis strategies for property-based testing: fault plans, workloads and networks.
 
-    from hypothesis import given
-    from splitbrain.sim.testing import fault_plans, scenarios
-    from splitbrain.testing.assertions import check
-
-    @given(scenarios("raft", nodes=3, checks=["replicated-log"], duration="10s"))
-    def test_raft_is_safe(scenario):
-        check(scenario)
+`splitbrain.testing.scenarios` combines them into scenarios.
 
 The strategies generate explicit faults and operations instead of a seed, so Hypothesis can shrink a
 failure to a short, readable plan. Requires the ``hypothesis`` package.
@@ -14,9 +8,12 @@ failure to a short, readable plan. Requires the ``hypothesis`` package.
 
 from __future__ import annotations
 
+from typing import Any
+
+from splitbrain.sim.testing import strategies
 from splitbrain.sim.testing.fault_strategies import FAULT_WORDS, fault_plans
 from splitbrain.sim.testing.stateful import ClusterMachine, step_invariant
-from splitbrain.sim.testing.strategies import networks, scenarios, workloads
+from splitbrain.sim.testing.strategies import networks, workloads
 
 __all__ = [
     "FAULT_WORDS",
@@ -27,3 +24,9 @@ __all__ = [
     "step_invariant",
     "workloads",
 ]
+
+
+def __getattr__(name: str) -> Any:
+    if name == "scenarios":
+        return strategies.scenarios
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,4 +1,4 @@
-"""Reads what Hypothesis has no public interface for: when invariants apply, and the final example.
+"""What Hypothesis has no public interface for: invariants' states, the final example, draw times.
 
 Any release may change these attributes, so each function has an answer for that case.
 """
@@ -6,6 +6,7 @@ Any release may change these attributes, so each function has an answer for that
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any, NamedTuple
 
 from hypothesis import control
@@ -46,6 +47,13 @@ def preconditions_of(machine: Any, name: str) -> Preconditions:
 def _invariants(machine: Any) -> Any:
     found = machine.invariants
     return found() if callable(found) else found  # a method in older releases
+
+
+def discount_draw_time(seconds: float) -> None:
+    """Exclude a strategy's one-time setup from the ``too_slow`` health check, if possible."""
+    with suppress(AttributeError, TypeError):
+        times = control.current_build_context().data.draw_times
+        times["generate:setup"] = times.get("generate:setup", 0) - seconds
 
 
 def is_final_example() -> bool:

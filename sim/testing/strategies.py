@@ -1,19 +1,16 @@
-"""Hypothesis strategies for workloads, networks and scenarios, in scenario-file format."""
+"""Hypothesis strategies for workloads and networks, in scenario-file format."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from functools import partial
+from importlib import import_module
 from string import ascii_lowercase
 from typing import Any
 
 from hypothesis import strategies as st
 
 from splitbrain.protocols.values import SECOND, NodeId
-from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.testing.fault_strategies import (
-    fault_plans,
-    max_time_of_strategy,
     tag_strategy_with_max_time,
 )
 from splitbrain.sim.units import format_duration, parse_duration
@@ -147,80 +144,8 @@ def _to_scenario_calls(calls: Sequence[tuple[int, int, str, list[Any]]]) -> list
     ]
 
 
-def _merge_plans(one: Plan, other: Plan) -> Plan:
-    return Plan((*one.faults, *other.faults)).sorted()
-
-
-def _node_ids(protocol: object, nodes: Nodes | Mapping[str, Nodes]) -> list[NodeId]:
-    """List the node ids as a scenario file does: numbering continues from one kind to the next."""
-    if isinstance(protocol, Mapping) and not (
-        isinstance(nodes, Mapping) and nodes.keys() == protocol.keys()
-    ):
-        example = dict.fromkeys(protocol, 3)
-        raise FieldError(nodes, f"the nodes of each kind, such as {example}", path=("nodes",))
-    ids: list[NodeId] = []
-    for group in nodes.values() if isinstance(nodes, Mapping) else (nodes,):
-        if isinstance(group, int) and group > 0:
-            ids += [f"n{len(ids) + number}" for number in range(1, group + 1)]
-        elif isinstance(group, list | tuple) and group:
-            ids += group
-        else:
-            raise FieldError(group, "a positive count or a list of node ids", path=("nodes",))
-    return ids
-
-
-def scenarios(
-    protocol: str | type | Mapping[str, str | type],
-    *,
-    nodes: Nodes | Mapping[str, Nodes] = 3,
-    duration: str = "10s",
-    checks: Sequence[Any] = (),
-    parameters: Mapping[str, Any] | None = None,
-    faults: st.SearchStrategy[Plan] | None = None,
-    traffic: st.SearchStrategy[Raw] | None = None,
-    link: st.SearchStrategy[Raw] | None = None,
-    **keys: Any,
-) -> st.SearchStrategy[Raw]:
-    """Return a strategy for scenarios of ``protocol`` with generated faults, traffic and links.
-
-    Args:
-        protocol: A protocol name, a class or ``module:Class``; or one for each node kind.
-        nodes: A number of nodes or their ids; or either of these for each node kind.
-        duration: Simulated length of the run.
-        checks: The checks to run, as in a scenario file.
-        parameters: The protocol's parameters.
-        faults: Defaults to `fault_plans` that heal by the middle of the run.
-        traffic: Defaults to no traffic.
-        link: Defaults to `networks`.
-        **keys: Copied into the scenario unchanged.
-
-    Raises:
-        FieldError: If ``nodes`` is invalid, or a fault or call could fall after the run's end.
-    """
-    end_us = parse_duration(duration)
-    names = _node_ids(protocol, nodes)
-    if faults is None:
-        cuts = ["partition", "crash"] if len(names) > 1 else ["crash"]  # these find most
-        plans = partial(fault_plans, names, until=end_us // 2)
-        faults = st.builds(_merge_plans, plans(), plans(kinds=cuts, max_faults=3))
-    for name, strategy in (("faults", faults), ("traffic", traffic)):
-        if (last_us := max_time_of_strategy(strategy)) > end_us:
-            allowed = f"at most the duration, {duration}"
-            raise FieldError(format_duration(last_us), allowed, path=(name, "until"))
-    subject = (
-        " and ".join(protocol)
-        if isinstance(protocol, Mapping)
-        else getattr(protocol, "__name__", protocol)
-    )
-    head: Raw = {"name": "drawn", "title": f"A drawn scenario of {subject}", "protocol": protocol}
-    head |= {"parameters": dict(parameters or {}), "nodes": nodes}
-    links, drawn_faults = networks() if link is None else link, faults
-
-    @st.composite
-    def draw_scenario(draw: st.DrawFn) -> Raw:
-        raw = {**head, "link": draw(links), "faults": serialize_plan(draw(drawn_faults))}
-        if traffic is not None:
-            raw["traffic"] = {**draw(traffic)}
-        return {**raw, "checks": list(checks), "duration": duration, **keys}
-
-    return draw_scenario()
+def __getattr__(name: str) -> Any:
+    """Forward ``scenarios``, which loads scenarios and so belongs to a layer that imports this."""
+    if name == "scenarios":
+        return import_module("splitbrain.testing.strategies").scenarios
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

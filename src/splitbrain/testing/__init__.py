@@ -18,8 +18,9 @@ from typing import TYPE_CHECKING
 
 _EXPORTS = {
     "testing.assertions": ("check", "check_regression", "run"),
+    "testing.strategies": ("scenarios",),
     "sim.testing": (
-        *("scenarios", "fault_plans", "workloads", "networks", "ClusterMachine", "FAULT_WORDS"),
+        *("fault_plans", "workloads", "networks", "ClusterMachine", "FAULT_WORDS"),
         "step_invariant",
     ),
 }
@@ -44,11 +45,11 @@ if TYPE_CHECKING:
         ClusterMachine,
         fault_plans,
         networks,
-        scenarios,
         step_invariant,
         workloads,
     )
     from splitbrain.testing.assertions import check, check_regression, run
+    from splitbrain.testing.strategies import scenarios
 else:  # hidden from type checkers, so that they report misspelled names
 
     def __getattr__(name: str) -> object:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from statistics import median
 from typing import Any
 
 import pytest
@@ -10,8 +11,9 @@ from hypothesis import HealthCheck, Phase, find, given, settings
 from hypothesis import strategies as st
 
 from splitbrain.scenarios.loader import from_value
-from splitbrain.sim.testing import fault_plans, networks, scenarios, workloads
+from splitbrain.sim.testing import fault_plans, networks, workloads
 from splitbrain.sim.validation import FieldError
+from splitbrain.testing import scenarios
 from splitbrain.testing.assertions import check, run
 
 NODES = ("n1", "n2", "n3", "n4")
@@ -146,6 +148,74 @@ def test_default_commands_of_each_machine_can_be_invoked(machine: str) -> None:
         assert traffic is not None and traffic.machine == machine
 
     valid()
+
+
+GENERATE = settings(max_examples=20, deadline=None, derandomize=True, database=None)
+
+
+def examples_of(strategy):
+    found = []
+    GENERATE(given(strategy)(lambda raw: found.append(from_value(raw))))()
+    return found
+
+
+@pytest.mark.slow
+def test_default_faults_follow_the_time_scale_and_end_by_the_middle() -> None:
+    fast, slow = (
+        [fault for one in examples_of(scenarios("raft", time_scale=scale)) for fault in one.faults]
+        for scale in ("10ms", "1s")
+    )
+    assert all(fault.optional and fault.until_us <= 5_000_000 for fault in (*fast, *slow))
+    lengths = [median(fault.until_us - fault.at_us for fault in some) for some in (fast, slow)]
+    assert lengths[0] < 100_000 < lengths[1]
+
+
+@pytest.mark.slow
+def test_default_faults_and_links_stay_within_the_assumptions() -> None:
+    assumptions = {"crashes": "none", "loss": False, "fifo": True}
+    examples = examples_of(scenarios("raft", duration="4s", assumptions=assumptions))
+    kinds = {type(fault).__name__ for one in examples for fault in one.faults}
+    assert kinds and kinds <= {"Pause", "Hold", "Link"}
+    assert all(one.raw["link"]["fifo"] and "loss" not in one.raw["link"] for one in examples)
+
+
+@pytest.mark.slow
+def test_given_faults_replace_the_default_unless_the_nemesis_is_auto() -> None:
+    steps = fault_plans(NODES[:3], until="1s", kinds=["clock_step"])
+    for keys, expected in (({}, {False}), ({"nemesis": "auto"}, {False, True})):
+        link = st.just({"latency": "1ms"})
+        examples = examples_of(scenarios("raft", duration="4s", faults=steps, link=link, **keys))
+        assert {fault.optional for one in examples for fault in one.faults} == expected
+        assert all(one.nemesis is None for one in examples)
+
+
+def test_a_scenario_that_the_test_completes_still_has_faults() -> None:
+    incomplete = scenarios("raft", parameters={"to_be_replaced": 1})
+    assert any(one.faults for one in examples_of(incomplete.map(lambda r: r | {"parameters": {}})))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mistake", ["votes-for-any-log", "reads-at-once"])
+def test_the_example_of_the_manual_finds_seeded_bugs(mistake: str) -> None:
+    clients = {"machine": "kv", "clients": 5, "keys": 1, "think": "1ms..100ms", "until": "3s"}
+    raft = scenarios(
+        "raft",
+        duration="6s",
+        checks=["replicated-log", "linearizable"],
+        traffic=st.just({**clients, "client": {"timeout": "100ms"}}),
+        mistake=mistake,
+    )
+    # About 30 examples are typical; the margin keeps this independent of the generator's details.
+    find(raft, violated, settings=settings(GENERATE, max_examples=500, phases=[Phase.generate]))
+
+
+@pytest.mark.slow
+def test_default_faults_shrink_one_by_one() -> None:
+    def crashes_a_node(raw):
+        return any("crash" in fault for fault in raw["faults"])
+
+    found = find(scenarios("raft"), crashes_a_node, settings=settings(GENERATE, max_examples=200))
+    assert len(found["faults"]) == 1
 
 
 KINDS = {"monitor": "heartbeat", "store": "raft"}
