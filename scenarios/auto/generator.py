@@ -121,6 +121,15 @@ class AutoNemesis:
             self._pilot = scenario.kinds, run_pilot(scenario)
         return self._pilot[1]
 
+    @property
+    def has_pilot(self) -> bool:
+        """Whether the pilot has run."""
+        return self._pilot is not None
+
+    def set_pilot(self, scenario: Scenario, pilot: Pilot) -> None:
+        """Use a pilot that ran in another process."""
+        self._pilot = scenario.kinds, pilot
+
     def __call__(self, scenario: Scenario, seed: int) -> Scenario:
         """Draw the scenario's own settings, and then its load and faults."""
         drawn = replace(scenario, draw=self._base.draw).for_seed(seed)

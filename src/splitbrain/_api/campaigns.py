@@ -86,6 +86,15 @@ class CampaignResult(BatchResult):
         return SeedsByKind({current_kind(kind): tuple(seeds[kind]) for kind in kinds})
 
     @property
+    def auto_nemesis(self) -> Mapping[str, Any] | None:
+        """What ``nemesis: auto`` chose, or None if the scenario does not use it.
+
+        The keys include ``time_scale_us``, ``assumptions``, ``faults`` (the possible kinds) and
+        ``pilot`` (the measurements).
+        """
+        return self.summary.get("auto_nemesis")
+
+    @property
     def explanations(self) -> dict[str, Explanation]:
         """The explanation of each failure kind's first seed. Hangs and worker crashes have none."""
         return {

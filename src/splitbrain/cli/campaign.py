@@ -10,6 +10,7 @@ import click
 
 from splitbrain.cli.common import (
     json_option,
+    note,
     override_options,
     print_result,
     quiet_option,
@@ -125,6 +126,8 @@ def command(
     stop = Stop(1 if until_failure else stop_after, time_s)
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6}
     pool, quiet = pool_of(on, workers), quiet or as_json
+    if not quiet:
+        more["announce"] = note
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
     summary, notes = folder.finish(), client_links(campaign.scenario)
     if ended:

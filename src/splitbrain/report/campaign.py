@@ -12,6 +12,7 @@ from splitbrain.report.many_runs import evidence_lines
 from splitbrain.report.number_format import label_with_unit, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.sim.units import format_duration
 
 MAX_EXPLAINED_KINDS = 3
 """The number of failure kinds that a report of many seeds explains in full."""
@@ -73,6 +74,9 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
     if interval is not None:
         between = f"{_percent(interval['low'])} to {_percent(interval['high'])}"
         yield f"failing: {_percent(share)}, 95 % confidence interval {between}"
+    if auto := summary.get("auto_nemesis"):
+        scale, kinds = format_duration(auto["time_scale_us"]), ", ".join(auto["faults"])
+        yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
 
 
 def _format_seeds(group: Mapping[str, Any], limit: int) -> str:

@@ -18,6 +18,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from splitbrain.scenarios.model import AUTO
+from splitbrain.search.campaign.auto_nemesis import with_pilot
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.job_runner import SEED_S, run_jobs
 from splitbrain.search.campaign.seed_job import Campaign, SeedJob, digest_of
@@ -91,6 +93,7 @@ def run_campaign(
     resumable: bool = True,
     defers: bool = True,
     progress: Callable[[Row | None], None] = lambda row: None,
+    announce: Callable[[str], None] = lambda line: None,
     clock: Callable[[], float] = time.monotonic,
 ) -> bool:
     """Run the seeds that have no result in ``folder`` yet, and return whether all are now done.
@@ -103,12 +106,17 @@ def run_campaign(
 
     A seed that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung, and the others
     continue. ``progress`` is called with each new result row, and periodically with None.
+    ``announce`` receives the lines that describe what ``nemesis: auto`` chose, before any seed.
     KeyboardInterrupt propagates, with notes giving the source location of each running seed.
 
     Unless ``resumable`` is false, the folder also records the data files that the seeds read.
     """
     job = replace(campaign.job(), limit_s=seed_s, watches_data=resumable)
     passes = _Passes(job, folder, pool, stop, chunk, progress, clock)
+    if campaign.scenario.nemesis == AUTO:
+        passes.job, settings = with_pilot(campaign.scenario, job, pool, folder.inputs)
+        for line in settings.lines():
+            announce(line)
     for some, highest in _rounds(seeds):
         # This pass may end early, to leave time for the deferred seeds. The last one completes it.
         passes.run([seed for seed in some if seed not in folder], defers=defers)

@@ -22,11 +22,12 @@ from splitbrain._runtime.error_attribution import innermost, is_user_code
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain._version import __version__
+from splitbrain.scenarios.auto.generator import AutoNemesis, auto_settings
 from splitbrain.scenarios.checks.metrics import with_single_run_metrics
 from splitbrain.scenarios.checks.registry import with_deferral
 from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.code_digest import (
@@ -54,6 +55,15 @@ _GC_THRESHOLD = 50_000
 """More objects than most runs keep. A higher value only lets handlers' cyclic garbage pile up."""
 _RUN_LOCK = threading.Lock()
 """Serializes runs: Dask workers may be multithreaded, and coverage hooks are process-wide."""
+
+
+_AUTO_LABELS = {
+    **dict.fromkeys(("crash", "restart", "crash-stop"), "crash"),
+    **{"pause": "pause", "hold": "hold", "delay": "link:delay", "lost-replies": "link:loss"},
+    **{"isolate": "partition:isolate", "split": "partition:groups"},
+    **{"one-way": "partition:one_way", "bridge": "partition:bridge"},
+}
+"""The name in coverage reports of each fault kind of ``nemesis: auto``."""
 
 
 class _InspectionDone(Exception):
@@ -97,9 +107,21 @@ class Campaign:
             found.update(declared_coverage(cluster, self.scenario.nodes))
             raise _InspectionDone
 
+        scenario = self.scenario
+        if scenario.nemesis == AUTO:  # which would run the pilot in this process
+            scenario = replace(scenario, nemesis=None, draw=None)
         with suppress(Exception):  # includes setup errors, which each seed will report
-            run_scenario(self.scenario, self.scenario.seeds[0], trace=False, prepare=look)
-        return {**found, "faults": _nemesis_kinds(self.scenario)}
+            run_scenario(scenario, scenario.seeds[0], trace=False, prepare=look)
+        kinds = (self.auto_nemesis or {}).get("faults", ())
+        labels = [_AUTO_LABELS[kind] for kind in kinds if kind in _AUTO_LABELS]
+        return {**found, "faults": [*dict.fromkeys(labels)] or _nemesis_kinds(scenario)}
+
+    @property
+    def auto_nemesis(self) -> dict[str, Any] | None:
+        """What ``nemesis: auto`` chose, as plain data; None without it, or before its pilot."""
+        draw = self.scenario.draw
+        has_pilot = isinstance(draw, AutoNemesis) and draw.has_pilot
+        return auto_settings(self.scenario).to_json() if has_pilot else None
 
     def job(self) -> SeedJob:
         """Create the picklable job that a worker calls for each seed."""
@@ -149,6 +171,7 @@ class SeedJob:
         watches_data: Whether the row's ``inputs`` include data files, besides modules.
         coverage: Whether to measure coverage and flatten the metrics, as a campaign does.
         defers: Whether to abandon long searches. The row is then ``unknown`` and ``deferred``.
+        pilot: The pickled pilot of ``nemesis: auto``; if empty, each worker runs its own.
     """
 
     raw: bytes
@@ -164,6 +187,7 @@ class SeedJob:
     watches_data: bool = False
     coverage: bool = True
     defers: bool = False
+    pilot: bytes = b""
 
     @classmethod
     def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
@@ -195,7 +219,7 @@ class SeedJob:
 
     def _row(self, seed: int) -> Row:
         try:
-            scenario = _scenario(self).for_seed(seed)
+            scenario = job_scenario(self).for_seed(seed)
         except ScenarioError as error:
             raise CampaignError(str(error)) from None
         if not self.defers:
@@ -227,12 +251,8 @@ class SeedJob:
         except CannotRun as error:  # this says nothing about the program's correctness
             why = f"{error}" + (error.place and f" (at {Path(error.place).name})")
             row = {**_error_fields("", why, []), "verdict": "unknown", "failures": []}
-        except TimeUp as error:
-            row = _error_fields(
-                HUNG, f"the run timed out after {self.limit_s:g} s", _traceback(error)
-            )
-        except Exception as error:  # one seed's error must not abort the campaign
-            row = _exception_fields(error)
+        except (TimeUp, Exception) as error:  # one seed's error must not abort the campaign
+            row = error_row(error, self.limit_s)
         finally:
             probe.release()
         return row
@@ -268,7 +288,8 @@ def _module_names(sources: tuple[tuple[str, bytes], ...]) -> frozenset[str]:
 
 
 @lru_cache(maxsize=1)  # two campaigns on one worker may have two modules of the same name
-def _scenario(job: SeedJob) -> Scenario:
+def job_scenario(job: SeedJob) -> Scenario:
+    """Load a job's scenario in a worker, after installing the user's modules if it lacks them."""
     from splitbrain.scenarios.loader import from_value
     from splitbrain.scenarios.runs.code_shipping import has_code, install_sources
 
@@ -288,6 +309,8 @@ def _scenario(job: SeedJob) -> Scenario:
             "a worker's code differs from the campaign's, so its results could differ; "
             "install the same splitbrain version on all workers and restart them"
         )
+    if job.pilot and isinstance(scenario.draw, AutoNemesis):
+        scenario.draw.set_pilot(scenario, pickle.loads(job.pilot))
     return with_single_run_metrics(scenario) if job.metrics else replace(scenario, metrics=())
 
 
@@ -315,6 +338,13 @@ def flatten_metrics(metrics: Mapping[str, Any], prefix: str = "") -> dict[str, f
         elif isinstance(value, (int, float)) and not isinstance(value, bool):
             found[path] = float(value)
     return found
+
+
+def error_row(error: TimeUp | Exception, limit_s: float) -> Row:
+    """Build the result fields of a run that raised an exception or exceeded ``limit_s``."""
+    if isinstance(error, TimeUp):
+        return _error_fields(HUNG, f"the run timed out after {limit_s:g} s", _traceback(error))
+    return _exception_fields(error)
 
 
 def _exception_fields(error: Exception) -> Row:

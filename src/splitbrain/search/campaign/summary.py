@@ -40,6 +40,7 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         "scenario": campaign.scenario.name,
         "command": shlex.join(campaign.command),
         "campaign": campaign.digest,
+        **({"auto_nemesis": auto} if (auto := campaign.auto_nemesis) else {}),
         "seeds": {"done": len(done), "which": ranges(done), **deferred},
         **tally.to_json(),
         "failing": _share(bad, len(done)),

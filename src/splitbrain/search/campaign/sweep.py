@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._version import __version__
+from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.errors import CampaignError as CampaignError
@@ -41,7 +42,7 @@ Progress = Callable[[int, int], None]
 MAX_SWEEP_RUNS = 100_000
 _ROW_FIELDS = (
     *("seed", "verdict", "why", "metrics", "drawn"),
-    *("failures", "undecided", "evaluated", "nemesis", "warnings"),
+    *("failures", "undecided", "evaluated", "nemesis", "optional_operations", "warnings"),
 )
 
 
@@ -136,7 +137,8 @@ def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()
     for job in sweep.jobs():
         if job.seed == chosen[0]:
             varied = _scenario(sweep, job)
-            for seed in chosen:
+            # A pilot runs the user's code, so it is left to the workers.
+            for seed in chosen if varied.nemesis != AUTO else ():
                 varied.for_seed(seed)
     return sweep
 
