@@ -132,9 +132,14 @@ class FaultPlanner:
     # -- targets --------------------------------------------------------------------------
 
     def _target(self) -> Targets:
-        if self.draw.chance(self._leader_share):
-            return (Target("role", self.pilot.leader_role),)
-        return _named([self.draw.choice(self._nodes)])
+        return self._leader if self._aims_at_leader() else _named([self.draw.choice(self._nodes)])
+
+    def _aims_at_leader(self) -> bool:
+        return self.draw.chance(self._leader_share)
+
+    @property
+    def _leader(self) -> Targets:
+        return (Target("role", self.pilot.leader_role),)
 
     def _ends(self) -> tuple[Targets, Targets]:
         """Draw the senders and the receivers of some links."""
@@ -156,13 +161,14 @@ class FaultPlanner:
 
     def _crash(self, at_us: int, until_us: int) -> Iterator[Fault]:
         draw, limit = self.draw, self.model.assumptions.max_failures
-        candidates = self.model.nodes_that("recover")
+        may_crash, down = self.model.nodes_that("recover"), self._crashed_between(at_us, until_us)
+        candidates = [node for node in may_crash if Target("node", node) not in down]
         size = draw.choice((1, 1, 1, 1, 1, 2, len(candidates)))
         if limit is not None:
-            size = min(size, limit - len(self._crashed_between(at_us, until_us)))
+            size = min(size, limit - len(down))
         # A role may select any nodes, and so can respect neither a limit nor an exemption.
-        if size == 1 and limit is None and candidates == self._nodes:
-            targets = self._target()
+        if size == 1 and limit is None and may_crash == self._nodes and self._aims_at_leader():
+            targets = self._leader
         else:
             targets = _named(draw.subset(candidates, max(0, size)))
         is_mid_step = self.mid_step and until_us - at_us >= self.line.pace_us and draw.chance(0.2)
@@ -195,9 +201,8 @@ class FaultPlanner:
         return self._partition(at_us, until_us, shape="isolate", groups=(self._target(),))
 
     def _split(self, at_us: int, until_us: int) -> Iterator[Fault]:
-        if self.draw.chance(self._leader_share):
-            leader = (Target("role", self.pilot.leader_role),)
-            return self._partition(at_us, until_us, shape="minority", groups=(leader,))
+        if self._aims_at_leader():
+            return self._partition(at_us, until_us, shape="minority", groups=(self._leader,))
         side = _named(self.draw.subset(self._nodes, len(self._nodes) // 2))
         return self._partition(at_us, until_us, groups=(side,))
 

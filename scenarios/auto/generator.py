@@ -69,7 +69,6 @@ class AutoSettings:
             **raw,
             **load.to_value(),
             "time_scale": format_duration(scale_us),
-            "assumptions": model.to_value(),
             "faults": serialize_plan(Plan((*scenario.faults, *faults))),
             "duration": format_duration(line.duration_us),
         }

@@ -74,9 +74,13 @@ def _names(text: str) -> tuple[str, ...]:
 def _faults(text: str) -> tuple[str, ...]:
     from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, find_kinds_by_name
 
+    if _names(text) == ("auto",):
+        return ("auto",)
     for name in _names(text):
+        if name == "auto":
+            raise FieldError(text, "auto alone, because it chooses the kinds of fault itself")
         if name != "kill" and not find_kinds_by_name(name):
-            raise unknown_name_error(name, ("kill", *FAULT_KEYWORDS), "a kind of fault")
+            raise unknown_name_error(name, ("auto", "kill", *FAULT_KEYWORDS), "a kind of fault")
     return _names(text)
 
 
@@ -148,8 +152,8 @@ def command() -> None:
     "--nemesis FAULTS",
     _faults,
     "",
-    "Faults, separated by commas: partition, kill, pause, or any other kind of splitbrain's "
-    "nemesis, such as link:loss, link:duplicate, hold, slow or clock_offset.",
+    "auto for frequent network faults and pauses, or faults separated by commas: partition, kill, "
+    "pause, or any other kind of splitbrain's nemesis, such as link:loss, hold or slow.",
 )
 @_option("--nemesis-interval SECONDS", _SECONDS, 10, "Mean length of faults and of their gaps.")
 @_option("--topology NAME", click.Choice(get_args(Shape)), "grid", "The neighbours in broadcast")

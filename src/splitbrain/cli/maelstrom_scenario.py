@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.scenarios.checks.maelstrom import REGISTERS
+from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.traffic.maelstrom.spec import COUNTERS, FINAL_POLLS_US, RECOVERY_US, SETS
 from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name
 from splitbrain.sim.programs.maelstrom.node import INIT_TIMEOUT_US
@@ -121,7 +122,9 @@ def _traffic(options: Options) -> dict[str, Any]:
     return traffic
 
 
-def _nemesis(options: Options) -> dict[str, Any] | None:
+def _nemesis(options: Options) -> dict[str, Any] | str | None:
+    if options.nemesis == (AUTO,):
+        return AUTO
     kinds: list[str] = []
     for name in options.nemesis:
         if min((kind.nodes for kind in find_kinds_by_name(name)), default=0) > len(options.nodes):

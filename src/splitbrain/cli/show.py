@@ -165,7 +165,9 @@ def _faults(scenario: Scenario) -> Iterator[str]:
         yield ""
         yield "faults"
         yield from (f"  {describe(fault)}" for fault in scenario.faults)
-    if scenario.nemesis is not None:
+    if scenario.nemesis == "auto":
+        yield "  chosen for each seed (nemesis: auto); `splitbrain campaign` prints how"
+    elif scenario.nemesis is not None:
         yield "  random faults (nemesis):"
         raw = scenario.raw.get("nemesis")
         chosen = raw.items() if isinstance(raw, dict) else ()

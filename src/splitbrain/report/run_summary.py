@@ -74,6 +74,10 @@ def _title(run: RunResult) -> Iterator[str]:
     about = f"{len(scenario.nodes)} nodes, {in_seconds(format_duration(run.end_us))} {how}"
     bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""
     yield f"seed {run.seed}, {about}, protocol {scenario.protocol}{bug}"
+    if scenario.from_auto_nemesis and scenario.time_scale_us:
+        faults = sum(fault.optional for fault in scenario.faults)
+        scale = format_duration(scenario.time_scale_us)
+        yield f"nemesis: auto, time scale {scale}, {faults} fault{'s' * (faults != 1)}"
     if scenario.drawn:
         yield f"drawn: {format_settings(scenario.drawn)}"
 

@@ -21,6 +21,7 @@ from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.scenarios.auto.departures import departures
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -206,6 +207,9 @@ class CandidateRunner:
             return None
         if self._acceptable and _verdict_without_faults(raw, seed) not in self._acceptable:
             return None
+        assert run is not None
+        if self._departures is not None and departures(run.scenario) - self._departures:
+            return None
         self._last_failure = raw, seed, run
         return at_us
 
@@ -214,6 +218,15 @@ class CandidateRunner:
         """Whether the original case violates a liveness rule, or a check of the final state."""
         case = self.original
         return case is not None and _is_liveness_failure(self.run_of(case), self.kind)
+
+    @cached_property
+    def _departures(self) -> frozenset[str] | None:
+        """The assumptions that the original case already exceeds; None if it claims none."""
+        if self.original is None:
+            return None
+        scenario = from_value(self.original.raw)
+        is_bound = scenario.has_optional_faults or scenario.assumptions
+        return departures(scenario) if is_bound else None
 
     @cached_property
     def _acceptable(self) -> tuple[str, ...]:

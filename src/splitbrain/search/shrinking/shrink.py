@@ -58,7 +58,7 @@ class Size:
 
 def explicit_scenario(run: RunResult, check: str) -> Raw:
     """Return a run's scenario with all faults listed explicitly and only the failed check."""
-    dropped = ("nemesis", "metrics", "seeds", "drawn")
+    dropped = ("nemesis", "time_scale", "metrics", "seeds", "drawn")
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
     checks = raw.get("checks", [])
     failed = [c for c in checks if (next(iter(c)) if isinstance(c, Mapping) else str(c)) == check]

@@ -1,0 +1,42 @@
+"""Detect when changes to a generated scenario take it outside its assumptions."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeVar
+
+from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.model import Scenario
+from splitbrain.sim.faults.faults import Crash, Fault, Link
+
+F = TypeVar("F", bound=Fault)
+
+
+def departures(scenario: Scenario) -> frozenset[str]:
+    """Name the limits that a scenario exceeds, among those that shrinking could make it exceed.
+
+    Shrinking adds no kind of fault, but it merges and widens faults, removes nodes and simplifies
+    links. A failure that needs any of that would not be the protocol's.
+    """
+    assumptions, link = fault_model(scenario).assumptions, scenario.topology.common_link_spec
+    crashes = [fault for fault in scenario.faults if isinstance(fault, Crash)]
+    delays = [fault for fault in scenario.faults if isinstance(fault, Link)]
+    down = max((_nodes_hit(_active(crashes, one.at_us)) for one in crashes), default=0)
+    for_good = _nodes_hit([crash for crash in crashes if crash.until_us is None])
+    limit = assumptions.max_failures
+    exceeded = {
+        "fifo": assumptions.fifo and link is not None and not link.fifo,
+        "max_failures": limit is not None and down > limit,
+        "minority": limit is None and 2 * for_good >= len(scenario.nodes),
+        "max_delay": assumptions.max_delay is not None
+        and any(len(_active(delays, one.at_us)) > 1 for one in delays),
+    }
+    return frozenset(name for name, is_exceeded in exceeded.items() if is_exceeded)
+
+
+def _active(faults: Sequence[F], at_us: int) -> list[F]:
+    return [f for f in faults if f.at_us <= at_us and (f.until_us is None or at_us < f.until_us)]
+
+
+def _nodes_hit(crashes: Sequence[Crash]) -> int:
+    return len({target for crash in crashes for target in crash.targets})
