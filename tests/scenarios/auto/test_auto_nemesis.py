@@ -15,6 +15,7 @@ from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.loader import ScenarioError, from_value
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.search.campaign.tally import Tally, evidence_fields
 from splitbrain.sim.faults.faults import Crash, Hold, Link, Partition, Pause
 from splitbrain.sim.faults.plan import Plan
 
@@ -376,11 +377,33 @@ def test_campaign_is_unknown_if_no_fault_fits_the_assumptions():
     assert verdict.verdict == "unknown" and "no fault" in verdict.why
 
 
+@pytest.mark.parametrize(
+    ("vacuous", "undecided", "verdict"), [(2, 0, "ok"), (3, 0, "unknown"), (1, 1, "unknown")]
+)
+def test_campaign_tolerates_only_a_few_runs_without_activity(vacuous, undecided, verdict):
+    rows = [{"verdict": "unknown", "vacuous": True}] * vacuous + [
+        {"verdict": "unknown"}
+    ] * undecided
+    rows += [{"verdict": "ok"}] * (8 - len(rows))
+    tally = Tally({**row, "seed": seed, "why": "", "nemesis": 1} for seed, row in enumerate(rows))
+    assert tally.verdict().verdict == verdict
+
+
+def test_only_runs_of_the_automatic_nemesis_count_as_vacuous():
+    silent = raw(parameters={"period": "1h"}, time_scale="1ms")
+    for nemesis, expected in (("auto", True), ({"kinds": ["crash"]}, None)):
+        run = run_scenario(from_value({**silent, "nemesis": nemesis}), 1)
+        assert run.verdict.vacuous and evidence_fields(run).get("vacuous") is expected
+    starved = {**RAFT, "checks": [{"linearizable": {"steps": 1}}]}
+    row = evidence_fields(run_scenario(from_value(starved), 1))
+    assert row["verdict"] == "unknown" and "vacuous" not in row
+
+
 def test_shrinking_stays_within_the_assumptions():
     # Without `fifo`, the latencies alone would reorder the pings and break the invariant.
     scenario = raw(link={"latency": "1ms..200ms"}, assumptions={"fifo": True}, time_scale="50ms")
     failure = sb.campaign({**scenario, "duration": "1s"}, seeds=60, stop_after=1, workers=1)
-    minimal = sb.shrink(failure).scenario
+    minimal = from_value(sb.shrink(failure).raw)
     assert minimal.raw["link"]["fifo"]
     assert [(fault.duplicate > 0, fault.optional) for fault in minimal.faults] == [(True, True)]
 

@@ -42,7 +42,15 @@ Progress = Callable[[int, int], None]
 MAX_SWEEP_RUNS = 100_000
 _ROW_FIELDS = (
     *("seed", "verdict", "why", "metrics", "drawn"),
-    *("failures", "undecided", "evaluated", "nemesis", "optional_operations", "warnings"),
+    *(
+        "failures",
+        "undecided",
+        "evaluated",
+        "nemesis",
+        "vacuous",
+        "optional_operations",
+        "warnings",
+    ),
 )
 
 

@@ -25,6 +25,7 @@ FAILING_VERDICTS = ("violated", "error")
 """The verdicts that make a seed count as failing."""
 MAX_LISTED_SEEDS = 10
 """The maximum number of example seeds listed per failure kind."""
+_MAX_VACUOUS_SHARE = 0.25
 _MAX_WARNINGS = 100  # a warning whose text contains a value may differ in every seed
 
 RUNS_PASS = Obligation("runs-pass", "runs", if_none="nothing was run")
@@ -73,6 +74,10 @@ def evidence_fields(run: RunResult) -> Row:
     scenario = run.scenario
     if scenario.has_optional_faults:
         row["nemesis"] = sum(1 for u in run.usage if u.touched and not scenario.requires(u.fault))
+    unknown = [result for _, result in run.checks if isinstance(result, Unknown)]
+    is_vacuous = isinstance(verdict, Unknown) and all(one.vacuous for one in (verdict, *unknown))
+    if scenario.from_auto_nemesis and is_vacuous:
+        row["vacuous"] = True
     if successes := optional_successes(run.scenario, run.history, run.settled):
         row["optional_operations"] = successes
     return row
@@ -111,6 +116,7 @@ class Tally:
         self.verdicts = dict.fromkeys(VERDICTS, 0)
         self._first: dict[str, Row] = {}  # the first row that failed, and the first inconclusive
         self._nemesis: int | None = None
+        self._vacuous = 0
         self._optional_successes: Counter[str] = Counter()
         self._evaluated: dict[str, dict[str, int]] = {}
         self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
@@ -123,6 +129,9 @@ class Tally:
         verdict = row["verdict"]
         self.verdicts[verdict] += 1
         self._first.setdefault("failed" if verdict in FAILING_VERDICTS else verdict, row)
+        self._vacuous += row.get("vacuous", False)
+        if verdict == "unknown" and not row.get("vacuous"):
+            self._first.setdefault("undecided", row)
         if "nemesis" in row:
             self._nemesis = (self._nemesis or 0) + row["nemesis"]
         self._optional_successes.update(row.get("optional_operations", {}))
@@ -157,7 +166,10 @@ class Tally:
             at_us = min((one.get("time_us", 0) for one in row.get("failures", ())), default=0)
             share = f"{counts['violated'] + counts['error']:,} of {runs:,} runs failed"
             evidence.violate(RUNS_PASS, f"{share}; {_describe(row)}", time_us=at_us)
-        if row := self._first.get("unknown"):
+        # Generated faults sometimes stop all activity. Such a run shows nothing, but unlike an
+        # undecided one it hides no violation either. Many of them suggest a system that is stuck.
+        is_rare = self._vacuous <= runs * _MAX_VACUOUS_SHARE
+        if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
             evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")
         if never := sorted(name for name, count in self._optional_successes.items() if not count):
@@ -165,6 +177,9 @@ class Tally:
             evidence.undecided(OPERATIONS_ACT, f"{why}; check its arguments, or run more seeds")
         if stopped_early:
             evidence.undecided(RUNS_PASS, f"stopped early, after {runs:,} runs")
+        if self._vacuous:
+            idle = f"in {self._vacuous:,} more, the faults left nothing to check"
+            return evidence.verdict(f"{counts['ok']:,} runs passed; {idle}")
         return evidence.verdict(f"all {runs:,} runs passed")
 
     def to_json(self, *, stopped_early: bool = False) -> dict[str, Any]:
