@@ -112,8 +112,8 @@ class FaultPlanner:
         gap_us = min(self._scaled(1, 3), draw.time((line.heal_us - line.start_us) / _MIN_FAULTS))
         at_us = line.start_us + draw.time(gap_us * draw.log_uniform(0.02, 1))
         while at_us < line.heal_us:
-            step_us = draw.time(gap_us * draw.uniform(*((0.6, 1.4) if is_rolling else (0, 2))))
-            for_us = step_us * draw.uniform(0.9, 1.3) if is_rolling else self._scaled(0.7, 4)
+            step_us = draw.time(gap_us * draw.between(*((0.6, 1.4) if is_rolling else (0, 2))))
+            for_us = step_us * draw.between(0.9, 1.3) if is_rolling else self._scaled(0.7, 4)
             start_us = self._during_next_call(at_us, gap_us) if follows_calls else at_us
             until_us = min(start_us + draw.time(for_us), line.heal_us)
             if start_us < until_us:
@@ -127,7 +127,7 @@ class FaultPlanner:
         if index == len(calls) or calls[index] > at_us + within_us:
             return at_us
         busy_us = max(self.pilot.operation_us, 3 * self.pilot.latency_us)
-        return self.draw.time(calls[index] + self.draw.uniform(0, 1.5 * min(busy_us, within_us)))
+        return self.draw.time(calls[index] + self.draw.between(0, 1.5 * min(busy_us, within_us)))
 
     # -- targets --------------------------------------------------------------------------
 
@@ -155,7 +155,7 @@ class FaultPlanner:
         limit = max(1, (len(self._nodes) - 1) // 2) if limit is None else limit
         if limit := min(limit, len(candidates), len(self._nodes) - 1):
             for node in draw.subset(candidates, draw.choice(range(1, limit + 1))):
-                at_us = draw.time(draw.uniform(line.start_us, line.heal_us))
+                at_us = draw.time(draw.between(line.start_us, line.heal_us))
                 at_us = min(self._during_next_call(at_us, 2 * self.line.pace_us), line.heal_us)
                 self._faults.append(Crash(at_us=at_us, targets=_named([node])))
 
@@ -220,7 +220,7 @@ class FaultPlanner:
     def _delay(self, at_us: int, until_us: int) -> Iterator[Fault]:
         (src, dst), delay_us = self._ends(), self._scaled(0.3, 2)
         if not self.model.is_asynchronous:
-            delay_us = round(_slack_us(self.model, self.pilot) * self.draw.uniform(0.3, 1))
+            delay_us = round(_slack_us(self.model, self.pilot) * self.draw.between(0.3, 1))
             links = (fault for fault in self._faults if isinstance(fault, Link))
             if any(_overlaps(fault, at_us, until_us) for fault in links):  # delays would add up
                 return
@@ -233,7 +233,7 @@ class FaultPlanner:
 
     def _lost_replies(self, at_us: int, until_us: int) -> Iterator[Fault]:
         """Make clients retry operations that have already taken effect."""
-        clients, loss = _named(self.clients), round(self.draw.uniform(0.2, 0.8), 2)
+        clients, loss = _named(self.clients), round(self.draw.between(0.2, 0.8), 2)
         yield Link(at_us=at_us, until_us=until_us, src=(ALL,), dst=clients, both=False, loss=loss)
 
     def _add_noise(self) -> None:

@@ -115,7 +115,7 @@ class Load:
             return replace(item, at_us=at_us)
         every_us, times = self.draw.time(item.every_us * factor), item.times
         if spread_us:
-            at_us += self.draw.time(self.draw.uniform(0, min(spread_us, every_us / 2)))
+            at_us += self.draw.time(self.draw.between(0, min(spread_us, every_us / 2)))
         if not self.needs.same_calls:
             times = max(times, min(_MAX_REPEATS * times, 1 + (end_us - at_us) // every_us))
         return replace(item, at_us=at_us, every_us=every_us, times=times)

@@ -30,7 +30,7 @@ class Sampler:
         chosen = self.rng.sample(range(len(options)), min(size, len(options)))
         return [options[index] for index in sorted(chosen)]
 
-    def uniform(self, low: float, high: float) -> float:
+    def between(self, low: float, high: float) -> float:
         """Return a number between ``low`` and ``high``."""
         return low + (high - low) * self.rng.random()
 

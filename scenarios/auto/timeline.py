@@ -47,7 +47,7 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
         start_us = load.first_us
     else:
         end_us = min(load.last_us or pilot.last_operation_us or 2**63, scenario.duration_us)
-        start_us = draw.time(draw.uniform(load.first_us - length_us / 2, end_us - length_us / 2))
+        start_us = draw.time(draw.between(load.first_us - length_us / 2, end_us - length_us / 2))
         start_us = 0 if start_us <= pace_us else start_us
     heal_us = min(start_us + length_us, _latest_heal(load, scale_us, tail_us))
     start_us = min(start_us, max(0, heal_us - 2 * pace_us))

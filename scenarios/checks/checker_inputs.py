@@ -258,9 +258,14 @@ def stable_from(run: RunResult) -> int:
     A permanent crash counts as ending immediately. A partition, pause or similar fault without a
     duration lasts until it is explicitly ended, or else until the end of the run. For a fault that
     is triggered by an event, the times observed in the run are used. A fault that duplicates
-    messages lasts until the last duplicate can arrive.
+    messages lasts until the last duplicate can arrive, and an optional link fault until the last
+    delayed message can: whoever chose the bounds did not know its delays.
     """
-    return max((end_us for _, end_us in _fault_ends(run)), default=0)
+    ends = (
+        end_us + (_longest_added_delay(one) if one.optional and isinstance(one, f.Link) else 0)
+        for one, end_us in _fault_ends(run)
+    )
+    return max(ends, default=0)
 
 
 def pause_times(run: RunResult) -> dict[NodeId, list[Span]]:

@@ -61,8 +61,8 @@ from splitbrain.sim.validation import (
 KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
     *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
-    *("assumptions", "time_scale", "checks", "metrics", "duration", "seeds", "unavailable_after"),
-    *("random_ties", "mistake", "sometimes", "draw", "drawn"),
+    *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
+    *("sometimes", "draw", "drawn", "assumptions", "time_scale"),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("name", "title", "protocol", "nodes", "duration")

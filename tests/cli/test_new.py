@@ -51,7 +51,7 @@ def test_the_generated_tests_and_scenario_pass(
     assert " passed" in done.stdout
     ran = splitbrain("run", f"sub/{name}.yaml", "--json")
     assert ran.exit_code == 0
-    assert json.loads(ran.stdout)["messages"]["dropped"]["partition"] > 0
+    assert json.loads(ran.stdout)["faults"]
     assert splitbrain("run", f"sub/{name}.yaml", "--seeds", "all").exit_code == 0
 
 

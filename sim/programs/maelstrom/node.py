@@ -5,8 +5,7 @@ from __future__ import annotations
 import os
 
 from splitbrain._runtime import shell
-from splitbrain.protocols.api import Context, on, on_timer, process, timer, volatile
-from splitbrain.protocols.assumptions import assumes
+from splitbrain.protocols.api import Context, assumes, on, on_timer, process, timer, volatile
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.sim.programs.external.guest import ExternalGuest
 from splitbrain.sim.programs.external.program import Program, RuntimeName

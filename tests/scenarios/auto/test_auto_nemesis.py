@@ -295,6 +295,11 @@ def test_faults_heal_in_time_for_the_bounds():
         assert run.end_us - stable_from(run) > 2 * sb.SECOND
 
 
+def test_bounds_run_from_the_arrival_of_the_last_delayed_message():
+    slow = {"at": 0, "until": "100ms", "link": "all", "delay": "300ms", "optional": True}
+    assert stable_from(sb.run(raw(nemesis=None, faults=[slow], duration="1s"))) == 400 * sb.MS
+
+
 def test_a_minority_of_seeds_keeps_the_load_or_adds_noise():
     scenarios = drawn(RAFT, range(100))
     unchanged = [one for one in scenarios if one.raw["traffic"] == RAFT["traffic"]]
@@ -390,11 +395,12 @@ def test_campaign_tolerates_only_a_few_runs_without_activity(vacuous, undecided,
 
 
 def test_only_runs_of_the_automatic_nemesis_count_as_vacuous():
-    silent = raw(parameters={"period": "1h"}, time_scale="1ms")
-    for nemesis, expected in (("auto", True), ({"kinds": ["crash"]}, None)):
+    silent = raw(parameters={"period": "1h"}, checks=[{"converged": {"field": "ticks"}}])
+    for nemesis, expected in (("auto", True), ({"kinds": ["partition"]}, None)):
         run = run_scenario(from_value({**silent, "nemesis": nemesis}), 1)
         assert run.verdict.vacuous and evidence_fields(run).get("vacuous") is expected
-    starved = {**RAFT, "checks": [{"linearizable": {"steps": 1}}]}
+    mix = {"traffic.mix": [{"cas": "50%", "append": "50%"}]}  # these need a search
+    starved = {**RAFT, "checks": [{"linearizable": {"steps": 1}}], "draw": mix}
     row = evidence_fields(run_scenario(from_value(starved), 1))
     assert row["verdict"] == "unknown" and "vacuous" not in row
 

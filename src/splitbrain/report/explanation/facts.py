@@ -177,7 +177,7 @@ def _variant(value: Any) -> Hashable:
         return None
     if isinstance(text := value.get("text"), str):  # a program's payload: its shape is its type
         return re.sub(r"[^\W\d]*\d[\w.]*", "", text)[:40]
-    return (value.get("$"), *_flags(value))
+    return (type_name(value), *_flags(value))
 
 
 def _flags(value: dict[str, Any]) -> Iterator[Hashable]:
@@ -185,4 +185,4 @@ def _flags(value: dict[str, Any]) -> Iterator[Hashable]:
         if isinstance(part, bool | list | None):
             yield bool(part)
         elif isinstance(part, dict):
-            yield part.get("$")
+            yield type_name(part)

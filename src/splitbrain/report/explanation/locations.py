@@ -90,7 +90,7 @@ def handler_line(process: Any, event: Event) -> SourceLine | None:
     if not isinstance(handler, FunctionType) or handler.__module__.startswith(_PLUMBING):
         return None
     emitted = (one.get("observe") or one.get("value") for one in event.get("effects", ()))
-    effects = {one.get("$", "") for one in emitted if isinstance(one, dict)}
+    effects = {type_name(one) for one in emitted if isinstance(one, dict)}
     effects -= {received and received.__name__}  # it may have been forwarded, not created
     effects |= {name[len(prefix) :] for name in event.get("delta", ()) if name.startswith(prefix)}
     return SourceLine.of(*handling_line(owner, handler, received, effects))
@@ -111,7 +111,7 @@ def _handlers(
             yield from _handlers(getattr(process, part), table, value, f"{prefix}{part}.")
             return
     if table:
-        name = value.get("$") if isinstance(value, dict) else None
+        name = type_name(value)
         own = [pair for pair in getattr(spec, table).items() if pair[0].__name__ == name]
     else:
         own = [(None, spec.cls.on_start)] if hasattr(spec.cls, "on_start") else []
