@@ -119,7 +119,7 @@ draw:
       - {parameters.logs: {n1: [1, 1, 2, 2, 2], n2: [1, 1, 3], n3: [1]}, parameters.terms: {n3: 6}}
   traffic.clients: 2..4
   traffic.think: [1ms..60ms, 1ms..200ms]
-  traffic.client.timeout: [200ms, 60ms]
+  traffic.client.timeout: [200ms, 60ms, 30ms]
   commands:
     one_of:
       - {}
@@ -136,6 +136,7 @@ draw:
       - {}
       - {faults.0.reorder: 20%, faults.0.reorder_by: 500ms}
       - {faults.0.link: {random: 1}, faults.0.reorder: 40%, faults.0.reorder_by: 400ms}
+  faults.1.loss: [0%, 0%, 25%]  # clients turn to followers only after a timeout
   faults.2.at: 500ms..2500ms
   faults.2.by: [1ms, 90ms, 2h]
   faults.3.at: 500ms..2500ms

@@ -73,6 +73,11 @@ def test_seeded_bug_is_caught_where_the_correct_protocol_passes(
 @pytest.mark.long
 @pytest.mark.parametrize("name", sorted({name for _, name in SHOWN}))
 def test_correct_protocol_passes_several_seeds(name: str) -> None:
+    if (scenario := load(name)).nemesis == "auto":  # its faults may leave a seed without evidence
+        verdicts = [run_scenario(scenario, n, trace=False).verdict.verdict for n in range(1, 11)]
+        assert "violated" not in verdicts
+        assert verdicts.count("ok") >= 8
+        return
     # In these seeds, no transaction that reads a written key commits.
     untested = {"two-phase-commit": [5, 7], "hunt-three-phase": [2, 6]}.get(name, [])
     assert [seed for seed in range(1, 11) if not right_passes(name, seed)] == untested
