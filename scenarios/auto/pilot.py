@@ -23,7 +23,7 @@ from splitbrain.sim.faults.plan import Plan
 Event = dict[str, Any]
 
 _SEED = 0
-_MAX_EVENTS = 5_000
+_MAX_EVENTS = 2_500
 _ROUND_TRIPS = 5  # the least time scale: a fault must outlast a short exchange of messages
 _SCALES_PER_RUN = 8  # anything slower happens too rarely in a run to set the pace of faults
 _STEPS = (10, 15, 20, 30, 50, 70, 100)
@@ -132,7 +132,7 @@ def _type_name(value: object) -> str:
 def _recovery(
     scenario: Scenario, end_us: int, fault_free: Sequence[Event], servers: Sequence[NodeId]
 ) -> int:
-    """Fail the busiest node, and return when the others did what they otherwise do not.
+    """Fail the busiest node, and return when the others first did what they otherwise do not.
 
     This finds timeouts that no timer shows, such as those that a program polls for.
     """
@@ -163,7 +163,7 @@ def _recovery(
         return first
 
     usual, now = first_times(fault_free), first_times(_record(scenario, (fault,))[1])
-    return median_low([time - at_us for what, time in now.items() if what not in usual] or [0])
+    return min((time - at_us for what, time in now.items() if what not in usual), default=0)
 
 
 def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
