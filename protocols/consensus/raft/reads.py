@@ -15,7 +15,7 @@ from splitbrain.protocols.consensus.raft import quorum
 from splitbrain.protocols.consensus.raft.messages import ReadIndexReply
 from splitbrain.protocols.consensus.raft.read_queue import WaitingRead
 from splitbrain.protocols.consensus.raft.serving import Serving
-from splitbrain.protocols.consensus.raft.state import LEADER, LeaseDue
+from splitbrain.protocols.consensus.raft.state import LEADER, HeartbeatDue, LeaseDue
 
 
 class LeaderReads(Serving):
@@ -66,7 +66,11 @@ class LeaderReads(Serving):
         self.reads = self.reads.append(read)
         if idle:
             self.broadcast_heartbeat(ctx)
-        if not self.has_committed_in_own_term:
+
+    def on_heartbeat_timeout(self, ctx: Context, t: HeartbeatDue) -> None:
+        """Also append the no-op that waiting reads need, if no client has written in this term."""
+        super().on_heartbeat_timeout(ctx, t)
+        if self.reads and self.transfer is None:
             self.ensure_entry_in_own_term(ctx)
 
     def broadcast_heartbeat(self, ctx: Context) -> None:

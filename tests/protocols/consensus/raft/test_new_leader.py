@@ -12,11 +12,13 @@ from splitbrain.protocols.consensus.raft.configuration import Remove
 from splitbrain.protocols.consensus.raft.entries import Entry
 from splitbrain.protocols.consensus.raft.membership import NOTHING_COMMITTED, ChangeMembership
 from splitbrain.protocols.consensus.raft.messages import AppendEntries, ReadIndex, ReadIndexReply
+from splitbrain.protocols.consensus.raft.state import HeartbeatDue
 from splitbrain.protocols.machines.kv import Get
 from tests.protocols.consensus.raft.single_server import (
     accept,
     crashed,
     elected,
+    fire,
     hear,
     put,
     sent,
@@ -40,20 +42,23 @@ def test_reads_share_one_noop_if_no_client_writes(reads):
     s = elected(server(1, noop=False, reads=reads, clock_drift_ppm=0))
     for client in ("c1", "c2"):
         assert sent(hear(s, client, Request(client, 2, 1, Get("x"), 0)), client) == []
+    fire(s, HeartbeatDue())
     assert terms_of(s) == [1, 2]
-    assert sent(accept(s, "n2", 2), "c1") == [Response(2, 1, ok(1), "n1")]
-    assert sent(accept(s, "n2", 2), "c2") == [Response(2, 1, ok(1), "n1")]
+    effects = accept(s, "n2", 2)
+    assert sent(effects, "c1") == sent(effects, "c2") == [Response(2, 1, ok(1), "n1")]
 
 
 def test_a_single_server_answers_a_read_without_a_write():
     s = elected(server(1, n=1, noop=False))
     read = Request("c1", 2, 1, Get("x"), 0)
-    assert sent(hear(s, "c1", read)) == [Response(2, 1, ok(1), "n1")]
+    hear(s, "c1", read)
+    assert sent(fire(s, HeartbeatDue())) == [Response(2, 1, ok(1), "n1")]
 
 
 def test_a_follower_gets_a_read_index_if_no_client_writes():
     s = elected(server(1, noop=False, follower_reads=True))
     hear(s, "n3", ReadIndex(2, (1, 1)))
+    fire(s, HeartbeatDue())
     assert terms_of(s) == [1, 2]
     assert sent(accept(s, "n2", 2), "n3") == [ReadIndexReply(2, (1, 1), 2)]
 
