@@ -174,7 +174,7 @@ def check_command(line: str, output: str, folder: Path) -> None:
     if redirect:
         (folder / redirect.strip()).write_text(result.stdout, encoding="utf-8")
     assert result.returncode == shown_exit_code(line), (line, result.stdout, result.stderr)
-    assert missing_lines(output, result.stdout) == [], result.stdout
+    assert missing_lines(output, result.stderr + result.stdout) == [], result.stdout
 
 
 def missing_lines(shown, printed):
