@@ -50,6 +50,19 @@ def on_query(condition: str, action: str) -> tuple[str, str]:
     return answer, f"        if m.tx not in self.decisions and {condition}: {action}\n{answer}"
 
 
+def discards_decision(membership: str) -> tuple[str, ...]:
+    """Drop a decision after two minutes, if its transaction is "in" or "not in" ``self.begun``."""
+    return (
+        "@sb.contract",
+        "@sb.timer\nclass Discard:\n    tx: str\n\n\n@sb.contract",
+        "ctx.observe(Decided(tx, commit))",
+        "ctx.observe(Decided(tx, commit))\n"
+        f"            if tx {membership} self.begun: ctx.set_timer(Discard(tx), after=120_000_000)"
+        "\n\n    @sb.on_timer(Discard)\n    def discard(self, ctx, timer):\n"
+        "        self.decisions = self.decisions.delete(timer.tx)",
+    )
+
+
 NOT_VOTED = "m.tx not in self.prepared + self.begun"
 ANSWER_ABORT = "ctx.send(src, Decision(m.tx, False))"
 ABORTS_IF_NOT_VOTED = on_query(NOT_VOTED, "self.decide(ctx, m.tx, False)")
@@ -72,6 +85,11 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "pass",
             "2 * self.timeout[src]",
             "5 * sb.SECOND",
+        ),
+        "one-timeout-for-all-peers": (
+            "adaptation",
+            "self.timeout.set(src, 2 * self.timeout[src])",
+            "sb.Map(dict.fromkeys(self.peers, 2 * self.timeout[src]))",
         ),
         "floods-suspects": (
             "cost",
@@ -234,6 +252,13 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             "if m.tx in self.decisions",
             "if m.tx not in self.refuses and m.tx in self.decisions",
         ),
+        "coordinator-discards-decision": ("participant-crash", *discards_decision("in")),
+        "participant-discards-decision": ("cooperation", *discards_decision("not in")),
+        "old-request-erases-decision": (
+            "cooperation",
+            "if m.tx in self.prepared or m.tx in self.decisions:\n            return",
+            "if m.tx in self.decisions: self.decisions = self.decisions.delete(m.tx)",
+        ),
         "recovers-one-transaction": ("chaos", "in self.prepared:", "in self.prepared[-1:]:"),
     },
     "raft": {
@@ -330,6 +355,12 @@ BUGS: dict[str, dict[str, tuple[str, ...]]] = {
             *TOLERATES_BAD_INDEX,
             "if not self.is_current(m.term) or self.role",
             "self.is_current(m.term)\n        if self.role",
+        ),
+        "counts-old-acknowledgements-within-its-log": (
+            "reordering",
+            "if not self.is_current(m.term) or self.role",
+            "plausible = m.success and m.index <= len(self.log)\n"
+            "        if not (self.is_current(m.term) or plausible) or self.role",
         ),
         "old-acknowledgement-confirms-read": (
             "reordering",

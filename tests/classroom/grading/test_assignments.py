@@ -12,7 +12,7 @@ from splitbrain.classroom.grading.assignment import (
     load_assignment,
 )
 from splitbrain.classroom.grading.supervisor import run_submission
-from tests.classroom.grading.patches import ALTERNATIVES, BUGS, SOLUTIONS, patched
+from tests.classroom.grading.patches import ALTERNATIVES, BUGS, NO_OP, SOLUTIONS, patched
 
 pytestmark = pytest.mark.slow
 
@@ -48,6 +48,25 @@ def test_decisions_may_be_words_and_a_pass_shows_its_counts():
     assert all(one.evaluated.startswith("runs: ") for one in outcomes.values())
 
 
+@pytest.mark.parametrize(
+    ("patch", "failed"),
+    [((), []), (NO_OP, []), ((*NO_OP, "min(m.commit,", "min(0,"), ["replication"])],
+    ids=["without-no-op", "with-no-op", "followers-never-apply"],
+)
+def test_raft_needs_no_no_op_if_all_restart_after_the_last_write(patch, failed):
+    assignment = load_assignment("raft").select(["replication"])
+    assignment.spec.stages[0].scenarios[:] = [
+        {
+            "traffic": {"clients": 1, "calls": [{"at": "1s", "client": "c1", "put": ["k1", "a"]}]},
+            "faults": [{"at": "2s", "for": "10ms", "crash": "all"}],
+            "checks": ["splitbrain.classroom.grading.checks:applied_everywhere"],
+            "seeds": [1],
+        }
+    ]
+    outcomes = run_submission(assignment, patched("raft", *patch).encode(), Event())
+    assert [stage for stage, one in outcomes.items() if one.status != "passed"] == failed
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("design", ALTERNATIVES)
 def test_alternative_design_passes_every_stage(design):
@@ -69,6 +88,10 @@ SUBTLE_BUGS = (
     "presumes-abort-while-collecting",
     "aborts-after-a-minute",
     "refuser-does-not-answer",
+    "one-timeout-for-all-peers",
+    "coordinator-discards-decision",
+    "participant-discards-decision",
+    "old-request-erases-decision",
 )
 
 
@@ -95,6 +118,7 @@ def test_seeded_bug_fails_its_stage_with_a_counterexample(name, bug):
         ("raft", "stays-candidate", "others_follow"),
         ("raft", "stale-leader-resets-timer", "stale_leader_replaced"),
         ("raft", "matches-the-whole-log", "match_index_is_replicated"),
+        ("raft", "counts-old-acknowledgements-within-its-log", "match_index_is_replicated"),
         ("raft", "durable-role", "restarted_as_followers"),
         ("raft", "stale-candidate-gets-vote", "votes_go_to_candidates"),
         ("raft", "ignores-retries", "requests_answered"),

@@ -235,9 +235,11 @@ def stable_leader(run: RunResult, max_term: int = 1000) -> bool | str:
 
 
 def applied_everywhere(run: RunResult) -> bool | str:
-    """Every live server applies the log up to the last acknowledged write."""
+    """Every live server applies the log up to the last acknowledged write, if it can commit."""
     writes = sum(type(op.call).__name__ == "Put" and op.outcome == ok() for op in run.history)
     live = _live(run)
+    if any(map(_cannot_commit, live.values())):
+        return True
     for node, process in live.items():
         applied = _get(process, "last_applied")
         if not isinstance(applied, int) or applied < writes:
@@ -250,6 +252,17 @@ def applied_everywhere(run: RunResult) -> bool | str:
                     why += f", after applying {applied} and {theirs} entries"
                 return _about_state(why, (node, other), "machine")
     return True
+
+
+def _cannot_commit(server: object) -> bool:
+    """Return whether a leader's log ends in uncommitted entries of an earlier term.
+
+    Without a no-op, which is optional, only a further request can commit them (§5.4.2).
+    """
+    last = _get(_get(server, "log"), "last_index")
+    if role_of(server) != "leader" or _get(server, "commit_index") == last:
+        return False
+    return _term_at(server, last) not in (None, _get(server, "current_term"))
 
 
 def requests_answered(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
@@ -331,7 +344,8 @@ def match_index_is_replicated(state: ClusterState) -> bool | str:
         for peer, follower in servers:
             index = match.get(peer)
             # In a later term, another leader may have overwritten what the peer acknowledged.
-            if not index or _get(follower, "current_term") != _get(leader, "current_term"):
+            own, term = _get(follower, "current_term"), _get(leader, "current_term")
+            if not (index and isinstance(own, int) and isinstance(term, int)) or own > term:
                 continue
             # By log matching, equal terms at an index imply equal logs up to it.
             if _term_at(follower, index) != _term_at(leader, index):

@@ -130,6 +130,22 @@ stages:
           - splitbrain.classroom.grading.checks:few_suspicions: {limit: 15}
         duration: 3m
         seeds: [1]
+      # One outage misleads a monitor about all its peers at once. It still counts as one.
+      - nodes: 7
+        faults: [{at: 3s, for: 2s, partition: [[n1]]}, {at: 9s, crash: n2}]
+        checks: [eventually-perfect: {bound: 10s}]
+        duration: 20s
+        seeds: [1]
+      - nodes: 7
+        faults: [{at: 3s, for: 4s, hold: n1}, {at: 11s, crash: n2}]
+        checks: [eventually-perfect: {bound: 20s}]
+        duration: 32s
+        seeds: [1]
+      - nodes: 7
+        faults: [{at: 3s, for: 4s, crash: [n2, n3, n4, n5, n6, n7]}, {at: 11s, crash: n2}]
+        checks: [eventually-perfect: {bound: 20s}]
+        duration: 32s
+        seeds: [1]
   - name: chaos
     title: Survive random faults
     points: 15

@@ -221,6 +221,15 @@ stages:
           - {at: 1s, until: 2s, partition: [[n1, n2, c1, c2], [n3, n4, n5, c3]]}
           - {at: 1500ms, until: 3500ms, partition: [[n1, n2, n3, n4, n5], [c1, c2, c3]], optional: true}
           - {at: 3s, for: 50ms, crash: [n3, n4, n5]}
+      - title: The same, but their sender has heard nothing since, and still holds the replaced entries
+        nodes: 5
+        node_parameters: {n1: {election_timeout: 100ms..120ms}, n2: {election_timeout: 5s..6s}}
+        faults:
+          - {at: 1s, until: 3500ms, hold: {from: n2, to: n1}, both: false, optional: true}
+          - {at: 1s, until: 2s, partition: [[n1, n2, c1, c2], [n3, n4, n5, c3]]}
+          - {at: 2s, until: 4s, partition: {from: [n1, n3, n4, n5], to: n2}}
+          - {at: 3s, for: 50ms, crash: [n3, n4, n5]}
+        seeds: 1..2
       - title: Requests for votes reach a server that has not voted in its later term
         node_parameters: {n1: {election_timeout: 150ms..160ms}, n2: {election_timeout: 100ms..120ms}, n3: {election_timeout: 2s..3s}}
         faults:

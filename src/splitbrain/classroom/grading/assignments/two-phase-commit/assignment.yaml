@@ -90,6 +90,12 @@ stages:
       - faults:
           - {at: 0s, after: {observes: Decided, node: n2}, for: 1ms, crash: n2}
           - {at: 0s, until: 2s, link: all, duplicate: 100%, duplicate_by: 3s}
+      # The only participant is down for five minutes, and the coordinator must still know the decision.
+      - nodes: 2
+        workload: [{at: 1s, node: n1, invoke: Begin, with: {tx: t1}}]
+        faults: [{at: 0s, until: 5m, after: {observes: Voted, node: n2}, crash: n2}]
+        duration: 5m4s
+        seeds: [1]
   - name: coordinator-crash
     title: Recover the coordinator
     points: 15
@@ -119,7 +125,8 @@ stages:
           - {at: 0s, until: 3s, after: {observes: Voted, node: n3}, partition: {from: [n1, n2, n4], to: n3}}
           - {at: 2500ms, crash: n1}
         checks:
-          - atomic-commit: {bound: 3s, may_block: all-uncertain}
+          - atomic-commit
+          - splitbrain.classroom.grading.checks:voters_decide
           - splitbrain.classroom.grading.checks:outcomes
       # Only n4 knows the decision. All restart, and n4 is unreachable for a minute.
       - workload: [{at: 1s, node: n1, invoke: Begin, with: {tx: t1}}]
@@ -128,7 +135,7 @@ stages:
           - {at: 0s, until: 60s, after: {observes: Voted, node: n3}, partition: {from: [n1, n4], to: n3}}
           - {at: 4s, crash: n1}
           - {at: 5s, for: 1s, crash: [n2, n3, n4]}
-        checks: [atomic-commit: {bound: 3s, may_block: all-uncertain}]
+        checks: [atomic-commit, "splitbrain.classroom.grading.checks:voters_decide"]
         duration: 64s
         seeds: [1]
       # Only the participant that voted no knows the decision.
@@ -139,6 +146,26 @@ stages:
           - {at: 0s, until: 3s, after: {observes: Voted, node: n4}, partition: {from: n4, to: [n1, n3]}, optional: true}
           - {at: 0s, after: {observes: Counted, node: n1}, crash: n1}
         checks: [atomic-commit, "splitbrain.classroom.grading.checks:voters_decide"]
+      # Only n2 knows the decision, and must still know it when n3 returns after five minutes.
+      - nodes: 3
+        workload: [{at: 1s, node: n1, invoke: Begin, with: {tx: t1}}]
+        faults: [{at: 0s, until: 5m, after: {observes: Voted, node: n3}, crash: n3}, {at: 4s, crash: n1}]
+        checks: [atomic-commit, "splitbrain.classroom.grading.checks:voters_decide"]
+        duration: 5m4s
+        seeds: [1]
+      # Only n2 knows the decision, and receives copies of old messages when the coordinator can no longer correct it.
+      - nodes: 3
+        workload: [{at: 1s, node: n1, invoke: Begin, with: {tx: t1}}]
+        faults:
+          - {at: 0s, until: 2s, link: {from: n1, to: n2}, duplicate: 100%, duplicate_by: 15s, optional: true}
+          - {at: 0s, until: 18s, after: {observes: Voted, node: n3}, crash: n3}
+          - {at: 4s, crash: n1}
+        draw:
+          faults.0.until: [1001ms, 2s]  # with the former, no copy of the decision repairs the damage
+          node_parameters.n2.refuses: [[], [], [t1]]
+        checks: [atomic-commit, "splitbrain.classroom.grading.checks:voters_decide"]
+        duration: 22s
+        seeds: 1..12
       # Nobody knows the decision for five minutes: first a commit, then an abort after a lost vote.
       - nodes: 3
         workload: [{at: 1s, node: n1, invoke: Begin, with: {tx: t1}}]
