@@ -38,6 +38,7 @@ from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.units import format_duration
 
 _UNCHANGED = "the code is unchanged since the campaign"
 _FIX_SETTINGS = ("protocol", "parameters", "node_parameters", "mistake")
@@ -330,7 +331,11 @@ def fix_trial(
             original = load_with(name, dict(parse_assignment(w) for w in words if w != "--set"))
         else:
             raise ArgumentError(f"expected a campaign's result or folder, got {campaign!r}")
-        plan = plan_for(load_with(original, overrides), known.command, overrides, metrics=False)
+        settings = dict(overrides)
+        if known.time_scale_us and original.time_scale_us is None:
+            # A new estimate would give the seeds other faults, which may miss the bug.
+            settings.setdefault("time_scale", format_duration(known.time_scale_us))
+        plan = plan_for(load_with(original, settings), known.command, settings, metrics=False)
         changed = bool(overrides) or redefined or plan.identity["code"] != known.code
         changed = changed or bool(known.inputs and known.inputs.changed())
         current = json.loads(json.dumps(without_description(original.raw)))

@@ -51,6 +51,7 @@ class KnownFailure:
         check: The check that failed; empty if the failure is an exception or a hang.
         inputs: The user's files that the campaign depended on, besides those in ``code``.
         usual_kinds: The kinds that at least half of the seeds had.
+        time_scale_us: The time scale that ``nemesis: auto`` estimated, if it did.
     """
 
     kind: str
@@ -67,6 +68,7 @@ class KnownFailure:
     check: str = ""
     inputs: StoredInputs | None = field(default=None, compare=False)
     usual_kinds: Collection[str] = ()
+    time_scale_us: int | None = None
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
@@ -130,7 +132,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
     if kind not in places:
         hint = did_you_mean(kind, places) or f"kinds found: {', '.join(places)}"
         raise CampaignError(f"{folder}: no failure of the kind {kind!r}; {hint}")
-    command = tuple(shlex.split(summary["command"]))
+    command, auto = tuple(shlex.split(summary["command"])), summary.get("auto_nemesis", {})
     return KnownFailure(
         kind,
         len(places[kind]),
@@ -146,6 +148,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         "" if "traceback" in firsts[kind] else firsts[kind].get("check", kind.partition(": ")[0]),
         StoredInputs(folder),
         tuple(name for name, seeds in places.items() if 2 * len(seeds) >= len(rows)),
+        None if auto.get("time_scale_given") else auto.get("time_scale_us"),
     )
 
 
