@@ -75,6 +75,11 @@ class ClientOptions:
     queue_us: int | None = None
     network_duplicates: bool = True
 
+    @property
+    def retry_interval_us(self) -> int:
+        """The longest time from one attempt of an operation to the next."""
+        return self.timeout_us + self.backoff.cap_us
+
     def __post_init__(self) -> None:
         _check_integer("timeout_us", self.timeout_us, 1)
         _check_integer("queue_limit", self.queue_limit, 0)

@@ -7,7 +7,7 @@ liveness into a safety property, which a finite run can violate.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import is_dataclass
 from typing import TYPE_CHECKING
 
@@ -27,13 +27,22 @@ PROGRESS = Obligation(
 
 
 def check_bounded_progress(
-    records: Sequence[OperationRecord], *, stable_us: int, bound_us: int, end_us: int
+    records: Sequence[OperationRecord],
+    *,
+    stable_us: int,
+    bound_us: int,
+    end_us: int,
+    earlier: Sequence[OperationRecord] = (),
+    retry_us: Mapping[str, int] = {},
 ) -> Result:
     """Check that every operation invoked from ``stable_us`` on succeeded within ``bound_us``.
 
     ``stable_us`` is when the last fault ended, or when only tolerable faults remain. Incomplete
     operations whose deadline is after ``end_us``, the end of the run, are skipped. Returns Unknown
     if no operation is left to check.
+
+    ``earlier`` are the operations invoked before that time. A client in ``retry_us`` repeats its
+    request at least that often, so its operation must end within the bound of the next retry.
     """
     invoked = [record for record in records if record.invoked_us >= stable_us]
     checked = [
@@ -50,6 +59,23 @@ def check_bounded_progress(
                 PROGRESS, text, (record.node,), at_us, operations=calls, roles=[failure]
             )
     stable_time = format_duration(stable_us)
+    for record in (one for one in earlier if one.node in retry_us):
+        due_us = stable_us + retry_us[record.node] + bound_us
+        if due_us <= end_us and (record.completed_us is None or record.completed_us > due_us):
+            failure = f"was still being retried at {format_duration(due_us)}"
+            text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
+            calls = [record] if is_dataclass(record.call) else []
+            text += f", although the last fault ended at {stable_time}"
+            return evidence.violate(
+                PROGRESS, text, (record.node,), due_us, operations=calls, roles=[failure]
+            )
+    if not checked and (pending := sum(record.completed_us is None for record in earlier)):
+        return evidence.undecided(  # not merely idle: the system may be stuck
+            PROGRESS,
+            f"cannot check progress: no operation invoked at or after {stable_time} completed or "
+            f"reached its deadline, and {pending} from before then never completed; "
+            "run the workload for longer after that time",
+        )
     if not checked:
         return evidence.lacks(
             PROGRESS,
