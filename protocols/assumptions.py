@@ -44,7 +44,8 @@ class Assumptions:
         for name in ("max_delay", "max_failures"):
             given = getattr(self, name)
             if given is not None and (type(given) is not int or given < 0):
-                raise TypeError(f"{name}: expected None or an integer of at least 0, got {given!r}")
+                unit = "microseconds, such as 50 * MS" if name == "max_delay" else "nodes"
+                raise TypeError(f"{name}: expected a whole number of {unit}, got {given!r}")
 
     def __and__(self, other: Assumptions) -> Assumptions:
         """Return the model that allows only what both models allow."""
@@ -105,7 +106,11 @@ def _declared(cls: type) -> Mapping[str, Any]:
 def assumptions_of(process: object) -> Assumptions:
     """Return what the class of a newly constructed process declares, given its parameters."""
     declared = _declared(type(process)).items()
-    return Assumptions(**{name: one(process) if callable(one) else one for name, one in declared})
+    values = {name: one(process) if callable(one) else one for name, one in declared}
+    try:
+        return Assumptions(**values)
+    except TypeError as error:
+        raise TypeError(f"@assumes of {type(process).__name__}: {error}") from None
 
 
 def common_assumptions(processes: Iterable[object]) -> Assumptions:

@@ -22,6 +22,7 @@ from typing import Any, cast
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.reading.data_files import inline_data_files
+from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.faults import FaultContext
@@ -185,11 +186,15 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
         raise ScenarioError(_problems(error.errors, file, lines)) from None
     if scenario.kinds.has_asyncio:
         pin_hash_seed()
-    if scenario.nemesis == AUTO:
+    if scenario.nemesis == AUTO or _may_draw_nemesis(scenario):
         from splitbrain.scenarios.auto.generator import AutoNemesis  # it imports the simulator
 
         return replace(scenario, draw=AutoNemesis(scenario))
     return scenario
+
+
+def _may_draw_nemesis(scenario: Scenario) -> bool:
+    return any("nemesis" in one.paths for one in parse_draw(scenario.raw.get("draw")).values())
 
 
 def _as_scenario(raw: object) -> dict[str, Any]:

@@ -21,6 +21,10 @@ from splitbrain.sim.validation import thaw_data
 
 AUTO: Final = "auto"
 """The value of ``nemesis`` that leaves the choice of faults to :mod:`splitbrain.scenarios.auto`."""
+AUTO_NOT_LOADED = (
+    "nemesis: auto must be set when the scenario is loaded, not with dataclasses.replace; "
+    "for example, sb.run(scenario, nemesis='auto')"
+)
 
 
 def failure_domains(topology: Topology) -> dict[str, dict[str, tuple[NodeId, ...]]]:
@@ -133,7 +137,10 @@ class Scenario:
         Raises:
             ScenarioError: If the seed draws an invalid combination of settings.
         """
-        return self if self.draw is None else self.draw(self, seed)
+        concrete = self if self.draw is None else self.draw(self, seed)
+        if concrete.nemesis == AUTO:
+            raise ValueError(AUTO_NOT_LOADED)
+        return concrete
 
     @property
     def has_optional_faults(self) -> bool:

@@ -18,16 +18,17 @@ def departures(scenario: Scenario) -> frozenset[str]:
     Shrinking adds no kind of fault, but it merges and widens faults, removes nodes and simplifies
     links. A failure that needs any of that would not be the protocol's.
     """
-    assumptions, link = fault_model(scenario).assumptions, scenario.topology.common_link_spec
+    model, link = fault_model(scenario), scenario.topology.common_link_spec
     crashes = [fault for fault in scenario.faults if isinstance(fault, Crash)]
     delays = [fault for fault in scenario.faults if isinstance(fault, Link)]
     down = max((_nodes_hit(_active(crashes, one.at_us)) for one in crashes), default=0)
-    for_good = _nodes_hit([crash for crash in crashes if crash.until_us is None])
-    limit = assumptions.max_failures
+    gone = {target.name for crash in crashes if crash.until_us is None for target in crash.targets}
+    has_majorities = all(2 * len(gone.intersection(nodes)) < len(nodes) for nodes in model.groups)
+    assumptions, limit = model.assumptions, model.assumptions.max_failures
     exceeded = {
         "fifo": assumptions.fifo and link is not None and not link.fifo,
         "max_failures": limit is not None and down > limit,
-        "minority": limit is None and 2 * for_good >= len(scenario.nodes),
+        "minority": limit is None and not has_majorities,
         "max_delay": assumptions.max_delay is not None
         and any(len(_active(delays, one.at_us)) > 1 for one in delays),
     }

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import reduce
 from operator import and_
+from random import Random
 from typing import Any
 
 from splitbrain.protocols.assumptions import Assumptions, Crashes, common_assumptions
@@ -27,11 +28,15 @@ class FaultModel:
         assumptions: What all kinds of node have in common, which decides the network's faults.
         crashes_by_kind: The crash model of each node kind.
         crashes: The crash model of each node.
+        groups: The nodes of each kind.
+        spare_delay_us: Under a bound on delay, how much of it the links leave for faults.
     """
 
     assumptions: Assumptions
     crashes_by_kind: Mapping[str, Crashes]
     crashes: Mapping[NodeId, Crashes]
+    groups: tuple[tuple[NodeId, ...], ...]
+    spare_delay_us: int
 
     @property
     def is_asynchronous(self) -> bool:
@@ -47,6 +52,13 @@ class FaultModel:
         """Return the nodes that have one of these crash models."""
         return [node for node, model in self.crashes.items() if model in models]
 
+    def minorities(self, *models: Crashes) -> list[tuple[list[NodeId], int]]:
+        """Return each kind's nodes that have one of these crash models, and a minority's size."""
+        allowed = set(self.nodes_that(*models))
+        return [
+            ([n for n in group if n in allowed], (len(group) - 1) // 2) for group in self.groups
+        ]
+
     def to_value(self) -> dict[str, Any]:
         """Serialize to a scenario's ``assumptions`` section."""
         common, models = self.assumptions, self.crashes_by_kind
@@ -54,7 +66,7 @@ class FaultModel:
             "crashes": dict(models) if len(set(models.values())) > 1 else common.crashes,
             "fifo": common.fifo,
             "duplicates": common.duplicates,
-            "loss": common.loss,
+            "loss": self.allows_loss,
             "max_delay": common.max_delay and format_duration(common.max_delay),
             "max_failures": common.max_failures,
         }
@@ -93,4 +105,15 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
         common = replace(common, duplicates=False)
     models = {name: one.crashes for name, one in by_kind.items()}
     by_node = {node: models[kind.name] for kind in scenario.kinds for node in kind.nodes}
-    return FaultModel(common, models, by_node)
+    groups = tuple(kind.nodes for kind in scenario.kinds)
+    return FaultModel(common, models, by_node, groups, _spare_delay(scenario, common.max_delay))
+
+
+def _spare_delay(scenario: Scenario, bound_us: int | None) -> int:
+    link = scenario.topology.common_link_spec
+    # In a topology, a message may cross several links, and be delayed on each.
+    if bound_us is None or link is None or scenario.raw.get("topology"):
+        return 0
+    latency = link.latency.make_sampler(Random(0))
+    # The margin covers the distribution's tail, and the time to process a message.
+    return max(0, bound_us - 2 * max(latency() for _ in range(100)))

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from splitbrain.protocols.assumptions import Crashes
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.auto.fault_model import FaultModel
 from splitbrain.scenarios.auto.pilot import Pilot
@@ -18,11 +19,13 @@ from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import Timeline
 from splitbrain.sim.faults.faults import (
     Crash,
+    CrashLoop,
     Fault,
     Hold,
     Link,
     Partition,
     Pause,
+    Restart,
     Target,
     Targets,
 )
@@ -30,33 +33,31 @@ from splitbrain.sim.faults.targets import ALL
 
 _SHARE_NOISY = 0.3
 _MIN_FAULTS = 4
+_FOREVER = 2**63
 _WEIGHTS = {
     **{"crash": 2, "restart": 2, "pause": 1, "isolate": 2, "split": 2, "one-way": 2},
     **{"bridge": 1, "hold": 1, "delay": 1, "lost-replies": 1},
 }
 
 
-def possible_kinds(model: FaultModel, pilot: Pilot, has_clients: bool) -> list[str]:
+def possible_kinds(model: FaultModel, has_clients: bool) -> list[str]:
     """Return the kinds of fault that fit the assumptions and the size of the cluster."""
     nodes, recovers = len(model.crashes), bool(model.nodes_that("recover"))
     crashes = model.assumptions.max_failures != 0
+    is_limited = model.assumptions.max_failures is not None
+    may_stop = any(some and (size or is_limited) for some, size in model.minorities("stop"))
     is_possible = {
         "crash": crashes and recovers,
         "restart": crashes and recovers,
-        "crash-stop": crashes and bool(model.nodes_that("stop")),
+        "crash-stop": crashes and may_stop,
         "pause": model.is_asynchronous,
         **dict.fromkeys(("isolate", "one-way"), model.allows_loss and nodes > 1),
         **dict.fromkeys(("split", "bridge"), model.allows_loss and nodes > 2),
         "hold": model.is_asynchronous and nodes > 1,
-        "delay": nodes > 1 and (model.is_asynchronous or _slack_us(model, pilot) > 0),
+        "delay": nodes > 1 and (model.is_asynchronous or model.spare_delay_us > 0),
         "lost-replies": model.allows_loss and has_clients,
     }
     return [kind for kind, possible in is_possible.items() if possible]
-
-
-def _slack_us(model: FaultModel, pilot: Pilot) -> int:
-    """Return the delay that may be added under a bound. The pilot saw only some latencies."""
-    return (model.assumptions.max_delay or 0) - 2 * pilot.max_latency_us
 
 
 @dataclass(slots=True)
@@ -66,6 +67,7 @@ class FaultPlanner:
     Attributes:
         calls_us: The times of the operations that are known in advance, in order.
         clients: The clients whose links may fail.
+        listed: The scenario's own faults, which count towards the assumptions' limits.
         mid_step: Whether nodes can crash between two messages of one step.
     """
 
@@ -75,20 +77,21 @@ class FaultPlanner:
     draw: Sampler
     calls_us: Sequence[int] = ()
     clients: Sequence[NodeId] = ()
+    listed: Sequence[Fault] = ()
     mid_step: bool = True
     _faults: list[Fault] = field(default_factory=list)
     _leader_share: float = 0
 
     def plan(self, *, permanent_crash: bool = False) -> list[Fault]:
         """Draw the faults. With ``permanent_crash``, a node stays down even if it could recover."""
-        kinds = possible_kinds(self.model, self.pilot, bool(self.clients))
+        kinds = possible_kinds(self.model, bool(self.clients))
         if self.pilot.leader_role:
             self._leader_share = self.draw.choice((0, 0.3, 0.7, 1))
         timed = [kind for kind in kinds for _ in range(_WEIGHTS.get(kind, 0))]
         if permanent_crash:
-            self._crash_for_good(self.model.nodes_that("stop", "recover"))
+            self._crash_for_good("stop", "recover", at_least=int(len(self._nodes) > 1))
         elif "crash-stop" in kinds and (not timed or self.draw.chance(0.7)):
-            self._crash_for_good(self.model.nodes_that("stop"))
+            self._crash_for_good("stop")
         if timed:
             self._add_timed_faults(self.draw.subset(timed, self.draw.choice((1, 2, 2, 3, 4))))
         if self.model.is_asynchronous and len(self._nodes) > 1 and self.draw.chance(_SHARE_NOISY):
@@ -150,13 +153,24 @@ class FaultPlanner:
 
     # -- crashes --------------------------------------------------------------------------
 
-    def _crash_for_good(self, candidates: Sequence[NodeId]) -> None:
+    def _crash_for_good(self, *models: Crashes, at_least: int = 0) -> None:
+        """Crash up to ``max_failures`` nodes or, without that limit, a minority of each kind."""
         draw, line, limit = self.draw, self.line, self.model.assumptions.max_failures
-        limit = max(1, (len(self._nodes) - 1) // 2) if limit is None else limit
-        if limit := min(limit, len(candidates), len(self._nodes) - 1):
+        down = self._crashed_between(line.start_us, _FOREVER)
+        candidates = self.model.nodes_that(*models)
+        if limit is None:
+            spare = [
+                node
+                for nodes, size in self.model.minorities(*models)
+                for node in draw.subset(nodes, max(0, size - len(down)))
+            ]
+            candidates, limit = (spare, len(spare)) if spare else (candidates, at_least)
+        else:
+            limit = min(limit, len(self._nodes) - 1) - len(down)
+        if (limit := min(limit, len(candidates))) > 0:
             for node in draw.subset(candidates, draw.choice(range(1, limit + 1))):
                 at_us = draw.time(draw.between(line.start_us, line.heal_us))
-                at_us = min(self._during_next_call(at_us, 2 * self.line.pace_us), line.heal_us)
+                at_us = min(self._during_next_call(at_us, 2 * line.pace_us), line.heal_us)
                 self._faults.append(Crash(at_us=at_us, targets=_named([node])))
 
     def _crash(self, at_us: int, until_us: int) -> Iterator[Fault]:
@@ -176,13 +190,16 @@ class FaultPlanner:
         if targets:
             yield Crash(at_us=at_us, until_us=until_us, targets=targets, escape=escape)
 
-    def _crashed_between(self, from_us: int, until_us: int) -> set[Target]:
-        return {
-            target
-            for fault in self._faults
-            if isinstance(fault, Crash) and _overlaps(fault, from_us, until_us)
-            for target in fault.targets
-        }
+    def _crashed_between(self, from_us: int, until_us: int) -> set[object]:
+        """Return the named nodes that are down, and a placeholder for each one that may be."""
+        down: set[object] = set()
+        for index, fault in enumerate((*self.listed, *self._faults)):
+            if not isinstance(fault, Crash | CrashLoop | Restart):
+                continue
+            for target in fault.targets if _overlaps(fault, from_us, until_us) else ():
+                count = target.count if target.kind in ("role", "random") else len(self._nodes)
+                down |= {target} if target.kind == "node" else {(index, n) for n in range(count)}
+        return down
 
     def _restart(self, at_us: int, until_us: int) -> Iterator[Fault]:
         """Restart so quickly that messages to the previous incarnation are still in flight."""
@@ -220,8 +237,8 @@ class FaultPlanner:
     def _delay(self, at_us: int, until_us: int) -> Iterator[Fault]:
         (src, dst), delay_us = self._ends(), self._scaled(0.3, 2)
         if not self.model.is_asynchronous:
-            delay_us = round(_slack_us(self.model, self.pilot) * self.draw.between(0.3, 1))
-            links = (fault for fault in self._faults if isinstance(fault, Link))
+            delay_us = round(self.model.spare_delay_us * self.draw.between(0.3, 1))
+            links = (fault for fault in (*self.listed, *self._faults) if isinstance(fault, Link))
             if any(_overlaps(fault, at_us, until_us) for fault in links):  # delays would add up
                 return
         # The delayed messages must arrive before the healed phase begins.

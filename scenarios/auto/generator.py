@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -10,7 +11,7 @@ from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
 from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
-from splitbrain.scenarios.auto.pilot import Pilot, run_pilot
+from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import draw_timeline
 from splitbrain.scenarios.model import AUTO, Scenario
@@ -18,6 +19,7 @@ from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.units import format_duration
 
@@ -59,11 +61,12 @@ class AutoSettings:
             draw,
             load.calls_us(),
             clients,
+            scenario.faults.faults,
             mid_step=not scenario.kinds.has_programs,
         )
         faults = planner.plan(permanent_crash=needs.permanent_crash)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
-        if model.assumptions.fifo and not (link := raw.get("link") or {}).get("reorder"):
+        if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
         return {
             **raw,
@@ -85,7 +88,7 @@ class AutoSettings:
                 "recovery_us": pilot.recovery_us,
             },
             "assumptions": model.to_value(),
-            "faults": possible_kinds(model, pilot, self._has_fallible_clients),
+            "faults": possible_kinds(model, self._has_fallible_clients),
         }
 
     def lines(self) -> list[str]:
@@ -95,12 +98,25 @@ class AutoSettings:
         measured["recovery"] = pilot.recovery_us
         basis = ", ".join(f"{name} {_roughly(us)}" for name, us in measured.items() if us)
         basis = "given" if self.scenario.time_scale_us else basis or "no timers and no messages"
-        return [
+        lines = [
             "nemesis: auto",
             f"  time_scale:  {format_duration(self.time_scale_us)} ({basis})",
             f"  assumptions: {self.model}",
             f"  faults:      {', '.join(self.to_json()['faults']) or 'none fit the assumptions'}",
         ]
+        return lines + [f"  note: {note}" for note in self._notes()]
+
+    def _notes(self) -> Iterator[str]:
+        pilot, scenario = self.pilot, self.scenario
+        slow_us = max(pilot.slow_timer_us, pilot.recovery_us)
+        if slow_us > scenario.duration_us // SCALES_PER_RUN and not scenario.time_scale_us:
+            yield (
+                f"a timeout of {_roughly(slow_us)} is too long for this duration, so few faults "
+                f"outlast it; raise duration to {_roughly(10 * slow_us)}, or set time_scale"
+            )
+        bound_us = self.model.assumptions.max_delay
+        if bound_us is not None and pilot.latency_us > bound_us:
+            yield f"the links are slower than max_delay, {format_duration(bound_us)}"
 
 
 def _roughly(us: int) -> str:
@@ -131,12 +147,16 @@ class AutoNemesis:
 
     def __call__(self, scenario: Scenario, seed: int) -> Scenario:
         """Draw the scenario's own settings, and then its load and faults."""
-        drawn = replace(scenario, draw=self._base.draw).for_seed(seed)
+        base = self._base
+        drawn = replace(scenario, draw=None) if base.draw is None else base.draw(scenario, seed)
         if drawn.nemesis != AUTO:
             return drawn
-        raw = AutoSettings(drawn, self.pilot(scenario)).generate(Streams(seed)["auto-nemesis"])
+        # A load that was replaced in Python is not in the file's data, which the variations edit.
+        as_loaded = (scenario.traffic, scenario.workload) == (base.traffic, base.workload)
+        settings = AutoSettings(drawn, self.pilot(scenario))
+        raw = settings.generate(Streams(seed)["auto-nemesis"], vary_load=as_loaded)
         concrete = read_with_draw(raw, scenario.source)
-        kept = keep_replaced(self._base, scenario, concrete)
+        kept = keep_replaced(base, scenario, concrete)
         faults, duration_us = concrete.faults, concrete.duration_us
         return replace(
             kept, faults=faults, duration_us=duration_us, nemesis=None, from_auto_nemesis=True

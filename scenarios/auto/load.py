@@ -14,6 +14,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.units import format_duration
 
+_MAX_CLIENTS = 6
 _MAX_REPEATS = 3  # times as many calls as the scenario has
 
 
@@ -62,15 +63,16 @@ class Load:
         raw, sections = self.scenario.raw, dict[str, Any]()
         if self.traffic_changes:
             sections["traffic"] = {**raw["traffic"], **self.traffic_changes}
-        if self.workload:
+        if self.workload and raw.get("workload"):
             entries = zip(raw["workload"], self.workload, strict=False)
             sections["workload"] = [self._entry(entry, item) for entry, item in entries]
         return sections
 
     def _entry(self, written: dict[str, Any], item: WorkItem) -> dict[str, Any]:
-        entry = {**written, "at": format_duration(item.at_us)}
-        if "every" in written:
-            entry |= {"every": format_duration(item.every_us), "times": item.times}
+        entry = dict(written)
+        if self.workload != self.scenario.workload:
+            repeats = {"every": format_duration(item.every_us), "times": item.times}
+            entry |= {"at": format_duration(item.at_us), **(repeats if "every" in entry else {})}
         if is_administrative_entry(self.scenario, item):  # the faults may make every call fail
             entry["optional"] = True
         return entry
@@ -84,26 +86,31 @@ class Load:
         is_scripted = traffic is not None and bool(traffic.calls or traffic.also)
         # A denser load could overload nodes of limited capacity, which would not be their fault.
         is_limited = scenario.service is not None or scenario.inbox is not None
-        is_own = scenario.kinds.has_programs and traffic is None
-        return not (is_scripted or is_limited or is_own or scenario.faults or self.needs.same_times)
+        # Calls that come closer together may conflict, and `progress` requires them to succeed.
+        calls = (item for item in scenario.workload if not is_administrative_entry(scenario, item))
+        must_succeed = self.needs.late_operations and any(calls)
+        is_timed = bool(scenario.faults) or self.needs.same_times or must_succeed
+        return not (is_scripted or is_limited or is_timed or self.has_own_pace)
 
-    def fit_into(self, length_us: int, spread_us: int) -> None:
-        """Move the load to the start of the run, and make it last ``length_us``.
+    @property
+    def has_own_pace(self) -> bool:
+        """Whether programs or a given rate decide when operations are invoked."""
+        traffic = self.scenario.traffic
+        return self.scenario.kinds.has_programs if traffic is None else traffic.rate is not None
+
+    def fit_into(self, end_us: int, spread_us: int) -> None:
+        """Move the load to the start of the run, and make it last until ``end_us``.
 
         The workload's entries keep their order, except that repeated ones may be shifted against
         each other by up to ``spread_us``.
         """
-        traffic = self.scenario.traffic
-        self.first_us = traffic.from_us if isinstance(traffic, MaelstromTraffic) else 0
-        end_us = self.first_us + length_us
+        traffic, self.first_us = self.scenario.traffic, 0
         if traffic is not None:
-            self.traffic_changes["from"] = format_duration(self.first_us)
+            self.traffic_changes["from"] = "0s"
         if traffic is not None and traffic.until_us is not None:
             self.traffic_changes["until"] = format_duration(end_us)
         if self.workload:
-            must_fill = self.needs.late_operations and traffic is None
-            share = 1 if must_fill else self.draw.log_uniform(0.25, 1)
-            factor = share * end_us / max(1, self.calls_us()[-1])
+            factor = self.draw.log_uniform(0.25, 1) * end_us / max(1, self.calls_us()[-1])
             spread_us *= self.draw.chance()  # otherwise simultaneous calls stay simultaneous
             self.workload = tuple(self._scaled(i, factor, spread_us, end_us) for i in self.workload)
         if self.last_us is not None:
@@ -142,12 +149,16 @@ class Load:
         clients = traffic.clients
         if scenario.service is None:
             # Faults and links may name clients, and a single client may be an assumption.
-            if clients > 1 and not scenario.faults and "topology" not in scenario.raw:
-                clients = varied["clients"] = draw.choice(range(2, max(6, clients) + 1))
+            is_named = bool(scenario.faults) or "topology" in scenario.raw
+            is_taken = any(f"c{number + 1}" in scenario.nodes for number in range(_MAX_CLIENTS))
+            if clients > 1 and not is_named and not is_taken:
+                clients = varied["clients"] = draw.choice(range(2, max(_MAX_CLIENTS, clients) + 1))
             think_us = draw.time(clients * pace_us * draw.log_uniform(0.05, 0.8))
             varied["think"] = f"1us..{format_duration(think_us)}"
         timeout_us = draw.time(max(3 * operation_us, pace_us * draw.log_uniform(0.3, 2)))
-        if timeout_us < traffic.options.timeout_us and traffic.options.hedge_us is None:
+        options = traffic.options
+        # A client that cannot retry would fail operations that are merely slow.
+        if timeout_us < options.timeout_us and options.attempts_max is options.hedge_us is None:
             base_us = draw.time(pace_us / 20)
             backoff = {"base": format_duration(base_us), "cap": format_duration(10 * base_us)}
             impatient = {"timeout": format_duration(timeout_us), "backoff": backoff}

@@ -8,6 +8,7 @@ from typing import Any
 
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec
+from splitbrain.sim.check.detector_timing import DETECTION_TIME
 from splitbrain.sim.check.detectors import STRONG_COMPLETENESS
 from splitbrain.sim.check.liveness import PROGRESS
 
@@ -48,11 +49,13 @@ class Needs:
             bound_us=max((us for parameters in given for us in _bounds(parameters)), default=0),
             final_state=opaque or unbounded,
             late_operations=PROGRESS in obligations,
-            permanent_crash=STRONG_COMPLETENESS in obligations,
+            permanent_crash=STRONG_COMPLETENESS in obligations or DETECTION_TIME in obligations,
             same_calls=opaque or any("that" in parameters for parameters in given),
             same_times=opaque or any(parameters.get("from_us") for parameters in given),
         )
 
 
 def _bounds(parameters: dict[str, Any]) -> list[int]:
-    return [parameters[name] for name in ("bound_us", "within_us") if name in parameters]
+    return [
+        parameters[name] for name in ("bound_us", "within_us", "trust_us") if name in parameters
+    ]

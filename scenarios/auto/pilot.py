@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import warnings
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from statistics import median_low
@@ -22,10 +22,11 @@ from splitbrain.sim.faults.plan import Plan
 
 Event = dict[str, Any]
 
+SCALES_PER_RUN = 8
+"""A timeout that fits into a run fewer times than this is too slow to set the pace of faults."""
 _SEED = 0
 _MAX_EVENTS = 2_500
 _ROUND_TRIPS = 5  # the least time scale: a fault must outlast a short exchange of messages
-_SCALES_PER_RUN = 8  # anything slower happens too rarely in a run to set the pace of faults
 _STEPS = (10, 15, 20, 30, 50, 70, 100)
 
 
@@ -33,62 +34,69 @@ _STEPS = (10, 15, 20, 30, 50, 70, 100)
 class Pilot:
     """What the pilot runs showed. Times are in µs, and 0 if there was nothing to measure.
 
+    The times from which faults are drawn are rounded coarsely, so that a small change to the code
+    seldom changes the faults of a seed.
+
     Attributes:
+        time_scale_us: The time that the system needs to notice a failure and act on it.
         latency_us: The median delay of a message between nodes.
-        max_latency_us: The longest such delay.
-        timer_us: The longest timeout that is short enough to matter within a run.
+        timer_us: The longest timeout that is short enough to set the pace of faults.
+        slow_timer_us: The longest timeout that is too long for that, but shorter than the run.
         recovery_us: How long the others took to react when the busiest node failed.
         operation_us: The time within which nine in ten client operations completed.
-        last_operation_us: The time of the last client operation, if the pilot ran to the end.
+        operation_gap_us: The mean time from one client operation to the next.
+        first_operation_us: The time of the first client operation.
+        last_operation_us: The time of the last one, if the pilot ran to the end.
         leader_role: A role that exactly one of several nodes held, or "".
         client_kinds: The kinds of program that only act as clients of the others.
     """
 
+    time_scale_us: int
     latency_us: int
-    max_latency_us: int
     timer_us: int
+    slow_timer_us: int
     recovery_us: int
     operation_us: int
+    operation_gap_us: int
+    first_operation_us: int
     last_operation_us: int
     leader_role: str
     client_kinds: frozenset[str]
-
-    @property
-    def time_scale_us(self) -> int:
-        """The time that the system needs to notice a failure and act on it.
-
-        It is rounded, so that a small change to the code seldom changes the faults of a seed.
-        """
-        measured = max(self.timer_us, self.recovery_us, 2 * _ROUND_TRIPS * self.latency_us, MS)
-        unit: int = 10 ** (len(str(measured)) - 2)
-        return min((step * unit for step in _STEPS), key=lambda one: abs(one - measured))
 
 
 def run_pilot(scenario: Scenario) -> Pilot:
     """Measure a scenario without faults and, unless it sets ``time_scale``, with one failure."""
     bare = replace(scenario, draw=None, nemesis=None, checks=(), metrics=(), sometimes={})
     cluster, events = _record(bare, ())
-    nodes, longest_us = set(scenario.nodes), scenario.duration_us // _SCALES_PER_RUN
     client_kinds = _client_kinds(scenario, cluster)
-    clients = {node for kind in scenario.kinds if kind.name in client_kinds for node in kind.nodes}
-    received = [e for e in events if e["kind"] == "message" and e["node"] in nodes]
-    between_nodes = [event for event in received if event["src"] in nodes] or received
-    latencies = [event["t"] - events[event["cause"]]["t"] for event in between_nodes]
-    timeouts = list(_timeouts(events, nodes))
-    took = sorted(op.completed_us - op.invoked_us for op in cluster.history if op.completed_us)
-    is_complete = cluster.now >= scenario.duration_us and bool(cluster.history)
-    servers = [node for node in scenario.nodes if node not in clients]
+    servers = [node for k in scenario.kinds if k.name not in client_kinds for node in k.nodes]
+    latency_us, timeouts = _latency(events, set(scenario.nodes)), _timeouts(scenario, events)
+    limit_us = scenario.duration_us // SCALES_PER_RUN
+    timer_us = max((us for us in timeouts if us <= limit_us), default=0)
     recovery_us = 0 if scenario.time_scale_us else _recovery(bare, cluster.now, events, servers)
+    waits_us = min(limit_us, max(timer_us or min(timeouts, default=0), recovery_us))
+    calls = [operation.invoked_us for operation in cluster.history] or [0]
+    took = sorted(op.completed_us - op.invoked_us for op in cluster.history if op.completed_us)
     return Pilot(
-        latency_us=median_low(latencies or [0]),
-        max_latency_us=max(latencies, default=0),
-        timer_us=max([us for us in timeouts if us <= longest_us] or [longest_us * bool(timeouts)]),
-        recovery_us=min(recovery_us, longest_us),
-        operation_us=took[len(took) * 9 // 10] if took else 0,
-        last_operation_us=cluster.history[-1].invoked_us if is_complete else 0,
+        time_scale_us=_rounded(max(waits_us, 2 * _ROUND_TRIPS * latency_us, MS)),
+        latency_us=_rounded(latency_us),
+        timer_us=timer_us,
+        slow_timer_us=max((t for t in timeouts if limit_us < t < scenario.duration_us), default=0),
+        recovery_us=recovery_us,
+        operation_us=_rounded(took[len(took) * 9 // 10] if took else 0),
+        operation_gap_us=_rounded((calls[-1] - calls[0]) // len(calls)),
+        first_operation_us=_rounded(calls[0]),
+        last_operation_us=_rounded(calls[-1]) if cluster.now >= scenario.duration_us else 0,
         leader_role=_leader_role(scenario, cluster),
         client_kinds=client_kinds,
     )
+
+
+def _rounded(us: int) -> int:
+    if us < _STEPS[0]:
+        return us
+    unit: int = 10 ** (len(str(us)) - 2)
+    return min((step * unit for step in _STEPS), key=lambda one: abs(one - us))
 
 
 class _EnoughEvents(Exception):
@@ -99,27 +107,41 @@ def _record(scenario: Scenario, faults: Sequence[Fault]) -> tuple[Cluster, list[
     """Run until the end, an exception or `_MAX_EVENTS`. The seeds will report any problem."""
     clusters: list[Cluster] = []
 
-    def stop_if_enough(*_: int) -> None:
-        recorder = clusters[-1].recorder
-        if recorder is not None and recorder.next_id > _MAX_EVENTS:
+    def stop_if_enough(cluster: Cluster) -> None:
+        if cluster.recorder is not None and cluster.recorder.next_id > _MAX_EVENTS:
             raise _EnoughEvents
+        cluster.engine.call_later(MS + cluster.now // 16, stop_if_enough, cluster)
 
-    plan = Plan(tuple(faults))
+    def prepare(cluster: Cluster) -> None:
+        clusters.append(cluster)
+        stop_if_enough(cluster)
+
     with suppress(_EnoughEvents, RunError), warnings.catch_warnings():
         warnings.simplefilter("ignore")
-        run_scenario(scenario, _SEED, plan=plan, prepare=clusters.append, progress=stop_if_enough)
+        run_scenario(scenario, _SEED, plan=Plan(tuple(faults)), prepare=prepare)
     cluster = clusters[-1] if clusters else build(scenario, _SEED)
     return cluster, cluster.recorder.events() if cluster.recorder else []
 
 
-def _timeouts(events: Iterable[Event], nodes: set[NodeId]) -> Iterator[int]:
-    """Yield the typical delay of each type of timer that the nodes set."""
+def _latency(events: Sequence[Event], nodes: set[NodeId]) -> int:
+    """Return the median delay between the nodes or, if they only serve clients, from those."""
+    received = [event for event in events if event["kind"] == "message" and event["node"] in nodes]
+    internal = [event for event in received if event["src"] in nodes]
+    delays: list[int] = [e["t"] - events[e["cause"]]["t"] for e in internal or received]
+    return median_low(delays or [0])
+
+
+def _timeouts(scenario: Scenario, events: Iterable[Event]) -> list[int]:
+    """Return the typical delay of each type of timer that the nodes set."""
     delays: dict[str, list[int]] = defaultdict(list)
-    for event in events:
-        for effect in event.get("effects", ()) if event["node"] in nodes else ():
+    nodes = set(scenario.nodes)
+    for event in (event for event in events if event["node"] in nodes):
+        for effect in event.get("effects", ()):
             if "set" in effect:
                 delays[_type_name(effect["set"])].append(effect["after"])
-    return (median_low(some) for some in delays.values())
+    # A program's host sets timers of its own, once per node, to boot and initialize it.
+    least = len(nodes) if scenario.kinds.has_programs else 0
+    return [median_low(some) for some in delays.values() if len(some) > least]
 
 
 def _type_name(value: object) -> str:

@@ -12,6 +12,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 _SHARE_UNCHANGED = 0.2
 _SHARE_FAST = 0.25
 _SHARE_SLOW = 0.1
+_OPERATIONS_AFTER_FAULTS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,32 +35,54 @@ class Timeline:
 def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -> Timeline:
     """Draw the phases of a run and, in most seeds with ``vary_load``, fit ``load`` to them."""
     scenario, needs, draw = load.scenario, load.needs, load.draw
-    # The time that the scenario itself gives the system to come to rest.
-    rest_us = scenario.duration_us - (load.last_us or scenario.duration_us // 2)
+    quiet_us = _quiet_period(load, pilot, scale_us)
     pace_us = _draw_pace(draw, pilot, scale_us, scenario.duration_us)
     length_us = min(scenario.duration_us, draw.time(pace_us * draw.log_uniform(8, 40)))
-    tail_us = _tail(load, scale_us)
+    tail_us = _tail(load, pilot, scale_us)
     varies = vary_load and not draw.chance(_SHARE_UNCHANGED)
     if varies:
         load.vary_clients(pace_us, pilot.operation_us)
     if varies and load.is_movable:
         load.fit_into(length_us + tail_us, spread_us=pace_us // 4)
-        start_us = load.first_us
+        start_us, least_us = 0, 2 * pilot.timer_us
     else:
-        end_us = min(load.last_us or pilot.last_operation_us or 2**63, scenario.duration_us)
-        start_us = draw.time(draw.between(load.first_us - length_us / 2, end_us - length_us / 2))
-        start_us = 0 if start_us <= pace_us else start_us
-    heal_us = min(start_us + length_us, _latest_heal(load, scale_us, tail_us))
+        # Running for the whole duration also reaches what the system does only late in a run.
+        least_us = scenario.duration_us
+        length_us *= 3 if load.has_own_pace else 1
+        start_us = _draw_start(load, pilot, length_us, pace_us)
+    heal_us = min(start_us + length_us, _latest_heal(load, pilot, scale_us, tail_us))
     start_us = min(start_us, max(0, heal_us - 2 * pace_us))
     if isinstance(scenario.traffic, MaelstromTraffic):  # the nodes are initialized until then
         start_us = max(start_us, min(load.first_us, scenario.traffic.from_us))
-    quiet_us = needs.bound_us + 2 * scale_us + tail_us
-    if needs.final_state:
-        quiet_us = max(quiet_us, 10 * scale_us, rest_us)
-    duration_us = max(heal_us, load.last_us or 0, scenario.faults.last_end_us()) + quiet_us
-    if needs.same_times:
-        duration_us = max(duration_us, scenario.duration_us)
-    return Timeline(pace_us, start_us, heal_us, max([duration_us, *load.calls_us()[-1:]]))
+    if needs.final_state:  # exponential backoff waits for about as long as the faults lasted
+        quiet_us = max(quiet_us, heal_us - start_us)
+    end_us = max(heal_us, scenario.faults.last_end_us()) + max(quiet_us, needs.bound_us + tail_us)
+    end_us = max(end_us, (load.last_us or 0) + quiet_us, least_us, *load.calls_us()[-1:])
+    return Timeline(pace_us, start_us, heal_us, end_us)
+
+
+def _quiet_period(load: Load, pilot: Pilot, scale_us: int) -> int:
+    """Return how long a run must go on after its last fault and after its load."""
+    needs, duration_us = load.needs, load.scenario.duration_us
+    quiet_us = needs.bound_us + 4 * scale_us
+    if not needs.final_state:
+        return quiet_us
+    # No bound says how long the system may take. It gets the time that the scenario gives it, and
+    # several rounds of its slowest timer, which may be the one that repairs it.
+    given_us = duration_us - (load.last_us or duration_us // 2)
+    hidden_us = duration_us // 2 if load.scenario.kinds.has_asyncio else 0  # timers that none shows
+    return max(quiet_us, 10 * scale_us, given_us, 3 * pilot.slow_timer_us, hidden_us)
+
+
+def _draw_start(load: Load, pilot: Pilot, length_us: int, pace_us: int) -> int:
+    """Place a period of faults at random over a load that keeps its times."""
+    first_us, duration_us = load.first_us, load.scenario.duration_us
+    if load.has_own_pace:
+        first_us = max(first_us, pilot.first_operation_us)
+    last_us = min(load.last_us or pilot.last_operation_us or duration_us, duration_us)
+    middle_us = load.draw.between(first_us, last_us)
+    start_us = load.draw.time(min(middle_us - length_us / 2, last_us - length_us * 3 / 4))
+    return 0 if start_us <= pace_us else start_us
 
 
 def _draw_pace(draw: Sampler, pilot: Pilot, scale_us: int, duration_us: int) -> int:
@@ -78,22 +101,29 @@ def _least(pilot: Pilot, scale_us: int) -> float:
     return min(1, 4 * pilot.latency_us / scale_us)
 
 
-def _tail(load: Load, scale_us: int) -> int:
+def _tail(load: Load, pilot: Pilot, scale_us: int) -> int:
     """Return how long the load should go on after the faults."""
-    traffic = load.scenario.traffic
-    # A client starts its next operation only when the one that the faults hit has timed out.
-    timeout_us = traffic.options.timeout_us if traffic and load.needs.late_operations else 0
-    return 2 * (scale_us + timeout_us)
+    traffic, tail_us = load.scenario.traffic, 2 * scale_us
+    if load.has_own_pace:
+        tail_us = max(tail_us, _OPERATIONS_AFTER_FAULTS * pilot.operation_gap_us)
+    # A client starts its next operation only when the one that the faults hit has ended.
+    if isinstance(traffic, MaelstromTraffic):
+        return tail_us + traffic.timeout_us
+    if traffic is not None and load.needs.late_operations:
+        return tail_us + traffic.options.retry_interval_us
+    return tail_us
 
 
-def _latest_heal(load: Load, scale_us: int, tail_us: int) -> int:
+def _latest_heal(load: Load, pilot: Pilot, scale_us: int, tail_us: int) -> int:
     """Return a time that leaves enough of the load for the healed phase."""
-    if load.last_us is None:
-        return load.scenario.duration_us
-    if isinstance(load.scenario.traffic, MaelstromTraffic):  # it times its final reads itself
-        return load.last_us
+    scenario, last_us = load.scenario, load.last_us
+    if last_us is None:  # but a program may finish its operations early
+        if not (load.has_own_pace and pilot.last_operation_us):
+            return scenario.duration_us
+        last_us = min(pilot.last_operation_us, scenario.duration_us)
     # Operations after the faults show what the faults destroyed, and keep the run conclusive.
-    has_many = load.scenario.traffic is not None or len(load.calls_us()) > 5
+    has_many = load.has_own_pace or scenario.traffic is not None or len(load.calls_us()) > 5
+    is_maelstrom = isinstance(scenario.traffic, MaelstromTraffic)  # it times its final reads itself
     if load.needs.late_operations or (has_many and load.draw.chance(0.7)):
-        return max(load.last_us // 2, load.last_us - tail_us)
-    return load.last_us + 6 * scale_us
+        return max((load.first_us + last_us) // 2, last_us - tail_us)
+    return last_us if is_maelstrom else last_us + 6 * scale_us

@@ -7,7 +7,7 @@ run ends or a ``Recover``, ``Resume`` or ``Release`` undoes it.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from typing import Any, Literal
 
 from splitbrain.protocols.values import Map
@@ -332,3 +332,16 @@ FAULTS: dict[str, type[Fault]] = {
 """Fault classes by their keyword in scenario files."""
 
 NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
+
+
+def _unpickle(fault: Fault, state: list[Any]) -> None:
+    """Restore a fault. Earlier releases pickled the same fields without ``optional``."""
+    names = [one.name for one in fields(fault)]
+    if len(state) < len(names):
+        state.insert(names.index("optional"), False)
+    for name, value in zip(names, state, strict=True):
+        object.__setattr__(fault, name, value)
+
+
+for _cls in FAULTS.values():
+    _cls.__setstate__ = _unpickle  # type: ignore[attr-defined]

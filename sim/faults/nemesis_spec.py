@@ -22,6 +22,7 @@ from splitbrain.sim.validation import (
     FieldError,
     FieldErrors,
     Fields,
+    did_you_mean,
     parse_integer,
     unknown_name_error,
 )
@@ -282,7 +283,8 @@ def parse_nemesis(
     """
     if value is True or isinstance(value, str):
         allowed = "auto, or a mapping such as {mode: liveness, budget: 8}"
-        raise FieldError(value, allowed, hint="write {} for the default nemesis settings")
+        hint = did_you_mean(value, ["auto"]) or "write {} for the default nemesis settings"
+        raise FieldError(value, allowed, hint=hint)
     fields = Fields(value, _KEYS, "nemesis")
     heal_at_us = fields.read_optional("heal_at", parse_duration, None)
     safety: Mode = "safety"

@@ -178,6 +178,13 @@ LINK_KEYS = tuple(_PARSERS)
 """The keys of a link in a scenario file."""
 
 
+def link_mapping(value: object) -> dict[str, Any]:
+    """Return a scenario's valid ``link`` as a mapping, also if it is absent or a bare latency."""
+    if value is None:
+        return {}
+    return {"latency": value} if _is_bare_latency_value(value) else dict(cast(Any, value))
+
+
 def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
     """Parse a link from a mapping with the keys `LINK_KEYS`, or from a bare latency.
 

@@ -46,6 +46,15 @@ def test_correct_node_passes_and_its_bug_is_caught(
     assert not exported or cli("check run/history.edn").exit_code == 0
 
 
+def test_automatic_nemesis_finds_the_bug_without_crashing_a_node() -> None:
+    line = "-w broadcast --node-count 3 --bin broadcast.py --time-limit 4 --nemesis auto"
+    failed = maelstrom(f"{line} --test-count 20 bug", 1)
+    assert "lost elements" in failed["why"] and failed["simulated_us"] > 4 * sb.SECOND
+    assert sb.load("run/fuzz.yaml").nemesis == "auto"
+    passed = maelstrom(f"{line} --test-count 3")
+    assert passed["verdict"] == "ok" and "crash" not in json.dumps(passed["faults"])
+
+
 def test_broadcast_without_retransmission_shrinks(go_broadcast: str) -> None:
     maelstrom(f"-w broadcast --bin {go_broadcast} bug --node-count 3 --time-limit 4 {P}", 1)
     assert cli("shrink run").exit_code == 0

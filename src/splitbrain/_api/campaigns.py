@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -205,7 +206,14 @@ def campaign(
                 (path / SCENARIO).write_text(yaml_text(dict(scenario.raw)), encoding="utf-8")
         try:
             complete = run_on_pool(
-                plan, chosen, folder, pool, stop=stop, seed_s=seed_s, resumable=out is not None
+                plan,
+                chosen,
+                folder,
+                pool,
+                stop=stop,
+                seed_s=seed_s,
+                resumable=out is not None,
+                announce=lambda line: print(line, file=sys.stderr),
             )
         finally:
             summary = folder.finish()

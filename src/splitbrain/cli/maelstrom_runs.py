@@ -18,9 +18,11 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.run_summary import location_lines, replay_command, report, speed
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.loader import scenario_of
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.campaign.tally import Tally, is_vacuous
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.cluster import Cluster
@@ -49,13 +51,12 @@ class Reporting:
 def run_tests(scenario: Scenario, seeds: Sequence[int], reporting: Reporting) -> str:
     """Run seeds until one does not pass; store and report the last run, and return its verdict."""
     check_run_folder(reporting.out)
-    for seed in seeds:
-        run = _run(scenario_of(scenario, {"seeds": [seed]}), seed, reporting)
-        if len(seeds) > 1 and not reporting.silent:
-            note(f"{scenario.name} seed {seed}: {run.verdict.verdict}")
-        if not run.passed:
-            break
+    run = _decisive_run(scenario, seeds, reporting)
     result = save_run(run, reporting.out)
+    if scenario.nemesis == AUTO:  # the run's own scenario has the faults of one seed
+        Path(result["artifacts"]["folder"], "fuzz.yaml").write_text(
+            yaml_text(dict(scenario.raw)), "utf-8"
+        )
     runtime = runtime_used_by_run(run.cluster)
     replayable = runtime is not None and runtime.is_replayable
     print_result(reporting.as_json, result, _lines(run, result, replayable))
@@ -64,6 +65,22 @@ def run_tests(scenario: Scenario, seeds: Sequence[int], reporting: Reporting) ->
         if replayable and run.verdict.verdict == "violated":
             _confirm_replay(run)
     return run.verdict.verdict
+
+
+def _decisive_run(scenario: Scenario, seeds: Sequence[int], reporting: Reporting) -> RunResult:
+    """Run seeds until one decides the test. As in a campaign, a few vacuous runs do not."""
+    tally, last = Tally(), dict[bool, RunResult]()
+    for seed in seeds:
+        run = _run(scenario_of(scenario, {"seeds": [seed]}), seed, reporting)
+        if len(seeds) > 1 and not reporting.silent:
+            note(f"{scenario.name} seed {seed}: {run.verdict.verdict}")
+        if not run.passed and not is_vacuous(run):
+            return run
+        last[run.passed] = run
+        tally.add(
+            {"seed": seed, "verdict": run.verdict.verdict, "why": "", "vacuous": not run.passed}
+        )
+    return last[tally.verdict().verdict == "ok"]
 
 
 def _run(scenario: Scenario, seed: int, reporting: Reporting) -> RunResult:

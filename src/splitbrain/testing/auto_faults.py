@@ -19,6 +19,7 @@ from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.auto.generator import AutoSettings, auto_settings
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.testing.hypothesis_internals import discount_draw_time
 from splitbrain.sim.testing.strategies import Raw
 from splitbrain.sim.units import format_duration, parse_duration
@@ -53,8 +54,8 @@ class AutoFaults:
         generated = self._settings_for(raw).generate(Random(draw(_SEEDS)), vary_load=False)
         faults = [one for one in generated["faults"] if self._ends_in_time(one) and draw(_IS_KEPT)]
         link = raw["link"]
-        if generated["link"].get("fifo") and not link.get("fifo"):
-            link = {**link, "fifo": True}
+        if link_mapping(generated["link"]).get("fifo"):
+            link = {**link_mapping(link), "fifo": True}
         return {**raw, "link": link, "faults": [*raw["faults"], *faults]}
 
     def _ends_in_time(self, fault: Raw) -> bool:
@@ -74,7 +75,7 @@ class AutoFaults:
 
     def _base(self, raw: Raw) -> Scenario:
         """Load an example without the parts that shrink, or else its faults would keep changing."""
-        base = {**raw, "link": _without(raw["link"], "loss"), "faults": []}
+        base = {**raw, "link": _without(link_mapping(raw["link"]), "loss"), "faults": []}
         if "calls" in (traffic := raw.get("traffic") or {}):
             steady = _without(traffic, "calls")
             steady["client"] = _without(traffic.get("client", {}), "timeout")

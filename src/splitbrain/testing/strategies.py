@@ -83,6 +83,8 @@ def scenarios(
     head: Raw = {"name": "drawn", "title": f"A drawn scenario of {subject}", "protocol": protocol}
     head |= {"parameters": dict(parameters or {}), "nodes": nodes}
     links = networks() if link is None else link
+    if not isinstance(links, st.SearchStrategy):
+        raise FieldError(link, "a strategy", path=("link",), hint="wrap a fixed link in st.just")
     auto = AutoFaults(until_us=end_us // 2, last_call_us=max_time_of_strategy(traffic))
 
     @st.composite

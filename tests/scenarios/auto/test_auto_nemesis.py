@@ -1,6 +1,7 @@
 """``nemesis: auto``: the pilot, the assumptions, the timeline and the stored scenario."""
 
 import json
+import pickle
 from dataclasses import replace
 from random import Random
 
@@ -91,6 +92,32 @@ class Broken(Pinger):
         raise KeyError("boot")
 
 
+@sb.timer
+class Repair:
+    pass
+
+
+@sb.process
+class SlowRepair(Pinger):
+    """Counts the rounds of a timer that is too slow to set the time scale."""
+
+    repair_us: int = 1500 * sb.MS
+    repairs: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        ctx.set_timer(Repair(), after=self.repair_us)
+
+    @sb.on_timer(Repair)
+    def repair(self, ctx, t):
+        self.repairs += 1
+        ctx.set_timer(t, after=self.repair_us)
+
+
+def never_repaired(state):
+    return not any(process.repairs for process in state.values())
+
+
 def in_order(state):
     return all(process.in_order for process in state.values())
 
@@ -172,6 +199,21 @@ def test_an_exception_in_the_pilot_is_reported_by_the_seeds():
     assert len(result.failing_seeds) == 2
 
 
+def test_a_timer_too_slow_for_the_duration_is_pointed_out():
+    assert not any("note" in line for line in auto_settings(from_value(raw())).lines())
+    *_, note = auto_settings(from_value(raw(SlowRepair))).lines()
+    assert "a timeout of 1.5s" in note and "raise duration to 15s" in note
+
+
+def test_pilot_of_a_very_long_run_ends_early():
+    assert auto_settings(from_value(raw(duration="300d"))).time_scale_us == 50 * sb.MS
+
+
+def test_campaign_prints_what_was_chosen(capsys):
+    sb.campaign(raw(duration="1s"), seeds=1, workers=1)
+    assert "time_scale:  50ms" in capsys.readouterr().err
+
+
 # -- assumptions ------------------------------------------------------------------------------
 
 
@@ -208,9 +250,31 @@ def test_no_more_than_max_failures_are_down(crashes):
     assert not any(map(departures, scenarios))
 
 
+def test_listed_crashes_count_towards_max_failures():
+    listed = [{"at": "1s", "for": "2s", "crash": "n1"}]
+    for crashes in ("stop", "recover"):
+        assumptions = {"crashes": crashes, "max_failures": 1}
+        assert max(map(most_down, drawn(raw(faults=listed, assumptions=assumptions)))) == 1
+
+
+@pytest.mark.parametrize(("nodes", "most"), [({"a": 2, "b": 2}, 0), ({"a": 3, "b": 2}, 1)])
+def test_crash_stop_leaves_a_majority_of_each_kind(nodes, most):
+    protocol = dict.fromkeys(nodes, f"{__name__}:Pinger")
+    value = {**raw(assumptions={"crashes": "stop"}), "protocol": protocol, "nodes": nodes}
+    assert max(map(most_down, drawn(value))) == most
+
+
+@pytest.mark.parametrize("link", ["1ms..2ms", None])
+def test_fifo_applies_to_every_form_of_link(link):
+    (scenario,) = drawn(raw(link=link, assumptions={"fifo": True}), [1])
+    assert scenario.topology.common_link_spec.fifo
+
+
 def test_messages_arrive_within_max_delay():
-    scenario, delays = from_value(raw(assumptions={"max_delay": "30ms"}, duration="2s")), []
-    for seed in range(1, 9):
+    draw = {"link.latency": ["1ms..2ms", "8ms..12ms"]}
+    scenario = from_value(raw(assumptions={"max_delay": "30ms"}, duration="2s", draw=draw))
+    delays = []
+    for seed in range(1, 13):
         events = run_scenario(scenario, seed).cluster.recorder.events()
         delays += [e["t"] - events[e["cause"]]["t"] for e in events if e["kind"] == "message"]
     assert 15 * sb.MS < max(delays) <= 30 * sb.MS
@@ -300,6 +364,41 @@ def test_bounds_run_from_the_arrival_of_the_last_delayed_message():
     assert stable_from(sb.run(raw(nemesis=None, faults=[slow], duration="1s"))) == 400 * sb.MS
 
 
+def test_some_seeds_reach_what_happens_only_late():
+    checks = [{"always": {"that": f"{__name__}:never_repaired"}}]
+    late = raw(SlowRepair, parameters={"repair": "7s"}, checks=checks, nodes=2, duration="8s")
+    assert sb.campaign(late, seeds=40, stop_after=1, workers=1).failing_seeds
+
+
+def test_final_state_waits_for_the_slowest_timer():
+    checks, work = [{"converged": {"field": "repairs"}}], [{**NOTES[1], "at": "3900ms"}]
+    for one in drawn(raw(SlowRepair, checks=checks, workload=work)):
+        assert one.duration_us - one.faults.last_end_us() >= 3 * 1500 * sb.MS
+
+
+def test_clients_that_still_retry_after_the_faults_violate_progress():
+    cut = {"at": "500ms", "for": "10ms", "partition": [["n1"]], "optional": True}
+    traffic = {**RAFT["traffic"], "client": {"deadline": None}}
+    stuck = {**RAFT, "nemesis": None, "traffic": traffic, "duration": "5s"}
+    stuck["faults"] = [{"at": "400ms", "crash": "all"}, cut]
+    assert "was still being retried" in sb.run(stuck, trace=False).verdict.why
+    # Without generated faults that is no violation, but neither is it mere idleness.
+    stuck["faults"][1] = {**cut, "optional": False}
+    verdict = dict(sb.run(stuck, trace=False).checks)["progress"]
+    assert verdict.verdict == "unknown" and not verdict.vacuous
+
+
+def test_load_that_must_succeed_is_not_made_harder():
+    once = {**RAFT["traffic"], "client": {"attempts": 1}}
+    timeouts = {one.traffic.options.timeout_us for one in drawn({**RAFT, "traffic": once})}
+    assert timeouts == {500 * sb.MS}
+
+
+def test_added_clients_take_no_name_of_a_node():
+    scenarios = drawn({**RAFT, "nodes": ["c4", "c5", "c6"]})
+    assert {one.traffic.clients for one in scenarios} == {3}
+
+
 def test_a_minority_of_seeds_keeps_the_load_or_adds_noise():
     scenarios = drawn(RAFT, range(100))
     unchanged = [one for one in scenarios if one.raw["traffic"] == RAFT["traffic"]]
@@ -339,6 +438,7 @@ def test_a_users_invariant_sees_the_same_number_of_calls():
     "changes",
     [
         {"checks": [{"finally": {"that": f"{__name__}:in_order"}}]},
+        {"checks": [{"progress": {"bound": "1s"}}]},
         {"faults": [{"at": "3500ms", "for": "400ms", "pause": "n1"}]},
     ],
 )
@@ -366,6 +466,28 @@ def test_generator_depends_only_on_its_random_stream():
 
 def test_removing_the_nemesis_in_python_removes_the_faults():
     assert replace(from_value(raw()), nemesis=None).for_seed(1).faults == Plan()
+
+
+def test_auto_is_never_dropped_silently():
+    drawing = raw(nemesis=None, draw={"nemesis": ["auto", None]})
+    assert 5 < sum(bool(one.faults) for one in drawn(drawing)) < 35
+    with pytest.raises(ValueError, match="when the scenario is loaded"):
+        sb.run(replace(from_value(raw(nemesis=None)), nemesis="auto"))
+
+
+def test_a_fault_pickled_before_it_could_be_optional_is_restored():
+    crash = Crash(at_us=1, targets=(), escape=2)
+    restored = Crash.__new__(Crash)
+    restored.__setstate__([1, None, None, (), 2])
+    assert restored == crash == pickle.loads(pickle.dumps(crash))
+
+
+def test_fixed_keeps_the_time_scale_of_the_campaign(tmp_path):
+    before = sb.campaign(raw(duration="2s"), seeds=10, workers=1)
+    assert before.failing_seeds and before.auto_nemesis["time_scale_us"] == 50 * sb.MS
+    result = sb.fixed(before, parameters={"period": "200ms"}, out=tmp_path, workers=1)
+    summary = json.loads((tmp_path / "summary.json").read_text())
+    assert summary["auto_nemesis"]["time_scale_us"] == 50 * sb.MS and result.known_seeds_run
 
 
 @pytest.mark.parametrize(("optional", "verdict"), [(True, "ok"), (False, "unknown")])

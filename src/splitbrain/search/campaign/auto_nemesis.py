@@ -13,7 +13,7 @@ from functools import partial
 
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.scenarios.auto.generator import AutoNemesis, AutoSettings, auto_settings
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO_NOT_LOADED, Scenario
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.job_runner import run_jobs
 from splitbrain.search.campaign.seed_job import SeedJob, error_row, job_scenario
@@ -42,6 +42,8 @@ def with_pilot(
     Raises:
         CampaignError: If the pilot hangs or kills its worker.
     """
+    if not isinstance(scenario.draw, AutoNemesis):
+        raise ValueError(AUTO_NOT_LOADED)
     pilot_job = _PilotJob(**{one.name: getattr(job, one.name) for one in fields(job)})
     row: Row = {}
     run_jobs(
@@ -51,9 +53,8 @@ def with_pilot(
     if "pilot" not in row:
         where = "".join(f" (at {place})" for place in row["failures"][0]["traceback"][-1:])
         raise CampaignError(
-            f"the pilot run of `nemesis: auto` failed: {row['why']}{where}. It has no faults, or "
-            "one crash or partition; to debug it, run the scenario with --set nemesis=null --seed 0"
+            f"the pilot run of `nemesis: auto` failed: {row['why']}{where}. It runs seed 0 "
+            "without the nemesis, and then with one crash or partition"
         )
-    assert isinstance(scenario.draw, AutoNemesis)
     scenario.draw.set_pilot(scenario, pickle.loads(row["pilot"]))
     return replace(job, pilot=row["pilot"]), auto_settings(scenario)

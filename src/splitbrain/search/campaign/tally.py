@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
+from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 
@@ -74,13 +75,23 @@ def evidence_fields(run: RunResult) -> Row:
     scenario = run.scenario
     if scenario.has_optional_faults:
         row["nemesis"] = sum(1 for u in run.usage if u.touched and not scenario.requires(u.fault))
-    unknown = [result for _, result in run.checks if isinstance(result, Unknown)]
-    is_vacuous = isinstance(verdict, Unknown) and all(one.vacuous for one in (verdict, *unknown))
-    if scenario.from_auto_nemesis and is_vacuous:
+    if is_vacuous(run):
         row["vacuous"] = True
     if successes := optional_successes(run.scenario, run.history, run.settled):
         row["optional_operations"] = successes
     return row
+
+
+def is_vacuous(run: RunResult) -> bool:
+    """Return whether a run of ``nemesis: auto`` is inconclusive only because too little happened.
+
+    That includes a listed fault that had no effect, as when a generated one covers it.
+    """
+    verdict = run.verdict
+    if not (run.scenario.from_auto_nemesis and isinstance(verdict, Unknown)):
+        return False
+    is_decided = all(one.vacuous for _, one in run.checks if isinstance(one, Unknown))
+    return is_decided and (verdict.vacuous or verdict.obligation is FAULTS_TAKE_EFFECT)
 
 
 def _check_label(run: RunResult, name: str) -> str:
