@@ -117,6 +117,7 @@ def observations(run: RunResult) -> list[tuple[int, str, str]]:
 PARTS = 6
 EACH_SIZE = [
     pytest.param(list(QUICK), id="quick"),
+    pytest.param(["fuzz-multi-paxos", "fuzz-ping-ack", "fuzz-two-phase-commit"], id="auto"),
     *(
         pytest.param(library()[part::PARTS], id=f"library-{part + 1}", marks=pytest.mark.slow)
         for part in range(PARTS)
@@ -124,7 +125,7 @@ EACH_SIZE = [
 ]
 
 # CI runs a third of the library on the newest Python, where changes accumulate.
-IN_CI = [(VERSIONS[-1], "library-1"), (VERSIONS[-1], "library-4")]
+IN_CI = [(VERSIONS[-1], part) for part in ("library-1", "library-4", "auto")]
 
 
 @pytest.mark.slow
