@@ -85,10 +85,8 @@ draw:
       - {}
       - {parameters.priorities: true, node_parameters: {n2: {priority: 2}, n3: {priority: 1}}}
   parameters.noop: [true, true, false]
-  parameters.fast_backup: [true, false]
   parameters.pipeline: [true, true, false]
   parameters.window: [1024, 4, 1]
-  parameters.max_batch: [256, 3, 1]
   parameters.batch: [0ms, 0ms, 8ms]
   parameters.max_uncommitted: [0, 0, 2]
   parameters.forward: [false, true]
@@ -118,8 +116,28 @@ draw:
       - {}
       - {parameters.logs: {n1: [1, 1, 2, 2, 2], n2: [1, 1, 3], n3: [1]}, parameters.terms: {n3: 6}}
   traffic.clients: 2..4
-  traffic.think: [1ms..60ms, 1ms..200ms]
-  traffic.client.timeout: [200ms, 60ms, 30ms]
+  throughput:
+    one_of:
+      - {traffic.think: 1ms..60ms, traffic.client.timeout: 200ms}
+      - {traffic.think: 1ms..60ms, traffic.client.timeout: 30ms}
+      - {traffic.think: 1ms..200ms, traffic.client.timeout: 60ms}
+      - {traffic.think: 1ms..60ms, traffic.client.timeout: 30ms, link.latency: 1ms..3ms}
+      - {traffic.think: 1ms..60ms, traffic.client.timeout: 60ms, link.latency: 1ms..25ms}
+      - {traffic.think: 1ms..200ms, traffic.client.timeout: 30ms, link.latency: 1ms..25ms}
+      # These may move only one entry per round trip, and every retry appends one. So the clients
+      # retry more slowly than that, and the run leaves time to send a follower the whole log.
+      - {parameters.max_batch: 1, parameters.fast_backup: false, duration: 9s,
+         traffic.think: 1ms..100ms, traffic.client.timeout: 60ms, link.latency: 1ms..3ms}
+      - {parameters.max_batch: 3, duration: 9s,
+         traffic.think: 1ms..60ms, traffic.client.timeout: 30ms, link.latency: 1ms..3ms}
+      - {parameters.max_batch: 1, duration: 9s,
+         traffic.think: 1ms..200ms, traffic.client.timeout: 200ms}
+      - {parameters.max_batch: 3, parameters.fast_backup: false, duration: 9s,
+         traffic.think: 1ms..200ms, traffic.client.timeout: 60ms}
+      - {parameters.fast_backup: false, duration: 9s,
+         traffic.think: 1ms..200ms, traffic.client.timeout: 200ms, link.latency: 1ms..25ms}
+      - {parameters.max_batch: 3, duration: 9s,
+         traffic.think: 1ms..200ms, traffic.client.timeout: 200ms, link.latency: 1ms..25ms}
   commands:
     one_of:
       - {}
@@ -127,7 +145,6 @@ draw:
       - {traffic.keys: 1, traffic.mix: {get: 85%, put: 15%}}
       - {traffic.machine: bank}
       - {traffic.machine: lock}
-  link.latency: [2ms..12ms, 1ms..3ms, 1ms..25ms]
   disk: [null, null, {sync: 1ms..4ms}]
   clocks: [null, {n1: {ppm: -20000}, n2: {ppm: 20000, offset: 5s}, n3: {ppm: 20000}}]
   late_messages:
@@ -148,5 +165,6 @@ checks:
   - progress: {bound: 4500ms, from: 100ms}
   - eventual-leader: {bound: 3500ms}
   - finally: {that: "splitbrain.protocols.consensus.raft.invariants:members_converged"}
+  - always: {that: "splitbrain.protocols.consensus.raft.invariants:leases_are_backed"}
 duration: 5s
 seeds: [1, 2, 3]

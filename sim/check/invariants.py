@@ -87,6 +87,11 @@ class ClusterState:
         up = [(name, node.process) for name, node in self._nodes.items() if node.up]
         return Pairs(self._hand_over(up))
 
+    def local_time(self, node: NodeId) -> int:
+        """Return the time on a node's own clock, in µs: what ``ctx.now()`` would return there."""
+        self._received = True
+        return self._nodes[node].local_time()
+
     def _hand_over(self, found: S) -> S:
         if found:
             self._received = True

@@ -84,6 +84,13 @@ class State:
             "history check such as linearizable, or a history variable and state.history"
         )
 
+    def local_time(self, node: NodeId) -> NoReturn:
+        """Unavailable: the model has no real time."""
+        raise ProtocolError(
+            f"an invariant calls state.local_time({node!r}), which the model checker does not "
+            "have; check this invariant in a simulated run or a campaign"
+        )
+
     @property
     def crashes_left(self) -> int:
         """How many more crashes the model allows in this execution."""

@@ -105,3 +105,19 @@ def test_a_nested_option_an_argument_and_an_operation_are_missed_if_removed():
     missed = unused({**raw, "workload": [leave_joint], "draw": draw})
     assert {"options.noop", "logs", "TakeSnapshot", "ChangeMembership.joint"} <= set(missed)
     assert not {"options.window", "ChangeMembership", "me"} & set(missed)
+
+
+def test_rafts_slow_replication_settings_come_with_clients_that_they_can_keep_up_with():
+    raw = read_raw("fuzz-raft")
+    clients = parse_draw(raw["draw"])["traffic.clients"].values[-1]
+    slow = [
+        with_values(raw, one)
+        for dimension in parse_draw(raw["draw"]).values()
+        for one in dimension.samples().values()
+        if one.get("parameters.max_batch", 256) < 256 or one.get("parameters.fast_backup") is False
+    ]
+    assert slow
+    for one in slow:
+        round_trip_us = sum(map(parse_duration, one["link"]["latency"].split("..")))
+        retry_us = parse_duration(one["traffic"]["client"]["timeout"])
+        assert clients * round_trip_us < retry_us  # one entry per round trip outpaces the retries

@@ -1,7 +1,7 @@
-"""Properties of a Raft cluster's final state, for the check `finally`.
+"""Properties of a Raft cluster, for the checks `always` and `finally`.
 
-They replace `converged` and `progress` where those demand too much: a removed server stays behind,
-and an operation fails if its session expires.
+Those of the final state replace `converged` and `progress` where these demand too much: a removed
+server stays behind, and an operation fails if its session expires.
 """
 
 from __future__ import annotations
@@ -9,14 +9,49 @@ from __future__ import annotations
 from typing import Any
 
 from splitbrain.protocols.clients.messages import SESSION_EXPIRED
+from splitbrain.protocols.consensus.raft import quorum
 from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLeadership
 from splitbrain.protocols.consensus.raft.membership import ChangeMembership
 from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.state import LEADER
 
-__all__ = ["clients_are_served", "members_converged"]
+__all__ = ["clients_are_served", "leases_are_backed", "members_converged"]
 
 _ADMINISTRATIVE = (ChangeMembership, TakeSnapshot, TransferLeadership)
+
+
+def leases_are_backed(state: Any) -> str | None:
+    """While a lease is valid, the servers that granted it withhold their votes and block a quorum.
+
+    A lease without that backing yields a stale read only if an election, a write and a read all
+    fit into its remainder. `replicated-log` does not check this, because a variant may withhold
+    its vote by other means than the field ``promised``.
+    """
+    for node, server in state.items():
+        has_lease = getattr(server, "lease_from_us", None) is not None
+        if has_lease and not server.handed_over:
+            age_us = state.local_time(node) - server.lease_from_us
+            if 0 <= age_us < server.options.lease_us and (why := _missing_backing(state, server)):
+                return why
+    return None
+
+
+def _missing_backing(state: Any, leader: Any) -> str | None:
+    granted_in = leader.round_times.first - 1  # the heartbeat round that the lease counts from
+    backers = [peer for peer, number in leader.acked.items() if number >= granted_in]
+    for peer in backers:
+        follower = state[peer]
+        has_started = follower is not None and follower.configurations  # loaded by `on_start`
+        if has_started and not follower.promised:
+            return f"{peer} may vote during the lease that it granted to {leader.me}"
+    # The backers need not be a quorum: a voter may have been added since they granted the lease.
+    refusals = dict.fromkeys((leader.me, *backers), False)
+    if quorum.vote_result(leader.configuration, refusals) is not quorum.VoteResult.LOST:
+        return (
+            f"{leader.me} holds a lease, but {', '.join(refusals)} cannot prevent an election in "
+            f"{leader.configuration}"
+        )
+    return None
 
 
 def members_converged(state: Any) -> str | None:

@@ -8,10 +8,25 @@ from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.clients.messages import SESSION_EXPIRED
 from splitbrain.protocols.consensus.multi_paxos import MultiPaxos, Value, Vote, votes_match_ballots
 from splitbrain.protocols.consensus.raft.admin import TakeSnapshot
-from splitbrain.protocols.consensus.raft.invariants import clients_are_served, members_converged
+from splitbrain.protocols.consensus.raft.configuration import Configuration
+from splitbrain.protocols.consensus.raft.invariants import (
+    clients_are_served,
+    leases_are_backed,
+    members_converged,
+)
+from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.consensus.raft.state import HeartbeatDue
 from splitbrain.protocols.machines.kv import Get
 from splitbrain.protocols.values import Map
-from tests.protocols.consensus.raft.single_server import accept, elected, hear, put, sent, server
+from tests.protocols.consensus.raft.single_server import (
+    accept,
+    elected,
+    fire,
+    hear,
+    put,
+    sent,
+    server,
+)
 
 
 def test_members_must_have_the_leaders_log_and_state_but_strangers_need_not():
@@ -45,6 +60,50 @@ def test_only_an_expired_session_excuses_a_clients_last_operation():
     assert served(None, call=TakeSnapshot())
     assert not served(ok(), None)
     assert not served(ok(), fail("timeout"))
+
+
+class Leased(dict):
+    """n1 holds a lease from time 0, which only n2 has granted."""
+
+    now_us = 0
+
+    def __init__(self):
+        options = {"reads": "lease", "clock_drift_ppm": 0}
+        leader = elected(server(**options))
+        fire(leader, HeartbeatDue())
+        accept(leader, "n2", 1)
+        super().__init__(n1=leader, n2=server(me="n2", **options), n3=server(me="n3"))
+
+    def __missing__(self, node):
+        return None
+
+    def local_time(self, node):
+        return self.now_us
+
+
+def test_a_server_that_granted_a_lease_withholds_its_vote_until_the_lease_expires():
+    state = Leased()
+    assert leases_are_backed(state) is None
+    state["n2"].promised = False
+    assert leases_are_backed(state) == "n2 may vote during the lease that it granted to n1"
+    state.now_us = state["n1"].options.lease_us
+    assert leases_are_backed(state) is None
+
+
+def test_a_server_that_is_down_or_has_not_started_cannot_vote_during_a_lease():
+    state = Leased()
+    state["n2"] = RaftServer(me="n2", members=("n1", "n2", "n3"))
+    assert leases_are_backed(state) is None
+    del state["n2"]
+    assert leases_are_backed(state) is None
+
+
+def test_the_servers_that_granted_a_lease_must_block_every_quorum():
+    state = Leased()
+    state["n1"].configuration = Configuration({"n1", "n2", "n3", "n4"})
+    assert leases_are_backed(state) is None
+    state["n1"].configuration = Configuration({"n1", "n3", "n4"}, {"n2"})
+    assert "n1, n2 cannot prevent an election" in leases_are_backed(state)
 
 
 def test_a_vote_must_be_promised_and_unique_to_its_ballot():

@@ -293,6 +293,18 @@ def test_invariant_over_an_empty_history_is_inconclusive():
         sb.explore(Usurper, nodes=2, invariants=[all_succeeded])
 
 
+def clocks_agree(state):
+    apart_us = state.local_time("n2") - state.local_time("n1")
+    return apart_us == 0 or f"n2 is {apart_us} µs ahead"
+
+
+def test_invariant_reads_each_nodes_own_clock():
+    assert run(clocks_agree).verdict.verdict == "ok"
+    assert "n2 is 5000 µs ahead" in run(clocks_agree, clocks={"n2": {"offset": "5ms"}}).verdict.why
+    with pytest.raises(sb.ProtocolError, match="model checker does not have"):
+        sb.explore(Usurper, nodes=2, invariants=[clocks_agree])
+
+
 class Idle(Usurper):
     def on_start(self, ctx):
         pass
