@@ -39,6 +39,10 @@ class Outbox:
 
     def discard_unsent_outputs(self) -> None:
         """Discard all pending output after a crash."""
+        # A paused node still holds the output of steps that have become durable meanwhile.
+        for upto, _, callbacks in self._waiting:
+            if upto <= self._synced:
+                self._send_outputs((), callbacks)
         self._waiting.clear()
         self._written = self._synced = self._syncing = 0
         self._job = None
