@@ -33,7 +33,6 @@ from splitbrain.scenarios.checks.histories import (
     check_linearizability,
     consistency_checker,
     consistency_obligations,
-    operations_of,
 )
 from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
 from splitbrain.scenarios.checks.isolation import isolation_checker
@@ -44,11 +43,11 @@ from splitbrain.scenarios.checks.leadership import (
     watch_leaders,
 )
 from splitbrain.scenarios.checks.ordering import check_snapshots
+from splitbrain.scenarios.checks.progress import check_progress
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
 from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.plugins import Registry
-from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check import (
     agreement,
     all_reduce,
@@ -66,11 +65,10 @@ from splitbrain.sim.check import (
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
 from splitbrain.sim.check.linearizable import SearchDeferred
-from splitbrain.sim.check.liveness import PROGRESS, check_bounded_progress
+from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.check.transactions.checker import isolation_obligations
-from splitbrain.sim.cluster import OperationRecord
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -237,39 +235,6 @@ def _check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]
         why = "no rumor was published, so there is no delivery to check"
         return Evidence().lacks(gossip.DELIVERY, why)
     return results if len(results) > 1 else results.popitem()[1]
-
-
-def _progress(run: RunResult, p: Parameters) -> Result:
-    records, stable_us = operations_of(run), p["from_us"]
-    # A workload also calls nodes that have crashed for good, and no protocol can answer there.
-    downs = down_times(run).items()
-    gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}
-    records = [r for r in records if r.node not in gone or r.invoked_us < gone[r.node]]
-    earlier: list[OperationRecord] = []
-    if not stable_us and (stable_us := stable_from(run)):
-        # At the very instant of the last recovery the node may not be back yet.
-        earlier = [r for r in records if r.invoked_us <= stable_us and r.node not in gone]
-        records = [record for record in records if record.invoked_us > stable_us]
-    return check_bounded_progress(
-        records,
-        stable_us=stable_us,
-        bound_us=p["bound_us"],
-        end_us=run.end_us,
-        earlier=earlier,
-        retry_us=_retry_intervals(run),
-    )
-
-
-def _retry_intervals(run: RunResult) -> dict[str, int]:
-    """Return the clients that retry until they succeed, and how long each may wait to do so.
-
-    Under listed faults, the scenario's author has chosen which operations the bound applies to.
-    """
-    traffic = run.scenario.traffic
-    if type(traffic) is not Traffic or not any(fault.optional for fault in run.plan):
-        return {}
-    retries = traffic.loop == "closed" and not (traffic.calls or traffic.options.attempts_max)
-    return dict.fromkeys(traffic.names if retries else (), traffic.options.retry_interval_us)
 
 
 CUSTOM_INVARIANT = "a custom invariant (that=module:function)"
@@ -447,7 +412,7 @@ _BUNDLED: dict[str, Check] = {
             "every operation invoked after the last fault (or a given time) succeeds within the "
             "time bound",
             {"bound_us": None, "from_us": 0},
-            _progress,
+            check_progress,
             obligations=(PROGRESS,),
         ),
         Check(

@@ -1,0 +1,48 @@
+"""The ``progress`` check: selects the operations of a run that its time bound applies to."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
+from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.sim.check.liveness import check_bounded_progress
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.cluster import OperationRecord
+
+
+def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
+    """Check that operations succeed within the bound after the last fault, or after ``from``."""
+    records, stable_us = operations_of(run), p["from_us"]
+    # A workload also calls nodes that have crashed for good, and no protocol can answer there.
+    downs = down_times(run).items()
+    gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}
+    records = [r for r in records if r.node not in gone or r.invoked_us < gone[r.node]]
+    earlier: list[OperationRecord] = []
+    if not stable_us and (stable_us := stable_from(run)):
+        # At the very instant of the last recovery the node may not be back yet.
+        earlier = [r for r in records if r.invoked_us <= stable_us and r.node not in gone]
+        records = [record for record in records if record.invoked_us > stable_us]
+    return check_bounded_progress(
+        records,
+        stable_us=stable_us,
+        bound_us=p["bound_us"],
+        end_us=run.end_us,
+        earlier=earlier,
+        retry_us=_retry_intervals(run),
+    )
+
+
+def _retry_intervals(run: RunResult) -> dict[str, int]:
+    """Return the clients that retry until they succeed, and how long each may wait to do so.
+
+    Under listed faults, the scenario's author has chosen which operations the bound applies to.
+    """
+    traffic = run.scenario.traffic
+    if type(traffic) is not Traffic or not any(fault.optional for fault in run.plan):
+        return {}
+    retries = traffic.loop == "closed" and not (traffic.calls or traffic.options.attempts_max)
+    return dict.fromkeys(traffic.names if retries else (), traffic.options.retry_interval_us)
