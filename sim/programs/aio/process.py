@@ -33,6 +33,7 @@ from splitbrain.sim.programs.aio.packets import Packet, Tcp, TcpControl, Udp
 from splitbrain.sim.programs.lifecycle import AsyncioNode, get_or_create_guest
 
 T = TypeVar("T")
+_OVERRIDABLE = ("preemption", "localhost")  # programs of release 0.3 may have such arguments
 
 
 class _HostSlot(AsyncioNode):
@@ -58,6 +59,8 @@ class AsyncioProcess(_HostSlot):
     unhandled: Literal["fail", "log"] = "fail"
     isolate: tuple[str, ...] = ()
     share: tuple[str, ...] = ()
+    preemption: float = 0.0
+    localhost: Literal["node", "cluster"] = "node"
     has_files: bool = durable(False)  # these two stand for the files: see files/storage.py
     file_changes: int = durable(0)
 
@@ -138,14 +141,14 @@ def make_process_class(function: Callable[..., Any]) -> type:
     for name, one in arguments.items():
         if one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
             raise TypeError(f"{function.__name__}({one}): expected arguments that have keywords")
-        if hasattr(AsyncioProcess, name):
+        if hasattr(AsyncioProcess, name) and name not in _OVERRIDABLE:
             raise TypeError(f"{function.__name__}({name}): the host uses this name; choose another")
 
     async def main(self: AsyncioProcess, node: NodeHandle) -> None:
         await function(**{n: node if n == "node" else getattr(self, n) for n in arguments})
 
     inherited = ("node", *spec_of(AsyncioProcess).params)
-    own = [one for name, one in arguments.items() if name not in inherited]
+    own = [one for name, one in arguments.items() if name not in inherited or name in _OVERRIDABLE]
     namespace = {
         "__module__": function.__module__,
         "__doc__": function.__doc__,
