@@ -36,6 +36,7 @@ class Socket(ABC):
         self.timeout: float | None = None
         self.options: dict[tuple[int, int], Any] = {}
         self.queue: deque[Any] = deque()  # datagrams, or connections to accept
+        self.waiters: dict[Any, None] = {}  # the threads to wake when its readiness may change
         self.label = ""  # describes the next write in the trace
         self.fd: int = net.host.next_fd()
         self._number: int = self.fd
