@@ -141,12 +141,16 @@ class RunResult:
         """The combined result of all checks.
 
         A run whose checks hold is still inconclusive if a fault listed in the scenario had no
-        effect, or if some type of administrative operation never succeeded. Faults drawn by the
-        nemesis and those marked ``optional`` may miss (such as crashing the leader when there is
-        none); they are reported as unused and do not change the verdict.
+        effect, if some type of administrative operation never succeeded, or if a program did not
+        run as it would in reality. Faults drawn by the nemesis and those marked ``optional`` may
+        miss (such as crashing the leader when there is none); they are reported as unused and do
+        not change the verdict.
         """
         checks = combine_results(found for _, found in self.checks)
         evidence = Evidence()
+        # These come first, because they may also be why a check is inconclusive.
+        for rule, reason in self.cluster.inconclusive.items():
+            evidence.undecided(Obligation(rule, "runs"), reason)
         evidence.include(checks, CHECKS_HOLD)
         if idle := [u for u in self.unused if self.scenario.requires(u.fault)]:
             texts = "; ".join(describe(u.fault) + u.trigger_status_suffix for u in idle)
@@ -158,6 +162,8 @@ class RunResult:
             why = f"the checks hold, but an operation never succeeded: {texts}"
             evidence.undecided(OPERATIONS_SUCCEED, why)
         result = evidence.verdict()
+        if result.verdict == "unknown" and self.cluster.inconclusive:
+            return result
         return checks if result.verdict == checks.verdict else result  # with the checks' own counts
 
     @property

@@ -89,6 +89,7 @@ class Cluster:
         self.lifecycle: list[tuple[int, NodeId, str]] = []
         self.lifecycle_observers: list[LifecycleObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
+        self.inconclusive: dict[str, str] = {}  # why the run cannot pass, by the id of a rule
         self._shared: dict[object, object] = {}
         if limit := events_at_once():
             self.engine.look = LivelockDetector(self, limit).check

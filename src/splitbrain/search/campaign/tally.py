@@ -53,7 +53,7 @@ def evidence_fields(run: RunResult) -> Row:
             counts.setdefault(skipped.invariant, 0)
         if isinstance(result, Unknown) and (label, result.rule) not in undecided:
             undecided.append((label, result.rule))
-    if isinstance(verdict, Unknown) and not undecided:
+    if isinstance(verdict, Unknown) and (run.cluster.inconclusive or not undecided):
         undecided.append(("", verdict.rule))  # such as a listed fault without effect
     row: Row = {
         "verdict": verdict.verdict,
