@@ -256,12 +256,15 @@ class Host:
             if getattr(self.process, name) is not value:
                 setattr(self.process, name, value)
 
-    def crash_mid_step(self, restart_us: int | None = None) -> NoReturn:
-        """Crash in the middle of a step. Unless a fault is the cause, restart after the delay."""
+    def crash_mid_step(self, restart_us: int | None = None, *, exited: bool = False) -> NoReturn:
+        """Crash in the middle of a step. Unless a fault is the cause, restart after the delay.
+
+        With ``exited``, the process has ended by itself, which is never a power loss.
+        """
         if self.alive:
             if self._snapshots.recording:
                 self._record_app()
             self.alive, self.ctx = False, None
             self.snapshot_fields_at_crash()
-            self.machine.crash_after_step(self, restart_us)
+            self.machine.crash_after_step(self, restart_us, exited=exited)
         raise Halt

@@ -38,6 +38,7 @@ class Machine:
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
         self._parts: dict[object, object] = {}
         self._notes: list[str] = []
+        self._exited: Host | None = None  # the incarnation that has ended by itself
         if self.world.collector is None:
             self.world.collector = Host(self)
             self.world.collector.alive = False
@@ -58,7 +59,7 @@ class Machine:
     def crash(self) -> None:
         """End the incarnation, in a step of its own so that the trace shows the consequences."""
         if self.host is not None:
-            mode = self.node.process.crash
+            mode = "kill" if self.host is self._exited else self.node.process.crash
             power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
             self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)
 
@@ -81,13 +82,21 @@ class Machine:
         self.close()
         self.world.collect_garbage_if_due(_CRASH_WORK)
 
-    def crash_after_step(self, host: Host, restart_us: int | None) -> None:
-        """Crash the node after the current step, unless a fault has done so by then."""
+    def crash_after_step(self, host: Host, restart_us: int | None, *, exited: bool = False) -> None:
+        """Crash the node after the current step, unless a fault has done so by then.
+
+        Args:
+            host: The incarnation to end.
+            restart_us: The delay before the node restarts, or None if it stays down.
+            exited: Whether the process has ended by itself. That is a kill, never a power loss.
+        """
         cluster, node, cause = self.node.cluster, self.node.id, self.node.step_cause
+        if exited:
+            self._exited = host
 
         def crash(_: None) -> None:
             if self.host is host:
-                cluster.crash(node, why="inside a step", cause=cause)
+                cluster.crash(node, why="exited" if exited else "inside a step", cause=cause)
                 if restart_us is not None:
                     cluster.engine.call_later(restart_us, cluster.recover, node)
 
@@ -107,7 +116,7 @@ class Machine:
 
     def close(self) -> None:
         """Free the current incarnation."""
-        host, self.host = self.host, None
+        host, self.host, self._exited = self.host, None, None
         if host is not None:
             host.alive = False
             host.snapshot_fields_at_crash()
