@@ -42,8 +42,9 @@ class Environment:
                 for cls in hashing.ASYNCIO_CLASSES:
                     hashing.install_instance_numbering(cls, self.patcher)
                 self._undo.enter_context(stdlib.patch_datetime_clock())
-                self._suspend_gc()
             self.patch_new_modules()
+            if self._runs == 1:
+                self._suspend_gc()  # last, because a search of the heap skips frozen objects
 
     def end_run(self) -> None:
         """End a run."""

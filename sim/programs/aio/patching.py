@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import os
+import random
 import sys
+import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import date
@@ -12,6 +14,11 @@ from operator import is_
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType, ModuleType
 from typing import Any
 
+from splitbrain.sim.programs.aio.captured_functions import (
+    DATE_METHODS,
+    Redirection,
+    find_captured_date_methods,
+)
 from splitbrain.sim.programs.aio.members import iter_decorator_chain, iter_owner_and_nested_classes
 from splitbrain.sim.programs.aio.running import running
 
@@ -42,6 +49,15 @@ class Patch:
     def replacement_function(self) -> Any:
         """The replacement. It remains valid after the run, since a module may have imported it."""
         return self.make_replacement(self.original_function)
+
+    @cached_property
+    def redirection(self) -> Redirection | None:
+        """What redirects the captured references to a clock or a source of randomness."""
+        function = self.original_function
+        wanted = self.owner in (time, random) or self.name == "urandom"
+        if not wanted or type(function) is not BuiltinFunctionType:
+            return None
+        return Redirection(function, self.make_replacement)
 
     def make_replacement(self, real: Any) -> Any:
         """Return a replacement that falls back to ``real``."""
@@ -103,6 +119,8 @@ class Patcher:
         self.replacements: dict[int, Any] = {}  # by the id of the original function
         self._undo: list[tuple[Any, str, Any, Any]] = []
         self._aliases: dict[str, _Aliases] = {}
+        self._redirected: dict[Redirection, None] = {}
+        self._date_methods: list[Redirection] = []
 
     def apply(self, patches: Iterable[Patch]) -> None:
         """Install the patches."""
@@ -117,6 +135,8 @@ class Patcher:
                 else patch.make_replacement(current)
             )
             self.override_attribute(patch.owner, patch.name, new)
+            if patch.redirection is not None:
+                self._redirect(patch.redirection)
             if isinstance(patch.owner, ModuleType) and not isinstance(current, type):
                 self.replacements[id(current)] = new
                 for capable in _CAPABILITIES:
@@ -125,6 +145,7 @@ class Patcher:
 
     def redirect_aliases(self) -> None:
         """Replace the references to patched functions that modules took when they were imported."""
+        has_new_code = False
         for name, module in list(sys.modules.items()):
             if type(module) is not ModuleType:
                 continue
@@ -134,6 +155,7 @@ class Patcher:
             if known.has_changed_since_last_call(
                 len(self.replacements)
             ) and not _is_exempt_from_patching(name):
+                has_new_code = True
                 # References that are redirected at the moment would not be found again.
                 for owner, key in self._find_alias_locations(name, module):
                     known.places[id(owner), key] = owner, key
@@ -141,12 +163,22 @@ class Patcher:
                 old = _own_attribute_or_absent(owner, key)
                 if (new := self._replacement_for_attribute(owner, old)) is not old:
                     self.override_attribute(owner, key, new)
+        for redirection in self._date_methods:
+            self._redirect(redirection)
+        if has_new_code:  # the search is slow, and skips the methods that are redirected already
+            for method in find_captured_date_methods():
+                self._date_methods.append(Redirection(method, _make_date_method_replacement))
+                self._redirect(self._date_methods[-1])
+
+    def _redirect(self, redirection: Redirection) -> None:
+        self._redirected[redirection] = None
+        redirection.apply()
 
     def replacement_for(self, value: Any) -> Any:
         """Return the replacement of a patched function, and any other value unchanged."""
         if type(value) not in (BuiltinFunctionType, FunctionType, MethodType):
             return value
-        if type(value) is BuiltinFunctionType and value.__name__ in ("now", "utcnow", "today"):
+        if type(value) is BuiltinFunctionType and value.__name__ in DATE_METHODS:
             cls = value.__self__
             if isinstance(cls, type) and issubclass(cls, date):
                 return getattr(cls, value.__name__)
@@ -187,6 +219,9 @@ class Patcher:
     def revert(self) -> None:
         """Restore everything that has not been replaced again in the meantime."""
         self.replacements.clear()
+        for redirection in self._redirected:
+            redirection.revert()
+        self._redirected.clear()
         while self._undo:
             owner, name, old, new = self._undo[-1]
             if _own_attribute_or_absent(owner, name) is new:
@@ -200,6 +235,13 @@ class Patcher:
         """Set an attribute until `revert`."""
         self._undo.append((owner, name, _own_attribute_or_absent(owner, name), new))
         setattr(owner, name, new)
+
+
+def _make_date_method_replacement(real: Any) -> Any:
+    def call_patched(host: Any, *args: Any, **kwargs: Any) -> Any:
+        return getattr(real.__self__, real.__name__)(*args, **kwargs)
+
+    return Patch(real.__self__, real.__name__, call_patched).make_replacement(real)
 
 
 def _own_attribute_or_absent(owner: Any, name: str) -> Any:

@@ -16,6 +16,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from dataclasses import replace
 from random import Random
 from typing import Any
 
@@ -144,6 +145,8 @@ def _random_patches() -> Iterator[Patch]:
             yield seeded_urandom(host, 4).hex()
 
     yield from map(make_random_function_patch, filter(str.islower, vars(random)["__all__"]))
+    for name in ("random", "getrandbits"):  # a captured ``random.choice`` draws from these
+        yield replace(make_random_function_patch(name), owner=vars(random)["_inst"])
     yield Patch(os, "urandom", seeded_urandom)
     yield Patch(os, "getrandom", seeded_urandom)
     yield Patch(
