@@ -10,7 +10,7 @@ from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
 from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.sim.programs.aio.handle import NodeHandle, await_call_as_outcome
 from splitbrain.sim.programs.aio.machine import Machine
-from splitbrain.sim.programs.aio.process import AsyncioProcess
+from splitbrain.sim.programs.aio.process import AsyncioProcess, call_hook
 
 
 class ProgramClient(SessionClient):
@@ -51,6 +51,8 @@ class Program(AsyncioProcess):
     async def call(self, node: NodeHandle, command: Any) -> Any:
         """Perform a command of the scenario's ``traffic``, once ``node.app`` is set.
 
+        A plain ``def`` runs in a thread of its own, and may block.
+
         Args:
             node: The handle that ``main`` received.
             command: A command such as ``Get(key)`` or ``Put(key, value)``.
@@ -74,9 +76,8 @@ class Program(AsyncioProcess):
         latest[m.client] = m.session, m.sequence
 
         async def respond() -> None:
-            outcome = await await_call_as_outcome(
-                self.call(host.get_or_create_component(NodeHandle), m.command)
-            )
+            node = host.get_or_create_component(NodeHandle)
+            outcome = await await_call_as_outcome(call_hook(host, self.call, node, m.command))
             host.send(src, Response(m.session, m.sequence, outcome))
 
         if host.app is None:

@@ -58,7 +58,7 @@ def protocols_named(value: object) -> tuple[str, ...]:
 def _import(path: str) -> type:
     module, name = module_of(path, "Class")
     cls = getattr(module, name, None)
-    if iscoroutinefunction(cls):
+    if iscoroutinefunction(cls) or isfunction(cls):
         from splitbrain.sim.programs.aio.process import (
             make_process_class,  # asyncio is slow to import
         )
@@ -66,10 +66,7 @@ def _import(path: str) -> type:
         try:
             cls = make_process_class(cls)
         except TypeError as error:
-            raise FieldError(path, "an asyncio program", hint=str(error)) from None
-    if isfunction(cls):
-        allowed = f"a class of {module.__name__}, or an async function"
-        raise FieldError(path, allowed, hint=f"for an asyncio program, write `async def {name}`")
+            raise FieldError(path, "a program", hint=str(error)) from None
     if not isinstance(cls, type):
         raise FieldError(path, f"a class of {module.__name__}", hint=_class_hint(module, name))
     try:

@@ -15,6 +15,8 @@ from typing import Any
 from splitbrain.sim.programs.aio import capture, guards, hashing, stdlib
 from splitbrain.sim.programs.aio.patching import Patch, Patcher
 from splitbrain.sim.programs.aio.running import outside_simulation
+from splitbrain.sim.programs.aio.threads import patches as threads
+from splitbrain.sim.programs.aio.threads.preemption import make_module_preemptible
 from splitbrain.sim.programs.extensions import EXTENSIONS
 
 _HEAP_GROWTH = 1.1
@@ -39,6 +41,7 @@ class Environment:
                 for _ in range(2):  # the second call finishes if Ctrl-C interrupts the first
                     self._undo.callback(self.patcher.revert)
                 self.patcher.apply(_core_patches())
+                threads.replace_classes(self.patcher)
                 for cls in hashing.ASYNCIO_CLASSES:
                     hashing.install_instance_numbering(cls, self.patcher)
                 self._undo.enter_context(stdlib.patch_datetime_clock())
@@ -94,6 +97,23 @@ def run_cleanup_in_dead_host(host: Any, action: Callable[[], object]) -> None:
         sys.unraisablehook = hook
 
 
+def make_user_code_preemptible(host: Any) -> None:
+    """Insert preemption points into the modules of the host's program that lack them so far."""
+    variables, world = host.machine.variables, host.machine.world
+    done: set[str] = host.machine.node.cluster.get_or_create_shared_state(_preemptible_modules)
+    with outside_simulation():
+        for name in variables.isolated_modules():
+            if name not in done and not name.startswith("splitbrain."):
+                done.add(name)
+                for function in make_module_preemptible(sys.modules[name], ENVIRONMENT.patcher):
+                    what = f"preemption in {function}, whose source is missing or has changed,"
+                    world.unmodelled[what] = None
+
+
+def _preemptible_modules(cluster: object) -> set[str]:
+    return set()
+
+
 def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
     """Import outside the host: it happens once per process, so it must not affect the run."""
     with outside_simulation():
@@ -104,6 +124,8 @@ def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
             if not known:
                 ENVIRONMENT.patch_new_modules()
             host.machine.variables.add_modules(name)
+            if host.threads.preemption:
+                make_user_code_preemptible(host)
             return module
         finally:
             host.globals.install_host_values()
@@ -117,7 +139,8 @@ def _core_patches() -> list[Patch]:
     sys.addaudithook(
         guards.refuse_unsimulated_operation
     )  # it cannot be removed, and does nothing outside a host
-    return [_IMPORT, *stdlib.patches(), *capture.patches(), *guards.patches()]
+    modules = stdlib, capture, guards, threads
+    return [_IMPORT, *(patch for module in modules for patch in module.patches())]
 
 
 @cache

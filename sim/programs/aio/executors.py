@@ -1,15 +1,38 @@
-"""Executors without threads: a job runs atomically on the loop, after a random delay."""
+"""Thread pools. A job starts after a random delay, and so does the delivery of its result.
+
+This replaces the standard library's workers, whose scheduling differs between Python versions.
+"""
 
 from __future__ import annotations
 
+import threading
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
+from concurrent.futures.thread import BrokenThreadPool
 from contextvars import Context
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
+from weakref import WeakKeyDictionary
+
+from splitbrain.sim.programs.aio.running import Halt
 
 _DEFAULT_WORKERS = 32
+Fiber = Any  # the threads build on the loop, which imports this module
+
+
+@dataclass(slots=True)
+class _Pool:
+    executor: Any
+    waiting: deque[tuple[Future[Any], Callable[[], Any]]] = field(default_factory=deque)
+    busy: int = 0
+
+
+@dataclass(slots=True)
+class _Workers:
+    idle: list[Fiber] = field(default_factory=list)
+    created: int = 0
 
 
 class Executors:
@@ -17,58 +40,86 @@ class Executors:
 
     def __init__(self, host: Any) -> None:
         self._host = host
-        self._busy: dict[object, int] = {}
-        self._waiting: dict[object, deque[tuple[Future[Any], Callable[[], Any]]]] = {}
-        self._slept_s: float | None = None  # None outside a job
+        self.active: dict[object, _Pool] = {}  # the pools that have jobs
+        self._workers: WeakKeyDictionary[object, _Workers] = WeakKeyDictionary()
 
-    def submit(self, pool: Any, function: Any, /, *args: Any, **kwargs: Any) -> Future[Any]:
-        """Queue a job for ``pool``, which is None for the loop's default executor."""
-        if getattr(pool, "_shutdown", False):
+    def submit(self, executor: Any, function: Any, /, *args: Any, **kwargs: Any) -> Future[Any]:
+        """Queue a job for ``executor``, which is None for the loop's default executor."""
+        if getattr(executor, "_shutdown", False):
             raise RuntimeError("cannot schedule new futures after shutdown")
-        if getattr(pool, "_initializer", None):
-            self._host.report_unmodelled_option("the initializer of an executor")
         future: Future[Any] = Future()
-        job = future, partial(function, *args, **kwargs)
-        self._waiting.setdefault(pool, deque()).append(job)
+        pool = self.active.setdefault(executor, _Pool(executor))
+        pool.waiting.append((future, partial(function, *args, **kwargs)))
         self._start_waiting_jobs(pool)
         return future
 
-    def simulate_sleep_in_job(self, seconds: float) -> None:
-        """Simulate ``time.sleep``, which in a job delays the result."""
-        if self._slept_s is not None:
-            self._slept_s += seconds
-        elif seconds:
-            self._host.raise_not_simulated(
-                "time.sleep() on the event loop", "use await asyncio.sleep()"
-            )
+    def shutdown(self, executor: Any, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        """Simulate ``ThreadPoolExecutor.shutdown``. The host's own loop does not wait."""
+        executor._shutdown, threads = True, self._host.threads
+        if cancel_futures and executor in self.active:
+            for future, _ in list(self.active[executor].waiting):
+                future.cancel()
+        if wait and threads.current is not None:
+            is_idle = lambda: executor not in self.active  # noqa: E731
+            threads.wait_until(is_idle, [threads.exit_waiters], None, "Executor.shutdown()")
 
-    def _draw_delay_s(self) -> float:
-        return float(self._host.rng.randrange(50, 500) / 1e6)
+    def _after_delay(self, worker: Fiber, body: Callable[[], None]) -> None:
+        host = self._host
+        delay_s = host.rng.randrange(50, 500) / 1e6
+        host.loop.call_later(delay_s, host.threads.run_now, worker, body, context=Context())
 
-    def _start_waiting_jobs(self, pool: Any) -> None:
-        waiting, busy = self._waiting[pool], self._busy.pop(pool, 0)
-        while waiting and busy < getattr(pool, "_max_workers", _DEFAULT_WORKERS):
-            future, job = waiting.popleft()
+    def _start_waiting_jobs(self, pool: _Pool) -> None:
+        limit = getattr(pool.executor, "_max_workers", _DEFAULT_WORKERS)
+        while pool.waiting and pool.busy < limit:
+            future, job = pool.waiting.popleft()
             if future.set_running_or_notify_cancel():
-                busy += 1
-                run = partial(self._run_job, pool, future, job)
-                self._host.loop.call_later(self._draw_delay_s(), run, context=Context())
-        if busy:
-            self._busy[pool] = busy
-        else:
-            del self._waiting[pool]
+                pool.busy += 1
+                workers = self._workers.setdefault(pool.executor or self, _Workers())
+                if workers.idle:
+                    worker = workers.idle.pop()
+                else:
+                    worker = self._create_worker(pool.executor, workers)
+                    job = partial(_initialize_and_run, pool.executor, job)
+                self._after_delay(worker, partial(self._run_job, pool, worker, future, job))
+        if not pool.busy:
+            del self.active[pool.executor]
 
-    def _run_job(self, pool: Any, future: Future[Any], job: Callable[[], Any]) -> None:
-        self._slept_s = 0.0
+    def _create_worker(self, executor: Any, workers: _Workers) -> Fiber:
+        name = f"{getattr(executor, '_thread_name_prefix', 'asyncio')}_{workers.created}"
+        workers.created += 1
+        worker: Fiber = self._host.threads.create_fiber(threading.Thread(name=name, daemon=False))
+        return worker
+
+    def _run_job(
+        self, pool: _Pool, worker: Fiber, future: Future[Any], job: Callable[[], Any]
+    ) -> None:
         try:
             complete = partial(future.set_result, job())
-        except Exception as error:
+        except Halt:
+            raise
+        except (Exception, SystemExit) as error:
             complete = partial(future.set_exception, error)
-        finally:
-            slept_s, self._slept_s = self._slept_s, None
-        self._host.loop.call_later(slept_s + self._draw_delay_s(), self._finish_job, pool, complete)
+        if self._host.alive:
+            self._after_delay(worker, partial(self._finish_job, pool, worker, complete))
 
-    def _finish_job(self, pool: Any, complete: Callable[[], None]) -> None:
-        self._busy[pool] -= 1
-        self._start_waiting_jobs(pool)
-        complete()
+    def _finish_job(self, pool: _Pool, worker: Fiber, complete: Callable[[], None]) -> None:
+        try:
+            complete()  # the future's callbacks run in the worker, and may block it
+        finally:
+            if self._host.alive:
+                pool.busy -= 1
+                self._workers[pool.executor or self].idle.append(worker)
+                self._start_waiting_jobs(pool)
+
+
+def _initialize_and_run(executor: Any, job: Callable[[], Any]) -> Any:
+    """Call the pool's initializer before a worker's first job."""
+    create = getattr(executor, "_create_worker_context", None)  # since Python 3.14
+    try:
+        if create is not None:
+            create().initialize()
+        elif getattr(executor, "_initializer", None):
+            executor._initializer(*executor._initargs)
+    except Exception as error:
+        raise BrokenThreadPool("A thread initializer failed") from error
+    return job()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import _thread
 import asyncio
 import builtins
 import os
@@ -10,7 +9,6 @@ import selectors
 import socket
 import subprocess
 import sys
-import threading
 from collections.abc import Iterator
 from importlib import import_module
 from multiprocessing.process import BaseProcess
@@ -19,7 +17,6 @@ from typing import Any
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import outside_simulation, running
 
-_THREAD = "a thread", "use a task, or asyncio.to_thread() for a job that ends"
 _PROCESS = "a subprocess", "run it as another node, or replace it with a fake"
 _SOCKET = "a real socket", "create the socket inside the node's function"
 _FILE = "this way of changing a file", "use open(), os or pathlib"
@@ -76,19 +73,18 @@ def make_passthrough_patch(owner: Any, name: str) -> Patch:
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield _make_refusal_patch(threading.Thread, "start", *_THREAD)
-    yield _make_refusal_patch(_thread, "start_new_thread", *_THREAD)
-    yield _make_refusal_patch(
-        threading.Condition, "wait", "waiting for a thread", "await an asyncio object"
-    )
     yield _make_refusal_patch(subprocess.Popen, "__init__", *_PROCESS)
     yield _make_refusal_patch(BaseProcess, "start", *_PROCESS)
     for name in ("subprocess_exec", "subprocess_shell"):
         yield _make_refusal_patch(asyncio.BaseEventLoop, name, *_PROCESS)
-    second_loop = "running another event loop", "await the program's main coroutine instead"
-    yield _make_refusal_patch(asyncio, "new_event_loop", *second_loop)
-    yield _make_refusal_patch(asyncio, "run", *second_loop)
-    yield _make_refusal_patch(asyncio.BaseEventLoop, "_check_running", *second_loop)
+    second_loop = (
+        "running another event loop in an `async def` node",
+        "await the program's main coroutine, or make the node a plain `def`",
+    )
+    for owner, name in ((asyncio, "run"), (asyncio.BaseEventLoop, "_check_running")):
+        patch = _make_refusal_patch(owner, name, *second_loop)
+        patch.when = lambda host, /, *args, **kwargs: host.threads.current is None
+        yield patch
     for name in ("create_unix_connection", "create_unix_server"):
         yield _make_refusal_patch(
             asyncio.AbstractEventLoop, name, "a Unix socket", "use TCP on localhost"

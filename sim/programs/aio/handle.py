@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from inspect import iscoroutine
-from typing import Any
+from typing import Any, overload
 
 from splitbrain.protocols.api import Map, operation
 from splitbrain.protocols.canonical import is_value_class, to_json_data
@@ -44,7 +44,7 @@ def frozen_copy(value: Any) -> Any:
         raise TypeError(
             f"cannot record a {type(value).__name__} in the history; expected None, a number, a "
             "string, bytes or a frozen dataclass, or a list or dict of these. If a library "
-            "returns it, wrap the call in an `async def` that returns only the value to check"
+            "returns it, wrap the call in a function that returns only the value to check"
         ) from None
     return value
 
@@ -57,13 +57,31 @@ async def await_call_as_outcome(call: Awaitable[Any], timeout: float | None = No
     except Exception as error:
         if is_programming_error(error):
             raise
-        return info("timeout" if isinstance(error, TimeoutError) else type(error).__name__)
+        return _outcome_of_error(error)
+    return _outcome_of_result(result)
+
+
+def _call_as_outcome(call: Callable[[], Any]) -> Outcome:
+    try:
+        result = call()
+    except Exception as error:
+        if is_programming_error(error):
+            raise
+        return _outcome_of_error(error)
+    return _outcome_of_result(result)
+
+
+def _outcome_of_error(error: Exception) -> Outcome:
+    return info("timeout" if isinstance(error, TimeoutError) else type(error).__name__)
+
+
+def _outcome_of_result(result: Any) -> Outcome:
     outcome = result if isinstance(result, Outcome) else ok(result)
     return Outcome(outcome.kind, frozen_copy(outcome.value))
 
 
 class NodeHandle:
-    """The ``node`` argument of an asyncio program. Each incarnation gets a new one.
+    """The ``node`` argument of a program. Each incarnation gets a new one.
 
     Attributes:
         name: The node's id, such as ``"n1"``, which is also its host name.
@@ -99,7 +117,8 @@ class NodeHandle:
             raise TypeError(f"expected an instance of an @observation class, got {observation!r}")
         self._host.observe(observation)
 
-    async def record(
+    @overload
+    def record(
         self,
         op: str,
         key: Any = None,
@@ -107,23 +126,76 @@ class NodeHandle:
         *,
         call: Awaitable[Any],
         timeout: float | None = None,
-    ) -> Outcome:
-        """Await ``call`` and record it as an operation for the history checkers.
+    ) -> Coroutine[Any, Any, Outcome]: ...
+
+    @overload
+    def record(
+        self,
+        op: str,
+        key: Any = None,
+        value: Any = None,
+        *,
+        call: Callable[[], Any],
+        timeout: float | None = None,
+    ) -> Outcome: ...
+
+    def record(
+        self, op: str, key: Any = None, value: Any = None, *, call: Any, timeout: Any = None
+    ) -> Any:
+        """Perform ``call`` and record it as an operation for the history checkers.
+
+        In a coroutine, pass a coroutine and await the result. In a thread, pass a function without
+        arguments; this then blocks.
 
         Args:
             op: The operation's name in the checker's model, such as ``"get"`` or ``"put"``.
             key: The key that it concerns, if any.
             value: Its argument, if any.
-            call: A coroutine that performs it and returns the result, or an `Outcome`.
-            timeout: Seconds after which to cancel it.
+            call: The coroutine or function that performs it. It returns the result, or an
+                `Outcome`.
+            timeout: Seconds after which to cancel a coroutine, or to abandon a function.
 
         Returns:
             ``ok(result)``, or ``info(reason)`` after a timeout, an I/O error or a library's own
             exception. Other built-in exceptions, such as ``TypeError``, propagate.
 
         Raises:
-            TypeError: If ``call`` is not awaitable, or is a task and so has started already.
+            TypeError: If ``call`` is of the wrong kind, or is a task and so has started already.
         """
+        if self._host.threads.current is None or hasattr(call, "__await__"):
+            return self._record_coroutine(op, key, value, call, timeout)
+        if not callable(call):
+            given = type(call).__name__
+            raise TypeError(f"call: expected a function such as lambda: get(key), got {given}")
+        return self._record_function(op, key, value, call, timeout)
+
+    def _record_function(
+        self, op: str, key: Any, value: Any, call: Callable[[], Any], timeout: float | None
+    ) -> Outcome:
+        host, threads, outcome = self._host, self._host.threads, info("interrupted")
+
+        async def invoke() -> int | None:
+            if host.machine.node.alias:
+                return await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
+            return await self._schedule_invocation(recorded)
+
+        recorded = RecordedCall(op, frozen_copy(key), frozen_copy(value))
+        number = threads.await_on_loop(invoke(), "node.record()")
+        try:
+            if timeout is None:
+                outcome = _call_as_outcome(call)
+            else:  # a thread cannot be cancelled, so the call gets one that can be left behind
+                running = threads.run_in_thread(f"{op} of {self.name}", call)
+                waiting = await_call_as_outcome(running, timeout)
+                outcome = threads.await_on_loop(waiting, "node.record()")
+        finally:
+            if number is not None and host.ctx is not None:
+                host.ctx.reply(number, outcome)
+        return outcome
+
+    async def _record_coroutine(
+        self, op: str, key: Any, value: Any, call: Any, timeout: float | None
+    ) -> Outcome:
         if not hasattr(call, "__await__") or asyncio.isfuture(call):
             raise TypeError(
                 f"call: expected a coroutine such as get(key), got {type(call).__name__}"
@@ -148,7 +220,7 @@ class NodeHandle:
         """Invoke the operation in a step of its own, as the readers of traces expect."""
         host, node = self._host, self._host.machine.node
         future = host.get_or_create_component(new_pending_invocation_table)[id(call)] = (
-            host.loop.create_future()
+            asyncio.get_running_loop().create_future()
         )
 
         def invoke(cause: int) -> None:

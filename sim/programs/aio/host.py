@@ -12,14 +12,16 @@ from types import TracebackType
 from typing import Any, NoReturn, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import error_location
+from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context, timer
 from splitbrain.sim.programs.aio.acting_lines import ActingLines
 from splitbrain.sim.programs.aio.app_snapshots import ADDRESS, AppSnapshots
 from splitbrain.sim.programs.aio.clock import Clock
-from splitbrain.sim.programs.aio.loop import Loop
+from splitbrain.sim.programs.aio.loop import Loop, is_programming_error
 from splitbrain.sim.programs.aio.module_state import ModuleState
 from splitbrain.sim.programs.aio.net import Net
 from splitbrain.sim.programs.aio.running import Halt, NotSimulatedError, outside_simulation, running
+from splitbrain.sim.programs.aio.threads.scheduler import Scheduler
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.output import Output
 
@@ -63,6 +65,7 @@ class Host:
         self.clock = Clock(node, self.rng.randrange(100_000_000, 1_000_000_000))
         self.net = Net(self)
         self.loop = Loop(self)
+        self.threads = Scheduler(self)
         self.globals = ModuleState(self, machine.variables)
         self.wake_us: int | None = None
         self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
@@ -115,7 +118,7 @@ class Host:
         """Call ``event``, run the loop until it is idle, and set a timer for its next deadline."""
         if not self.alive:
             return
-        self.ctx, due_us = ctx, None
+        self.ctx, due_us, progress.has_stepped = ctx, None, True
         try:
             if (step := self.machine.node.step_cause) in self._acting.wanted:
                 with self._acting.tracing(step, self.process, lambda: self.app):
@@ -146,9 +149,19 @@ class Host:
     ) -> int | None:
         event(*args)
         due_us = self.loop.run_until_idle()
-        if self.app is not None and self.alive:
-            self.process.probe(self.app)
+        # A preempted thread may be halfway through an update, so the fields keep their values.
+        if self.app is not None and self.alive and not self.threads.preempted:
+            self.observe_app(self.process.probe)
         return due_us
+
+    def observe_app(self, function: Callable[[Any], T]) -> T:
+        """Return ``function(app)``, which no lock of a suspended thread can block."""
+        threads = self.threads
+        before, threads.is_observing = threads.is_observing, True
+        try:
+            return function(self.app)
+        finally:
+            threads.is_observing = before
 
     def _record_app(self) -> None:
         if self.alive:
@@ -170,6 +183,7 @@ class Host:
 
     def release_program_objects(self) -> None:
         """Release the program's objects. Call this on a dead host, through `call_in_context`."""
+        self.threads.discard()
         self.loop.discard_tasks()
         self.app = self._failure = None
         self.net.connections.clear()
@@ -223,6 +237,14 @@ class Host:
         else:
             self.write_trace_line("log", f"ERROR asyncio: unhandled {describe_exception(error)}")
 
+    def report_thread_error(self, thread: str, error: BaseException) -> None:
+        """Report the exception that has ended a thread. Faults make I/O errors routine."""
+        if self.process.unhandled == "fail" and is_programming_error(error):
+            error.add_note(f"This ended {thread}. To continue, set the parameter `unhandled: log`.")
+            self.fail_run(error)
+        elif self.alive:
+            self.write_trace_line("log", f"ERROR {thread}: unhandled {describe_exception(error)}")
+
     def report_unmodelled_option(self, what: str) -> None:
         """Report, once per run, an option that the simulation ignores."""
         reported = self.machine.world.unmodelled
@@ -264,7 +286,7 @@ class Host:
         if self.alive:
             if self._snapshots.recording:
                 self._record_app()
-            self.alive, self.ctx = False, None
+            self.alive, self.ctx, self.threads.budget = False, None, 0
             self.snapshot_fields_at_crash()
             self.machine.crash_after_step(self, restart_us, exited=exited)
         raise Halt

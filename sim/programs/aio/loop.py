@@ -16,7 +16,7 @@ from splitbrain._runtime.watchdog import Overrun, TimeUp
 from splitbrain.sim.programs.aio.executors import Executors
 from splitbrain.sim.programs.aio.polling import Selector
 
-_TURNS, _BUSY_US = 200, 1000  # a loop that is never idle takes this long for so many iterations
+BUSY_TURNS, BUSY_US = 200, 1000  # a loop that is never idle takes this long for so many turns
 _GRACE_S = 1.0
 _FOREVER_S = 1e9
 _Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
@@ -55,13 +55,13 @@ def is_programming_error(error: BaseException) -> bool:
 class Loop(_Base):  # type: ignore[misc]
     """An event loop that is always running and never waits."""
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: Any, selector: Any = None) -> None:
         self.host, self.numbers = host, count(1)
         self.tasks: dict[int, Any] = {}  # strong references: the collector must not end a task
         self.failed: list[weakref.ref[Any]] = []  # the tasks that raised in this step
         self._watched: dict[int, Any] = {}  # earlier ones, which the program may still await
         self._clock, self._tie_s, self._names = host.clock, 0.0, count(1)
-        super().__init__(Selector(host.net))
+        super().__init__(selector or Selector(host.net))
         self._clock_resolution, self._thread_id = 5e-7, threading.get_ident()
         self._debug = False
 
@@ -74,14 +74,14 @@ class Loop(_Base):  # type: ignore[misc]
     def run_until_idle(self) -> int | None:
         """Run all ready callbacks. Return the monotonic time in µs of the next one, if any."""
         ready, select = self._ready, self._selector.select
-        for _ in range(_TURNS):
+        for _ in range(BUSY_TURNS):
             self._run_once()
             if idle := not ready and not select():
                 break
-        while self.failed and self.host.alive:
-            self._watch_unawaited_failure(self.failed.pop(0)(), idle)
+        if self.failed:
+            self.watch_failed_tasks(idle=idle)
         if not idle:
-            return int(self._clock.now_us + _BUSY_US)
+            return int(self._clock.now_us + BUSY_US)
         timers, self._tie_s = self._scheduled, 0.0
         while timers and timers[0]._cancelled:
             heappop(timers)._scheduled = False
@@ -122,6 +122,10 @@ class Loop(_Base):  # type: ignore[misc]
         future.add_done_callback(self.track_future_failure)
         return future
 
+    def has_jobs(self) -> bool:
+        """Return whether any executor of the host has unfinished jobs."""
+        return bool(self.host.get_or_create_component(Executors).active)
+
     async def _ensure_resolved(self, address: Any, *, loop: Any, **hints: int) -> Any:
         return self.host.net.getaddrinfo(*address[:2], **hints)
 
@@ -138,6 +142,11 @@ class Loop(_Base):  # type: ignore[misc]
         """Treat the future of an executor job or of ``gather`` like a task."""
         if future._exception is not None and is_programming_error(future._exception):
             self.failed.append(weakref.ref(future))
+
+    def watch_failed_tasks(self, *, idle: bool) -> None:
+        """Follow the tasks that have failed since the last call."""
+        while self.failed and self.host.alive:
+            self._watch_unawaited_failure(self.failed.pop(0)(), idle)
 
     def _watch_unawaited_failure(self, task: Any, idle: bool) -> None:
         """Report a failed task that the program holds but does not await; asyncio never would."""

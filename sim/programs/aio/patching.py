@@ -117,6 +117,8 @@ class Patcher:
 
     def __init__(self) -> None:
         self.replacements: dict[int, Any] = {}  # by the id of the original function
+        self._wrapped: dict[int, Any] = {}
+        self.wrappers: dict[type, Callable[[Any], Any]] = {}  # for libraries' locks, by their type
         self._undo: list[tuple[Any, str, Any, Any]] = []
         self._aliases: dict[str, _Aliases] = {}
         self._redirected: dict[Redirection, None] = {}
@@ -176,7 +178,9 @@ class Patcher:
 
     def replacement_for(self, value: Any) -> Any:
         """Return the replacement of a patched function, and any other value unchanged."""
-        if type(value) not in (BuiltinFunctionType, FunctionType, MethodType):
+        if wrap := self.wrappers.get(type(value)):
+            return self._wrapped.setdefault(id(value), wrap(value))
+        if type(value) not in (BuiltinFunctionType, FunctionType, MethodType, type):
             return value
         if type(value) is BuiltinFunctionType and value.__name__ in DATE_METHODS:
             cls = value.__self__
@@ -200,6 +204,8 @@ class Patcher:
             iter_owner_and_nested_classes(module, module.__name__) if library else (module,)
         ):
             for key, value in list(vars(owner).items()):
+                if not library and type(value) in self.wrappers:
+                    continue  # the standard library holds its locks only for a moment
                 if self.replacement_for(value) is not value:
                     yield owner, key
                 for function in iter_decorator_chain(value) if library else ():
@@ -222,6 +228,7 @@ class Patcher:
         for redirection in self._redirected:
             redirection.revert()
         self._redirected.clear()
+        self._wrapped.clear()
         while self._undo:
             owner, name, old, new = self._undo[-1]
             if _own_attribute_or_absent(owner, name) is new:
@@ -254,5 +261,13 @@ def _own_attribute_or_absent(owner: Any, name: str) -> Any:
 
 
 def _is_exempt_from_patching(module: str) -> bool:
-    tools = ("splitbrain.sim.", "_pytest", "_pydev", "pydevd", "debugpy", "coverage")
+    tools = (
+        "splitbrain.sim.",
+        "splitbrain._runtime.",
+        "_pytest",
+        "_pydev",
+        "pydevd",
+        "debugpy",
+        "coverage",
+    )
     return module in sys.builtin_module_names or module == "_socket" or module.startswith(tools)

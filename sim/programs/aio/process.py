@@ -6,6 +6,7 @@ import asyncio
 import inspect
 import sys
 from collections.abc import Callable
+from functools import partial
 from importlib.util import find_spec
 from typing import Any, Literal, TypeVar
 
@@ -22,6 +23,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.programs.aio.environment import make_user_code_preemptible
 from splitbrain.sim.programs.aio.handle import (
     NodeHandle,
     RecordedCall,
@@ -30,6 +32,7 @@ from splitbrain.sim.programs.aio.handle import (
 from splitbrain.sim.programs.aio.host import Host, Wake
 from splitbrain.sim.programs.aio.machine import Machine, Shutdown
 from splitbrain.sim.programs.aio.packets import Packet, Tcp, TcpControl, Udp
+from splitbrain.sim.programs.aio.threads.scheduler import ThreadExit
 from splitbrain.sim.programs.lifecycle import AsyncioNode, get_or_create_guest
 
 T = TypeVar("T")
@@ -65,7 +68,10 @@ class AsyncioProcess(_HostSlot):
     file_changes: int = durable(0)
 
     async def main(self, node: NodeHandle) -> None:
-        """Start the program, at every boot. Its tasks and servers live on when this returns."""
+        """Start the program, at every boot. A plain ``def`` runs as the node's main thread.
+
+        Tasks, threads and servers live on when this returns.
+        """
         raise ProtocolError(f"{type(self).__name__} must define `async def main(self, node)`")
 
     def probe(self, app: Any) -> None:
@@ -81,10 +87,14 @@ class AsyncioProcess(_HostSlot):
 
     def read(self, function: Callable[[Any], T]) -> T | None:
         """Return ``function(app)`` under the node's clocks and globals; None if there is no app."""
-        return None if self.app is None else self._host.call_in_context(function, self.app)
+        if self.app is None:
+            return None
+        return self._host.call_in_context(self._host.observe_app, function)
 
     def check_parameters(self) -> None:
-        """Raise ValueError if ``isolate`` names an unknown package."""
+        """Raise ValueError if ``isolate`` names an unknown package, or ``preemption`` is wrong."""
+        if type(self.preemption) is float and not 0 <= self.preemption <= 1:
+            raise ValueError(f"preemption {self.preemption!r}: a probability from 0 to 1")
         for name in self.isolate:
             top = name.partition(".")[0]
             if top in sys.stdlib_module_names or not (top in sys.modules or find_spec(top)):
@@ -99,8 +109,11 @@ class AsyncioProcess(_HostSlot):
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
         host.machine.app_usage.delayed_boots += delay_us > 0
-        await self.main(host.get_or_create_component(NodeHandle))
-        if not host.net.bound and len(host.loop.tasks) <= 1:  # this was all of its behaviour
+        if host.threads.preemption:
+            make_user_code_preemptible(host)
+        await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)
+        has_work = host.net.bound or host.threads.fibers or len(host.loop.tasks) > 1
+        if not has_work:  # this was all of its behaviour
             host.machine.app_usage.delayed_boots -= delay_us > 0
 
     @on(Tcp, TcpControl, Udp)
@@ -126,11 +139,30 @@ class AsyncioProcess(_HostSlot):
         if future.cancelled():
             ctx.reply(number, fail("cancelled"))
         else:
-            self._host.run_event_step(ctx, future.set_result, number)
+            self._host.run_event_step(ctx, _complete_from_host_loop, future, number)
+
+
+def _complete_from_host_loop(future: Any, result: object) -> None:
+    future.set_result(result)
+    future.get_loop()._write_to_self()  # it may be the loop of a thread
+
+
+async def call_hook(host: Host, hook: Callable[..., Any], *args: Any, is_main: bool = False) -> Any:
+    """Await a method of the program. If it is a plain ``def``, it runs in a thread."""
+    if inspect.iscoroutinefunction(hook) or inspect.iscoroutinefunction(inspect.unwrap(hook)):
+        return await hook(*args)
+    call, threads = partial(hook, *args), host.threads
+    try:
+        result = await (threads.run_main(call) if is_main else threads.run_in_thread("call", call))
+    except ThreadExit as exited:
+        if not is_main or exited.code not in (None, 0):
+            raise
+        return None
+    return await result if inspect.isawaitable(result) else result
 
 
 def make_process_class(function: Callable[..., Any]) -> type:
-    """Make a process class of an ``async def``.
+    """Make a process class of a function. A plain ``def`` becomes the node's main thread.
 
     Its argument ``node`` receives the `NodeHandle`, and all others become process parameters.
 
@@ -144,8 +176,11 @@ def make_process_class(function: Callable[..., Any]) -> type:
         if hasattr(AsyncioProcess, name) and name not in _OVERRIDABLE:
             raise TypeError(f"{function.__name__}({name}): the host uses this name; choose another")
 
+    def blocking_main(self: AsyncioProcess, node: NodeHandle) -> Any:
+        return function(**{n: node if n == "node" else getattr(self, n) for n in arguments})
+
     async def main(self: AsyncioProcess, node: NodeHandle) -> None:
-        await function(**{n: node if n == "node" else getattr(self, n) for n in arguments})
+        await blocking_main(self, node)
 
     inherited = ("node", *spec_of(AsyncioProcess).params)
     own = [one for name, one in arguments.items() if name not in inherited or name in _OVERRIDABLE]
@@ -153,7 +188,7 @@ def make_process_class(function: Callable[..., Any]) -> type:
         "__module__": function.__module__,
         "__doc__": function.__doc__,
         "__annotations__": {a.name: Any if a.annotation is a.empty else a.annotation for a in own},
-        "main": main,
+        "main": main if inspect.iscoroutinefunction(function) else blocking_main,
         **{one.name: one.default for one in own if one.default is not one.empty},
     }
     return type(function.__name__, (AsyncioProcess,), namespace)

@@ -14,6 +14,7 @@ from typing import Any, NoReturn, Self
 from splitbrain.sim.programs.aio.packets import Udp, attach_body, summarize_payload
 from splitbrain.sim.programs.aio.running import os_error, running
 from splitbrain.sim.programs.aio.tcp import BUFFER_BYTES, Connection
+from splitbrain.sim.programs.aio.threads.scheduler import wake_all
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 Address = tuple[str, int]
@@ -157,6 +158,7 @@ class Socket(ABC):
 
     def _mark_possibly_ready(self) -> None:
         self.net.active[self.fd] = self
+        wake_all(self.waiters)
 
     def _autobind_source_address(self, destination: str) -> Address:
         if not self.port:

@@ -14,14 +14,12 @@ import tempfile
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import replace
 from random import Random
 from typing import Any
 
 from splitbrain.sim.programs.aio import polling, sockets
-from splitbrain.sim.programs.aio.executors import Executors
 from splitbrain.sim.programs.aio.net import create_socket
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import running
@@ -40,11 +38,6 @@ def patches() -> Iterator[Patch]:
     for name in ("putenv", "unsetenv"):  # os.environ itself is a variable of the host
         yield Patch(os, name, lambda host, *args: None)
     yield Patch(signal, "signal", lambda host, *args: signal.SIG_DFL)  # Ctrl-C still ends the run
-    yield Patch(
-        ThreadPoolExecutor,
-        "submit",
-        lambda h, /, *a, **k: h.get_or_create_component(Executors).submit(*a, **k),
-    )
     yield Patch(vars(asyncio.tasks)["_GatheringFuture"], "set_exception", _track_gather_exception)
 
 
@@ -77,13 +70,7 @@ def _time_patches() -> Iterator[Patch]:
         yield make_default_time_patch(name, 0, _unix_time)
     for position, name in enumerate(("asctime", "strftime")):
         yield make_default_time_patch(name, position, lambda: time.localtime(_unix_time()))
-    yield Patch(
-        time,
-        "sleep",
-        lambda host, seconds: host.get_or_create_component(Executors).simulate_sleep_in_job(
-            seconds
-        ),
-    )
+    yield Patch(time, "sleep", lambda host, seconds: host.threads.sleep(seconds))
 
 
 def _unix_time() -> float:

@@ -15,7 +15,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from types import CodeType, FrameType
+from types import CodeType, FrameType, SimpleNamespace
 from typing import IO, Any, TypeVar
 
 from splitbrain._runtime.gc_tuning import call_without_gc
@@ -46,6 +46,13 @@ class Overrun(BaseException):
 class TimeUp(BaseException):
     """Raised inside a call that exceeds the limit given to :func:`call_with_timeout`."""
 
+
+progress = SimpleNamespace(has_stepped=False)
+"""Programs set this at each step, and are sampled only after an interval without one.
+
+A sample keeps frames alive for a wall-clock time. A program can see that through finalizers and
+weak references, so the same seed would give different runs.
+"""
 
 _steps: set[CodeType] = set()
 _untimed: set[CodeType] = set()
@@ -196,7 +203,8 @@ def _monitor() -> None:
         _reset_kill_timer()
         now = time.monotonic()
         passed_s, sampled = min(now - sampled, 2 * _TICK_S), now  # ignore time spent suspended
-        steps = _steps_in(call_without_gc(sys._current_frames), steps)
+        has_stepped, progress.has_stepped = progress.has_stepped, False
+        steps = {} if has_stepped else _steps_in(_stacks_of_other_threads(), steps)
         with _lock:
             for watched, error in ((steps, Overrun), (_calls, TimeUp)):
                 for thread, deadline in watched.items():
@@ -204,6 +212,12 @@ def _monitor() -> None:
                     deadline.left_s -= max(0, min(passed_s, now - deadline.started))
                     if deadline.left_s <= 0:
                         _interrupt(deadline, thread, error)
+
+
+def _stacks_of_other_threads() -> dict[int, FrameType]:
+    stacks: dict[int, FrameType] = call_without_gc(sys._current_frames)
+    del stacks[threading.get_ident()]  # in Python 3.11, this frame would form a cycle with them
+    return stacks
 
 
 def _limit_s() -> float:

@@ -61,7 +61,7 @@ def test_protocol_resolves_from_the_current_directory(own: str) -> None:
         ),
         (
             "splitbrain.protocols.detectors.ping_ack:replace",
-            "a class of splitbrain.protocols.detectors.ping_ack, or an async function",
+            "replace(obj): expected arguments that have keywords",
         ),
     ],
 )

@@ -1,6 +1,7 @@
-"""Runs the file and gRPC cases on the real implementation and in a simulated node.
+"""Runs the same cases on the real implementation and in a simulated node.
 
-``python -m tests.sim.programs.differential files|rpc`` compares all cases of a kind without pytest.
+``python -m tests.sim.programs.differential KIND`` compares all cases of a kind without pytest. The
+kinds are ``files``, ``rpc``, and ``KIND`` for each module ``threads/KIND_cases.py``.
 """
 
 import asyncio
@@ -13,6 +14,22 @@ from importlib import import_module
 from pathlib import Path
 
 from tests.sim.programs.aio.harness import simulate
+
+BLOCKING_KINDS = sorted(
+    path.stem.removesuffix("_cases") for path in Path(__file__).parent.glob("threads/*_cases.py")
+)
+
+
+def blocking_cases(kind):
+    return import_module(f"tests.sim.programs.threads.{kind}_cases").CASES
+
+
+def blocking_outcomes(case):
+    """Return the real and the simulated result of a plain function."""
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*gRPC authentication")
+        simulated = simulate(case, blocking=True)
+    return case(), simulated
 
 
 def file_outcomes(case):
@@ -47,8 +64,12 @@ def rpc_outcomes(case):
 
 if __name__ == "__main__":
     kind = sys.argv[1]
-    cases = import_module(f"tests.sim.programs.{kind}.cases").CASES
+    outcomes = {"files": file_outcomes, "rpc": rpc_outcomes}.get(kind, blocking_outcomes)
+    if kind in BLOCKING_KINDS:
+        cases = blocking_cases(kind)
+    else:
+        cases = import_module(f"tests.sim.programs.{kind}.cases").CASES
     for name, case in cases.items():
-        real, simulated = {"files": file_outcomes, "rpc": rpc_outcomes}[kind](case)
+        real, simulated = outcomes(case)
         assert simulated == real, f"{name}:\nreal:      {real}\nsimulated: {simulated}"
     print(len(cases), "cases are equal")

@@ -31,13 +31,17 @@ def cluster_of(*, seed: int = 0, **given: Any) -> Iterator[Cluster]:
         yield cluster
 
 
-def simulate(function: Callable[[], Awaitable[T]], **given: Any) -> T:
-    """Return the result of ``function`` as node n1."""
-    results: list[T] = []
+def simulate(function: Callable[[], Awaitable[T] | T], **given: Any) -> T:
+    """Return the result of ``function`` as node n1. With ``blocking=True``, it is a thread."""
+    results: list[Any] = []
 
-    async def main() -> None:
+    async def awaiting_main() -> None:
         results.append(await function())
 
+    def blocking_main() -> None:
+        results.append(function())
+
+    main = blocking_main if given.pop("blocking", False) else awaiting_main
     main.__module__ = getattr(function, "func", function).__module__
     with cluster_of(n1=main, **given) as cluster:
         while not results:

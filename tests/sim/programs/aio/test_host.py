@@ -13,7 +13,6 @@ import socket
 import sqlite3
 import subprocess
 import sys
-import threading
 import time
 import uuid
 import weakref
@@ -224,11 +223,10 @@ def test_record_classifies_outcomes_and_propagates_programming_errors():
 @pytest.mark.parametrize(
     ("what", "call"),
     [
-        ("a thread", lambda *_: threading.Thread(target=int).start()),
-        ("waiting for a thread", lambda *_: queue.Queue().get(timeout=0.01)),
+        ("on the event loop", lambda *_: queue.Queue().get(timeout=0.01)),
         ("a subprocess", lambda *_: subprocess.run([sys.executable, "-c", ""])),
         ("time.sleep", lambda *_: time.sleep(0.01)),
-        ("another event loop", lambda *_: asyncio.new_event_loop()),
+        ("another event loop", lambda *_: asyncio.run(None)),
         ("blocking socket", lambda _, own: socket.create_connection(own.getsockname())),
         ("a real socket", lambda _, own: own.connect(own.getsockname())),
         ("sqlite3", lambda folder, _: sqlite3.connect(folder / "db")),

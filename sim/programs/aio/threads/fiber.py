@@ -1,0 +1,113 @@
+"""A simulated thread: a greenlet, and the state that Python keeps for each thread."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+from asyncio import _enter_task, _get_running_loop, _leave_task, _set_running_loop, current_task
+from collections.abc import Callable
+from contextvars import Context
+from types import FrameType
+from typing import Any
+
+from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
+from splitbrain._runtime.watchdog import one_step
+
+try:
+    import greenlet
+except ImportError:
+    greenlet = None  # type: ignore[assignment]
+
+
+class Fiber:
+    """A thread of a host. A pool's worker runs one function after another.
+
+    Without greenlet, a function runs on the caller's stack and so cannot be suspended.
+
+    Attributes:
+        thread: Its ``threading.Thread``.
+        waits_for: What it is blocked in, such as ``"socket.recv()"``; empty while it is runnable.
+        wanted: The lock or thread for which it waits without a timeout.
+        waits: How often `wanted` has been set.
+        event_loop: The loop of ``asyncio.set_event_loop``.
+        iterations: Those of ``while`` loops since it last blocked.
+    """
+
+    def __init__(self, thread: Any, ident: int) -> None:
+        self.thread, self.ident = thread, ident
+        self.is_alive = self.timed_out = False
+        self.waits_for = ""
+        self.wanted: Any = None
+        self.event_loop: Any = None
+        self.joiners: Waiters = {}
+        self.waits = self.iterations = self.kills = 0
+        self._body: Callable[[], None] | None = None
+        self._greenlet: Any = None
+        self._base: FrameType | None = None
+
+    def __hash__(self) -> int:
+        return self.ident
+
+    def begin(self, body: Callable[[], None]) -> None:
+        """Give the thread a function, which the next `resume` calls."""
+        self._body, self.is_alive = body, True
+        self._greenlet = greenlet and greenlet.greenlet(self._run)
+
+    def resume(self) -> None:
+        """Run the thread until it is suspended or its function has returned."""
+        if self._greenlet is None:
+            _switch(lambda: Context().run(self._run))
+            return
+        if self._base is not None:
+            self._base.f_trace_lines = True  # tells the watchdog that this is a new step
+        self._greenlet.parent = greenlet.getcurrent()
+        _switch(self._greenlet.switch)
+
+    def suspend(self) -> None:
+        """Return to the caller of `resume`."""
+        _switch(self._greenlet.parent.switch)
+
+    @one_step
+    def _run(self) -> None:
+        self._base = sys._getframe()
+        try:
+            assert self._body is not None
+            self._body()
+        finally:
+            self._body = self._base = None
+            self.is_alive = False
+
+    def frames(self) -> list[tuple[FrameType, int]]:
+        """Return the frames of a suspended thread and their lines, innermost first."""
+        frame = self._greenlet and self._greenlet.gr_frame
+        return list(traceback.walk_stack(frame)) if frame else []
+
+    def user_lines(self, process: object) -> list[SourceLine]:
+        """Return the stack of a suspended thread without library code, innermost first."""
+        return [SourceLine.of(*one) for one in self.frames() if is_user_frame(one[0], process)]
+
+
+Waiters = dict[Fiber, None]
+"""The threads that wait for some condition to change, as an ordered set."""
+
+
+def _switch(transfer: Callable[[], object]) -> None:
+    """Run another fiber. asyncio keeps its state per real thread, which all fibers share."""
+    loop = _get_running_loop()
+    if loop is None:
+        try:
+            transfer()
+        finally:
+            _set_running_loop(None)
+        return
+    task, hooks = current_task(loop), sys.get_asyncgen_hooks()
+    if task is not None:
+        _leave_task(loop, task)
+    _set_running_loop(None)
+    try:
+        transfer()
+    finally:
+        _set_running_loop(loop)
+        sys.set_asyncgen_hooks(*hooks)
+        if task is not None:
+            _enter_task(loop, task)

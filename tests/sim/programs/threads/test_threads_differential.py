@@ -1,0 +1,39 @@
+"""Threads and blocking calls have the same outcomes in a node as for real, on loopback."""
+
+import os
+import subprocess
+
+import pytest
+
+from tests.interpreters import extra_packages
+from tests.sim.programs import differential
+
+PACKAGES = {
+    "grpc": ("grpcio", "protobuf"),
+    "web": ("flask", "requests", "fastapi", "uvicorn", "httpx"),
+}
+
+
+def cases():
+    for kind in differential.BLOCKING_KINDS:
+        if kind != "web":
+            for name, case in differential.blocking_cases(kind).items():
+                yield pytest.param(case, id=f"{kind}-{name}")
+
+
+@pytest.mark.parametrize("case", list(cases()))
+def test_simulated_outcome_equals_the_real_one(case):
+    real, simulated = differential.blocking_outcomes(case)
+    assert simulated == real
+
+
+@pytest.mark.slow
+@pytest.mark.long
+@pytest.mark.parametrize("kind", differential.BLOCKING_KINDS)
+def test_outcomes_are_equal_on_every_python(every_interpreter, kind):
+    environment = dict(os.environ)
+    if kind in PACKAGES:
+        environment["PYTHONPATH"] = str(extra_packages(every_interpreter, *PACKAGES[kind]))
+    command = [every_interpreter, "-m", differential.__name__, kind]
+    done = subprocess.run(command, env=environment, capture_output=True, text=True)
+    assert done.stdout.endswith(" cases are equal\n"), done.stderr
