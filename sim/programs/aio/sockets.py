@@ -13,7 +13,7 @@ from typing import Any, NoReturn, Self
 
 from splitbrain.sim.programs.aio.packets import Udp, attach_body, summarize_payload
 from splitbrain.sim.programs.aio.running import os_error, running
-from splitbrain.sim.programs.aio.tcp import BUFFER_BYTES, Connection
+from splitbrain.sim.programs.aio.tcp import BUFFER_BYTES, TCP_USER_TIMEOUT, Connection
 from splitbrain.sim.programs.aio.threads.scheduler import wake_all
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
@@ -76,8 +76,6 @@ class Socket(ABC):
     def setsockopt(self, level: int, option: int, value: Any) -> None:
         if (level, option) == (socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP):
             self.net.host.raise_not_simulated("IP multicast", "use broadcast, or send to each peer")
-        if (level, option) == (socket.IPPROTO_TCP, getattr(socket, "TCP_USER_TIMEOUT", None)):
-            self.net.host.report_unmodelled_option("the socket option TCP_USER_TIMEOUT")
         self.options[level, option] = value
 
     def getsockopt(self, level: int, option: int, size: int = 0) -> Any:
@@ -310,6 +308,8 @@ class TcpSocket(Socket):
 
     def _configure_keepalive(self) -> None:
         if self.connection is not None:
+            user_timeout_ms = self.options.get((socket.IPPROTO_TCP, TCP_USER_TIMEOUT), 0)
+            self.connection.user_timeout_s = user_timeout_ms / 1000
             self.connection.stop_timer("keepalive")
             if self.options.get((socket.SOL_SOCKET, socket.SO_KEEPALIVE)):
                 settings = (

@@ -18,6 +18,7 @@ _FIRST_BYTES, _SEGMENT_BYTES = 1460, 16 * 1024
 _RTO_S, _SYN_RTO_S, _MAX_RTO_S, _ACK_DELAY_S, _ORPHAN_S = 0.2, 1.0, 120.0, 0.04, 60.0
 _RETRIES, _SYN_RETRIES = 15, 6
 UNNUMBERED = -1
+TCP_USER_TIMEOUT = 18  # Linux's number for the option, which the socket module lacks elsewhere
 
 
 class Connection:
@@ -41,6 +42,7 @@ class Connection:
         self._early: dict[int, tuple[str, bytes]] = {}
         self._timers: dict[str, TimerHandle] = {}
         self._heard_us = 0
+        self.user_timeout_s = 0.0
         net.connections[self.id] = self
         self._send_reliably("syn-ack" if peer_id else "syn")
 
@@ -88,7 +90,8 @@ class Connection:
         if self.ended:
             return
         if wait_s <= 0:
-            if self._probes >= count:
+            silent_s, limit_s = idle_s - wait_s, self.user_timeout_s
+            if (self._probes and silent_s >= limit_s) if limit_s else self._probes >= count:
                 self._terminate(errno.ETIMEDOUT)
                 return
             self._probes, wait_s = self._probes + 1, interval_s
@@ -157,6 +160,7 @@ class Connection:
                 self.unacked_bytes -= unacked.popleft()[1]
             if slow_timer:
                 self._backoff = self._silences = 0
+                self.stop_timer("user")
                 self._start_retransmit_timer()
 
     def _send_delayed_ack(self) -> None:
@@ -195,6 +199,9 @@ class Connection:
         if self._unacked and self._unacked[0][0] == oldest:
             self._backoff += 1
             self._silences += 1
+            if self._backoff == 1 and self.established and self.user_timeout_s:
+                left_s = self.user_timeout_s - _RTO_S
+                self._start_timer("user", left_s, self._terminate, errno.ETIMEDOUT)
             if self._silences > (_RETRIES if self.established else _SYN_RETRIES):
                 self._terminate(errno.ETIMEDOUT)
                 return

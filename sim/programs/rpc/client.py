@@ -5,29 +5,32 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
-from importlib import import_module
 from typing import Any
 
 from grpc import ChannelConnectivity as State
 from grpc import StatusCode
 
+from splitbrain.sim.programs.aio.running import running
 from splitbrain.sim.programs.rpc.connection import (
     Stream,
+    cygrpc,
     normalize_metadata,
     validate_serialized_message,
 )
 from splitbrain.sim.programs.rpc.frames import Frame, Metadata
-from splitbrain.sim.programs.rpc.options import Environment, Options, parse_duration
+from splitbrain.sim.programs.rpc.options import Environment, Options
+from splitbrain.sim.programs.rpc.service_config import ServiceConfig
 from splitbrain.sim.programs.rpc.subchannel import Subchannel
 
-cygrpc = import_module("grpc._cython.cygrpc")
-
 _MAX_ATTEMPTS = 5
+_COMPRESSION_KEY = "grpc-internal-encoding-request"  # an instruction to the core, never sent
 _RETRY_BUFFER_BYTES = 256 << 10
 
 
 class Channel:
     """The core of a ``grpc.aio.Channel``."""
+
+    _host: object = None
 
     def __init__(
         self, environment: Environment, target: bytes, options: Any, credentials: object, *_: Any
@@ -36,10 +39,24 @@ class Channel:
             environment.report("gRPC authentication (certificates and call credentials)")
         self.target = target
         self._closed = False
-        security = "" if credentials is None else "tls"
-        self._subchannel = Subchannel(
-            environment, target.decode(), Options(options, environment), security
-        )
+        self._secure = credentials is not None
+        parsed = Options(options, environment)
+        self._subchannel = Subchannel(environment, target.decode(), parsed, credentials)
+        self.config_error: str | None = None
+        try:
+            self.service_config = ServiceConfig(parsed["service_config"], environment.report)
+        except ValueError as error:
+            # grpcio creates the channel, but it never connects and fails every call.
+            self.config_error = f"invalid service config: {error}"
+            self.service_config = ServiceConfig("{}", environment.report)
+            self._subchannel.state = State.TRANSIENT_FAILURE
+        self._host = running.host
+
+    def __del__(self) -> None:
+        # A dropped channel must not keep its backoff alive for the channel that replaces it.
+        host = running.host
+        if host is not None and host is self._host and host.alive:
+            self._subchannel.abandon()
 
     def call(
         self, method: bytes, deadline: float | None, credentials: object, wait: bool | None, *_: Any
@@ -50,6 +67,8 @@ class Channel:
                 "a gRPC channel of another node or incarnation",
                 "create the channel in the node that uses it",
             )
+        if credentials is not None and not self._secure:
+            raise cygrpc.UsageError("Call credentials are only valid on secure channels")
         timeout = None if deadline is None else deadline - time.time()
         return Call(self, method.decode(), timeout, wait)
 
@@ -83,6 +102,11 @@ class Channel:
             raise cygrpc.UsageError("Channel is closed.")
 
 
+def _lower_limit(of_channel: int, of_method: int | None) -> int:
+    """Combine two size limits, where a negative or missing one means unlimited."""
+    return min((n for n in (of_channel, of_method) if n is not None and n >= 0), default=-1)
+
+
 class Call(Stream):
     """The client's end of a call, with the retries of gRFC A6."""
 
@@ -92,13 +116,16 @@ class Call(Stream):
         self._channel = channel  # older versions of grpc.aio read it to find a channel's calls
         self._subchannel = subchannel = channel._subchannel
         options = subchannel.options
-        config = options.method_config(method)
-        if "timeout" in config:
-            limit = parse_duration(config["timeout"])
-            timeout = limit if timeout is None else min(timeout, limit)
+        config = channel.service_config.for_method(method)
+        if config.timeout:
+            timeout = config.timeout if timeout is None else min(timeout, config.timeout)
         super().__init__(subchannel.loop, options, method, timeout)
-        self._wait_for_ready = config.get("waitForReady") if wait is None else wait
-        self._policy = config.get("retryPolicy") if options["enable_retries"] else None
+        self.max_sent_bytes = _lower_limit(self.max_sent_bytes, config.max_request_message_bytes)
+        self.max_received_bytes = _lower_limit(
+            self.max_received_bytes, config.max_response_message_bytes
+        )
+        self._wait_for_ready = config.wait_for_ready if wait is None else wait
+        self._policy = config.retry_policy if options["enable_retries"] else None
         self._attempts = self._sent_bytes = 0
         self._replay: list[tuple[str, bytes]] = []  # frames for the next attempt
         self._opener: asyncio.Task[None] | None = None
@@ -116,7 +143,8 @@ class Call(Stream):
 
     def _start(self, metadata: Metadata, request: bytes | None = None) -> None:
         agent = ("user-agent", self.options["primary_user_agent"])
-        self._metadata = (agent, *normalize_metadata(metadata))
+        sent = (pair for pair in normalize_metadata(metadata) if pair[0] != _COMPRESSION_KEY)
+        self._metadata = (agent, *sent)
         if request is not None:
             self._replay += [("request", request), ("half-close", b"")]
             self._sent_bytes = len(request)
@@ -145,6 +173,8 @@ class Call(Stream):
             self.notify()
         elif subchannel.state is State.SHUTDOWN:
             self._cancel_with_status("CANCELLED", "Channel closed!")
+        elif self._channel.config_error is not None:
+            self.fail("INVALID_ARGUMENT", self._channel.config_error)
         elif subchannel.state is State.CONNECTING or self._wait_for_ready:
             return False
         else:
@@ -160,13 +190,13 @@ class Call(Stream):
         if (
             policy is None
             or self._is_committed_to_attempt()
-            or code not in policy["retryableStatusCodes"]
-            or self._attempts >= min(int(policy["maxAttempts"]), _MAX_ATTEMPTS)
+            or code not in policy.retryable_status_codes
+            or self._attempts >= min(policy.max_attempts, _MAX_ATTEMPTS)
             or (pushback_ms is not None and not pushback_ms.isdecimal())
         ):
             return False
-        growth = float(policy["backoffMultiplier"]) ** (self._attempts - 1)
-        first, longest = (parse_duration(policy[key]) for key in ("initialBackoff", "maxBackoff"))
+        growth = float(policy.backoff_multiplier) ** (self._attempts - 1)
+        first, longest = policy.initial_backoff, policy.max_backoff
         backoff = self._subchannel.environment.add_jitter(min(first * growth, longest))
         delay = backoff if pushback_ms is None else int(pushback_ms) / 1000
         self.detach()
@@ -256,6 +286,7 @@ class Call(Stream):
         await self.initial_metadata()
 
     async def send_serialized_message(self, message: bytes | None) -> None:
+        self.check_no_write_pending()
         self._send_and_buffer_for_retry("request", validate_serialized_message(message))
         await self.wait_until_writable()
 
@@ -280,6 +311,9 @@ class Call(Stream):
         self._locally_cancelled = True
         if self.is_own_loop_running():
             self._cancel_with_status("CANCELLED", details)
+
+    def set_internal_error(self, reason: str) -> None:
+        self._cancel_with_status("INTERNAL", f"Internal error from Core: {reason}")
 
     def add_done_callback(self, callback: Callable[[], None]) -> None:
         if self.done():

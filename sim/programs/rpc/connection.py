@@ -1,21 +1,29 @@
-"""The parts that clients and servers share: connections, keepalive, streams and flow control."""
+"""The parts that clients and servers share: connections, streams and flow control."""
 
 from __future__ import annotations
 
 import asyncio
 import re
+import socket
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Iterable
+from importlib import import_module
 from typing import Any, cast
 
 from msgspec import DecodeError
 
 from splitbrain.sim.programs.aio.running import running
+from splitbrain.sim.programs.aio.tcp import TCP_USER_TIMEOUT
 from splitbrain.sim.programs.rpc.frames import Frame, Metadata, encode_frame, pop_complete_frames
+from splitbrain.sim.programs.rpc.keepalive import TOO_MANY_PINGS, Keepalive
+from splitbrain.sim.programs.rpc.metadata_limits import check_metadata_size
 from splitbrain.sim.programs.rpc.options import Options
 
+cygrpc = import_module("grpc._cython.cygrpc")
+
 _WINDOW_BYTES = 4 << 20
+_OVERLAP_FAILURE_PROBABILITY = 2 / 3
 _PREFIX_BYTES = 5  # each gRPC message has a flag and a length
 _KEY = re.compile(r"[0-9a-z_.-]+")
 
@@ -91,41 +99,56 @@ class Connection(asyncio.Protocol):
         self._loop = asyncio.get_running_loop()
         self._input = bytearray()
         self._output: list[Frame] = []
-        self._keepalive: asyncio.TimerHandle | None = None
-        self._interval = options.get_seconds("keepalive_time_ms")
-        self._reads = 0
-        self._last_read = self._loop.time()
+        self._keepalive = Keepalive(self, options)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)
-        if self._interval:
-            self._schedule_ping()
+        transport.get_extra_info("socket").setsockopt(
+            socket.IPPROTO_TCP, TCP_USER_TIMEOUT, self._options.tcp_user_timeout()
+        )
+        self._keepalive.schedule_ping()
         self._owner(self, Frame("connected"))
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.close("Socket closed")
 
     def data_received(self, data: bytes) -> None:
-        self._reads += 1
-        self._last_read = self._loop.time()
         self._input += data
         try:
             frames = pop_complete_frames(self._input)
         except DecodeError:
             self.close("the peer does not speak gRPC")
             return
+        self._keepalive.on_read(frames)
         for frame in frames:
-            if frame.stream in self.streams:
+            if reason := check_metadata_size(frame, self._options):
+                self._reject_metadata(frame, reason)
+            elif frame.stream in self.streams:
                 self.streams[frame.stream].handle_frame(frame)
             elif frame.kind == "ping":
-                self.send(Frame("pong"))
+                self._keepalive.answer_ping()
             elif frame.kind == "pong":
-                self._schedule_ping()
+                self._keepalive.schedule_ping()
+            elif frame.kind == "goaway" and frame.details == TOO_MANY_PINGS:
+                self._options.double_keepalive_interval()
+                self.close(TOO_MANY_PINGS)
             elif not self.closed:
                 self._owner(self, frame)
 
+    def _reject_metadata(self, frame: Frame, reason: str) -> None:
+        code = "RESOURCE_EXHAUSTED"
+        if frame.stream in self.streams:
+            self.streams[frame.stream].fail(code, reason)
+        elif frame.kind == "open":
+            self.send(Frame("status", frame.stream, frame.method, code=code, details=reason))
+
+    def has_calls(self) -> bool:
+        """Return whether a stream is open."""
+        return bool(self.streams)
+
     def send(self, frame: Frame) -> None:
         """Queue a frame. Frames from one iteration of the loop share a write."""
+        self._keepalive.on_send(frame)
         if not self._output:
             self._loop.call_soon(self._flush)
         self._output.append(frame)
@@ -155,31 +178,10 @@ class Connection(asyncio.Protocol):
         self.closed = True
         self._flush()
         self.transport.close()
-        if self._keepalive is not None:
-            self._keepalive.cancel()
+        self._keepalive.stop()
         self._owner(self, Frame("closed"))
         for stream in list(self.streams.values()):
             stream.fail("UNAVAILABLE", reason)
-
-    def _schedule_ping(self) -> None:
-        if self._keepalive is not None:
-            self._keepalive.cancel()
-        if not self.closed:
-            due = self._last_read + self._interval
-            self._keepalive = self._loop.call_at(due, self._on_keepalive_timer, self._reads)
-
-    def _on_keepalive_timer(self, reads: int) -> None:
-        options = self._options
-        if reads != self._reads:
-            self._schedule_ping()
-        elif self.streams or options["keepalive_permit_without_calls"]:
-            self.send(Frame("ping"))
-            timeout = min(
-                map(options.get_seconds, ("keepalive_timeout_ms", "http2.ping_timeout_ms"))
-            )
-            self._keepalive = self._loop.call_later(timeout, self.close, "ping timeout")
-        else:
-            self._keepalive = self._loop.call_later(self._interval, self._on_keepalive_timer, reads)
 
 
 class Stream(Waitable, ABC):
@@ -193,7 +195,10 @@ class Stream(Waitable, ABC):
         self.connection: Connection | None = None
         self.inbox: deque[bytes] = deque()
         self.input_ended = False
-        self._id = self._consumed = 0
+        self.max_sent_bytes: int = options["max_send_message_length"]
+        self.max_received_bytes: int = options["max_receive_message_length"]
+        self._id = self._consumed = self._pending_writes = 0
+        self._read_pending = self._read_abandoned = False
         self._window = _WINDOW_BYTES
         self.deadline: asyncio.TimerHandle | None = None
         if timeout is not None:
@@ -223,7 +228,7 @@ class Stream(Waitable, ABC):
     def send_frame(self, kind: str, data: bytes = b"", **fields: Any) -> None:
         """Send a frame, unless the stream is detached."""
         if kind in ("request", "response"):
-            self._check_message_size(data, "Sent", self.options["max_send_message_length"])
+            self._check_message_size(data, "Sent", self.max_sent_bytes)
             self._window -= len(data) + _PREFIX_BYTES
         if self.connection is not None:
             self.connection.send(Frame(kind, self._id, self.method, data, **fields))
@@ -232,9 +237,10 @@ class Stream(Waitable, ABC):
         """Handle a frame of this stream."""
         if frame.kind in ("request", "response"):
             self.inbox.append(frame.data)
-            self._check_message_size(
-                frame.data, "Received", self.options["max_receive_message_length"]
-            )
+            if self._read_abandoned:
+                self._read_abandoned = False
+                self._take_message()
+            self._check_message_size(frame.data, "Received", self.max_received_bytes)
         elif frame.kind == "window":
             self._window += frame.number or 0
         self.notify()
@@ -244,18 +250,53 @@ class Stream(Waitable, ABC):
             details = f"{verb} message larger than max ({len(data)} vs. {limit})"
             self.fail("RESOURCE_EXHAUSTED", details)
 
+    def check_no_write_pending(self, *, slow: bool = False) -> None:
+        """Fail a write that overlaps another, as gRPC allows one at a time.
+
+        A pending write that is neither ``slow`` nor blocked races with gRPC's threads, which may
+        have completed it already.
+        """
+        if self._pending_writes and (
+            slow
+            or self._window <= 0
+            or self.options.environment.rng.random() < _OVERLAP_FAILURE_PROBABILITY
+        ):
+            raise cygrpc.ExecuteBatchError(
+                f"GRPC_CALL_ERROR_TOO_MANY_OPERATIONS: a write to {self.method} began before the "
+                "previous one had returned; write from one task, or hold a lock"
+            )
+
     async def wait_until_writable(self) -> None:
         """Yield to other tasks, and wait while the peer has a full window of unread messages."""
-        await asyncio.sleep(0)
-        await self.wait_until(lambda: self._window > 0 or self.connection is None)
+        self._pending_writes += 1
+        try:
+            await asyncio.sleep(0)
+            await self.wait_until(lambda: self._window > 0 or self.connection is None)
+        finally:
+            self._pending_writes -= 1
 
     async def wait_for_message(self) -> bytes | None:
-        """Wait for a message, or return None at the end of the input."""
+        """Wait for a message, or return None at the end of the input.
+
+        As in grpcio, a read that overlaps another also returns None, and a cancelled read stays
+        pending until it has consumed a message.
+        """
         if self.inbox or self.input_ended:
             await asyncio.sleep(0)  # a real read always suspends, which lets other tasks interleave
-        await self.wait_until(lambda: self.inbox or self.input_ended)
-        if not self.inbox:
+        if self._read_pending or self._read_abandoned:
+            await asyncio.sleep(0)
             return None
+        self._read_pending = True
+        try:
+            await self.wait_until(lambda: self.inbox or self.input_ended)
+        except asyncio.CancelledError:
+            self._read_abandoned = not self.inbox
+            raise
+        finally:
+            self._read_pending = False
+        return self._take_message() if self.inbox else None
+
+    def _take_message(self) -> bytes:
         data = self.inbox.popleft()
         self._consumed += len(data) + _PREFIX_BYTES
         if self._consumed >= _WINDOW_BYTES // 2:

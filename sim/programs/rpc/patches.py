@@ -11,7 +11,8 @@ from weakref import WeakKeyDictionary
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import outside_simulation
-from splitbrain.sim.programs.rpc.client import Channel, cygrpc
+from splitbrain.sim.programs.rpc.client import Channel
+from splitbrain.sim.programs.rpc.connection import cygrpc
 from splitbrain.sim.programs.rpc.frames import Frame, describe_frames
 from splitbrain.sim.programs.rpc.options import Environment
 from splitbrain.sim.programs.rpc.server import Server
@@ -57,9 +58,14 @@ def _make_grpc_environment(host: Host) -> Environment:
             text = describe_frames(frames)
         host.label_next_transport_write(transport, text)
 
+    pool = host.get_or_create_component(_make_subchannel_pool)
     return Environment(
-        host.rng, host.report_unmodelled_option, host.raise_not_simulated, label_next_write
+        host.rng, host.report_unmodelled_option, host.raise_not_simulated, label_next_write, pool
     )
+
+
+def _make_subchannel_pool(host: Host) -> dict[object, Any]:
+    return {}
 
 
 def _register_call(host: Host, channel: Any, call: Any) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import inspect
 import logging
 import socket
@@ -14,7 +15,7 @@ from typing import Any, NamedTuple
 
 from grpc import StatusCode, aio
 
-from splitbrain.sim.programs.rpc.connection import Connection, Waitable
+from splitbrain.sim.programs.rpc.connection import Connection, Waitable, cygrpc
 from splitbrain.sim.programs.rpc.frames import Frame, Metadata
 from splitbrain.sim.programs.rpc.options import Environment, Options, parse_target
 from splitbrain.sim.programs.rpc.servicer import ServerCall, ServicerContext, SyncServicerContext
@@ -43,7 +44,7 @@ class Server(Waitable):
     ) -> None:
         super().__init__(loop)
         self._environment, self._executor, self._max_calls = environment, executor, max_calls
-        self._options = Options(options, environment)
+        self._options = Options(options, environment, is_server=True)
         self._handlers, self._interceptors = list(handlers), tuple(interceptors)
         self._registered: dict[str, Any] = {}
         self._sockets: list[tuple[socket.socket, str]] = []
@@ -75,7 +76,9 @@ class Server(Waitable):
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             listener.bind(addresses[0])
             listener.listen()
-        except OSError:
+        except OSError as error:
+            if error.errno == errno.EADDRINUSE and self._options["so_reuseport"]:
+                self._environment.report("sharing a port between gRPC servers (grpc.so_reuseport)")
             listener.close()
             return 0
         self._sockets.append((listener, security))
@@ -171,6 +174,8 @@ class Server(Waitable):
                 return
             name = type(error).__name__
             _logger.exception("Unexpected [%s] raised by servicer method [%s]", name, call.method)
+            if isinstance(error, cygrpc.ExecuteBatchError):
+                return  # grpcio sends no status, so the client waits for its deadline
             if call.status_code_name() == "OK":
                 call.code = StatusCode.UNKNOWN
             call.details = f"Unexpected {type(error)}: {error}"

@@ -40,6 +40,7 @@ class ServerCall(Stream):
         self.details = ""
         self.trailers: Any = ()
         self.headers_sent = self.status_sent = self.aborted = False
+        self._responses = 0
         self.callbacks: list[Callable[[], None]] = []
 
     def handle_frame(self, frame: Frame) -> None:
@@ -102,6 +103,8 @@ class ServerCall(Stream):
         self.check_not_ended()
         serializer = self.handler.response_serializer
         data = serializer(message) if serializer else message
+        self.check_no_write_pending(slow=self._responses == 1)  # the first one carries the headers
+        self._responses += 1
         if not self.headers_sent:
             self.send_headers(())
         self.send_frame("response", validate_serialized_message(data))

@@ -8,6 +8,7 @@ from contextlib import closing
 import pytest
 
 import splitbrain as sb
+from splitbrain.sim.programs.aio.tcp import TCP_USER_TIMEOUT
 from tests.sim.programs.aio.harness import cluster_of, simulate
 
 
@@ -81,6 +82,28 @@ def test_peer_notices_a_crash_as_on_linux(crash, action, restart, expected):
             cluster.recover("n1")
         cluster.run_until(180 * sb.MINUTE)
     assert seen == expected
+
+
+@pytest.mark.parametrize("data", [b"x", b""], ids=["unacknowledged data", "keepalive probes"])
+def test_user_timeout_limits_the_wait_for_a_silent_peer(data):
+    failed_at = []
+
+    async def client():
+        reader, writer = await connect()
+        sock = writer.get_extra_info("socket")
+        await asyncio.sleep(2)
+        sock.setsockopt(socket.IPPROTO_TCP, TCP_USER_TIMEOUT, 7_250_000 if not data else 5_000)
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        writer.write(data)
+        with closing(writer), pytest.raises(TimeoutError):
+            await reader.read()
+        failed_at.append(cluster.now // sb.SECOND)
+
+    with cluster_of(n1=echo_server, n2=client, crash="power") as cluster:
+        cluster.run_until(sb.SECOND)
+        cluster.crash("n1")
+        cluster.run_until(180 * sb.MINUTE)
+    assert failed_at == [7 if data else 7200 + 75]  # the first probe is after two hours
 
 
 def test_stalled_reader_does_not_time_the_writer_out():

@@ -18,6 +18,21 @@ OPTIONS = (
     ("grpc.initial_reconnect_backoff_ms", 100),
     ("grpc.max_reconnect_backoff_ms", 100),
 )
+RETRY = {
+    "maxAttempts": 3,
+    "initialBackoff": "0.1s",
+    "maxBackoff": "0.1s",
+    "backoffMultiplier": 2,
+    "retryableStatusCodes": ["UNAVAILABLE"],
+}
+
+
+def service_config(config):
+    return "grpc.service_config", config if isinstance(config, str) else json.dumps(config)
+
+
+def method_config(**entry):
+    return service_config({"methodConfig": [{"name": [{}], **entry}]})
 
 
 def case(function):
@@ -382,12 +397,162 @@ async def retry_policy():
             await context.abort(Code.INTERNAL if request == b"fatal" else Code.UNAVAILABLE)
         return request
 
-    policy = {"maxAttempts": 3, "initialBackoff": "0.1s", "maxBackoff": "0.1s"}
-    policy |= {"backoffMultiplier": 2, "retryableStatusCodes": ["UNAVAILABLE"]}
-    config = {"methodConfig": [{"name": [{"service": "test.S"}], "retryPolicy": policy}]}
-    async with serving(handler, options=[("grpc.service_config", json.dumps(config))]) as method:
+    config = method_config(name=[{"service": "test.S"}], retryPolicy=RETRY)
+    async with serving(handler, options=[config]) as method:
         requests = (b"once", b"always", b"fatal", b"committed", b"set")
         return [await outcome(method(request), False) for request in requests], attempts
+
+
+@case
+async def service_config_validation():
+    configs = [*map(service_config, ("", "[]", '{"a": 1, "a": 1}', {"methodConfig": None}))]
+    configs.append(service_config({"loadBalancingConfig": [{"pick_first": {}}]}))
+    entries = {
+        "name": [None, [], {}, [{}, {}], [{"method": "M"}], [{"service": "a"}] * 2],
+        "timeout": [None, 60, "60", "60s", "60.5s", "0s", "60.s", ".5s", "-1s", "1e2s", "100ms"],
+        "waitForReady": [True, 1, "true"],
+        "maxRequestMessageBytes": [0, 1, 2, "1", -1, 1.5],
+        "maxResponseMessageBytes": [1, 2],
+        "retryPolicy": [{k: v for k, v in RETRY.items() if k != missing} for missing in RETRY],
+    }
+    policies = {
+        "maxAttempts": [1, 2, 9, "3", 3.0, True],
+        "initialBackoff": ["0s", "0.0001s", "100ms"],
+        "maxBackoff": ["0s"],
+        "backoffMultiplier": [0, 0.5, "2", "x"],
+        "retryableStatusCodes": [[], [14], ["unavailable"], "UNAVAILABLE"],
+    }
+    entries["retryPolicy"] += [RETRY | {k: v} for k, values in policies.items() for v in values]
+    configs += [method_config(**{k: v}) for k, values in entries.items() for v in values]
+    seen = {}
+    async with serving(echo) as method:
+        for config in configs:
+            async with aio.insecure_channel(method.server.address, (*OPTIONS, config)) as channel:
+                call = channel.unary_unary("/test.S/M")(b"ab", wait_for_ready=True)
+                seen[config[1]] = channel.get_state(), await outcome(call, False)
+    return seen
+
+
+@case
+async def metadata_limits():
+    async def handler(request, context):
+        place, size = request.split()
+        text = "v" * int(size)
+        if place == b"headers":
+            await context.send_initial_metadata([("k", text)])
+        elif place == b"trailers":
+            context.set_trailing_metadata([("k", text)])
+        elif place == b"details":
+            await context.abort(Code.ABORTED, text)
+        return b""
+
+    seen = []
+    for options, sizes in (
+        ([], (7_500, 16_400)),
+        ([("grpc.max_metadata_size", 32_000)], (31_000, 40_000)),
+        ([("grpc.absolute_max_metadata_size", 40_000)], (31_000, 40_000)),
+        ([("grpc.absolute_max_metadata_size", 2_000)], (1_400, 1_600, 1_950)),
+    ):
+        async with serving(handler, options=options, server={"options": options}) as method:
+            for size in sizes:
+                for place in (b"request", b"headers", b"trailers", b"details"):
+                    sent = [("k", "v" * size)] if place == b"request" else []
+                    call = method(b"%b %d" % (place, size), metadata=sent)
+                    seen.append((place, size, await outcome(call, False)))
+    return seen
+
+
+@case
+async def call_options():
+    async def handler(request, context):
+        return " ".join(key for key, _ in context.invocation_metadata()).encode()
+
+    async with serving(handler) as method:
+
+        async def with_credentials():
+            await method(b"", credentials=grpc.access_token_call_credentials("token"))
+
+        return (
+            await method(b"", compression=grpc.Compression.Gzip),
+            await outcome(with_credentials()),
+            await outcome(start(echo, options=[("grpc.keepalive_time_ms", None)])),
+        )
+
+
+SHARED = (("grpc.enable_http_proxy", 0), ("grpc.initial_reconnect_backoff_ms", 600_000))
+
+
+@case
+async def new_channel_inherits_the_backoff():
+    async def call(options):
+        async with aio.insecure_channel(server.address, options) as channel:
+            return channel.get_state(), await outcome(channel.unary_unary("/test.S/M")(b""), False)
+
+    server = await start(echo)
+    await server.stop(None)
+    async with aio.insecure_channel(server.address, SHARED) as first:
+        seen = [await outcome(first.unary_unary("/test.S/M")(b""), False)]
+        server = await start(echo, address=server.address)
+        for extra in ([], [method_config()], [("grpc.enable_retries", 0)], OPTIONS[1:2]):
+            seen.append(await call((*extra, *SHARED)))
+    await server.stop(None)
+    return seen
+
+
+@case
+async def channels_share_a_connection():
+    async def peer(request, context):
+        return context.peer().encode()
+
+    async with serving(peer) as method:
+        channels = [aio.insecure_channel(method.server.address, SHARED) for _ in range(2)]
+        first, second = (channel.unary_unary("/test.S/M") for channel in channels)
+        peers = [await first(b""), await second(b""), await method(b"")]
+        await channels[0].close()
+        peers.append(await second(b""))
+        await channels[1].close()
+        return [peers.index(one) for one in peers]
+
+
+@case
+async def write_that_overlaps_a_blocked_one():
+    failed = asyncio.Event()
+
+    async def handler(request, context):
+        try:
+            await asyncio.gather(context.write(bytes(16 << 20)), context.write(b""))
+        except aio.InternalError:
+            failed.set()
+            raise
+
+    unlimited = [("grpc.max_receive_message_length", -1)]
+    async with serving(handler, "unary_stream", unlimited) as method:
+        call = method(b"")
+        await failed.wait()
+        size = len(await call.read())
+        return size, await outcome(asyncio.wait_for(call.read(), 0.05))  # no status follows
+
+
+@case
+async def overlapping_and_cancelled_reads():
+    cancelled = asyncio.Event()
+
+    async def handler(requests, context):
+        first = asyncio.create_task(context.read())
+        await asyncio.sleep(0)
+        overlapping = await context.read()
+        first.cancel()
+        cancelled.set()
+        while (message := await context.read()) is aio.EOF:
+            await asyncio.sleep(0.01)
+        return repr((overlapping is aio.EOF, message)).encode()
+
+    async with serving(handler, "stream_unary") as method:
+        call = method()
+        await cancelled.wait()
+        await call.write(b"lost")
+        await call.write(b"read")
+        return await call
 
 
 @case

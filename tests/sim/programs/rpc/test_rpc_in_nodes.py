@@ -1,6 +1,8 @@
 import asyncio
 import contextlib
+import re
 import socket
+from pathlib import Path
 from random import Random
 
 import grpc
@@ -11,6 +13,7 @@ from msgspec import DecodeError
 from splitbrain.grpc_demo.protos.splitbrain.v1 import transport_pb2
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.rpc import options as core_options
 from splitbrain.sim.programs.rpc.frames import (
     Frame,
     describe_frames,
@@ -18,7 +21,18 @@ from splitbrain.sim.programs.rpc.frames import (
     pop_complete_frames,
 )
 from tests.sim.programs.aio.harness import cluster_of, simulate
-from tests.sim.programs.rpc.cases import OPTIONS, Gate, echo, outcome, serving, start
+from tests.sim.programs.rpc.cases import (
+    OPTIONS,
+    RETRY,
+    Gate,
+    collect,
+    echo,
+    method_config,
+    outcome,
+    service_config,
+    serving,
+    start,
+)
 
 KEEPALIVE = (("grpc.keepalive_time_ms", 3000), ("grpc.keepalive_timeout_ms", 2000))
 
@@ -26,9 +40,9 @@ KEEPALIVE = (("grpc.keepalive_time_ms", 3000), ("grpc.keepalive_timeout_ms", 200
 @pytest.mark.parametrize(
     ("crash", "options", "expected"),
     [
-        ("kill", (), ("UNAVAILABLE", 7)),
+        ("kill", (), ("UNAVAILABLE", 5)),
         ("power", (), ("DEADLINE_EXCEEDED", 20)),
-        ("power", KEEPALIVE, ("UNAVAILABLE", 11)),  # pings at 3, 6 and 9 s; the last times out
+        ("power", KEEPALIVE, ("UNAVAILABLE", 8)),  # TCP gives up on the ping at 6 s
     ],
 )
 def test_call_to_a_server_that_crashes(crash, options, expected):
@@ -44,7 +58,7 @@ def test_call_to_a_server_that_crashes(crash, options, expected):
             seen.append((code, cluster.now // SECOND))
 
     with cluster_of(n1=server, n2=client, crash=crash) as cluster:
-        cluster.run_until(7 * SECOND)
+        cluster.run_until(5 * SECOND)
         cluster.crash("n1")
         cluster.run_until(30 * SECOND)
     assert seen == [expected]
@@ -84,7 +98,14 @@ def test_closing_a_channel_cancels_calls_in_order():
     ("option", "name"),
     [
         (("grpc.lb_policy_name", "round_robin"), "grpc.lb_policy_name"),
-        (("grpc.service_config", '{"retryThrottling": {}}'), "retryThrottling"),
+        (("grpc.keepalive_time", 1000), "grpc.keepalive_time is"),
+        (("grpc.max_send_message_length", "0"), "as a str, which grpcio ignores"),
+        (("grpc.max_send_message_length", 0.0), "as a float, which grpcio ignores"),
+        (service_config({"retryThrottling": {"maxTokens": 1, "tokenRatio": 1}}), "retryThrottling"),
+        (service_config({"loadBalancingPolicy": "round_robin"}), "loadBalancingPolicy"),
+        (method_config(hedgingPolicy={}), "hedgingPolicy"),
+        (method_config(name=[{"servic": "test.S"}]), "servic in"),
+        (method_config(retryPolicy=RETRY | {"perAttemptRecvTimeout": "1s"}), "perAttemptRecv"),
     ],
 )
 def test_unmodelled_option_is_reported(option, name):
@@ -94,6 +115,75 @@ def test_unmodelled_option_is_reported(option, name):
 
     with pytest.warns(UserWarning, match=name):
         assert simulate(main) == b"a"
+
+
+@pytest.mark.parametrize("close", [True, False])
+def test_backoff_ends_with_the_last_channel_whether_closed_or_dropped(close):
+    async def main():
+        channel = aio.insecure_channel("127.0.0.1:1")
+        failed = await channel.unary_unary("/test.S/M")(b"").code()
+        server = await start(echo, address="127.0.0.1:1")
+        await asyncio.sleep(0.01)
+        if close:
+            await channel.close()
+        channel = aio.insecure_channel(server.address)
+        return failed.name, await outcome(channel.unary_unary("/test.S/M")(b"a"))
+
+    assert simulate(main) == ("UNAVAILABLE", b"a")
+
+
+def test_second_server_on_a_port_is_reported():
+    async def main():
+        async with serving(echo) as method:
+            with pytest.raises(RuntimeError, match="Failed to bind"):
+                aio.server().add_insecure_port(method.server.address)
+
+    with pytest.warns(UserWarning, match="sharing a port"):
+        simulate(main)
+
+
+def test_manual_lists_the_modelled_options_with_their_defaults():
+    page = (Path(__file__).parents[4] / "docs/programs-grpc.md").read_text(encoding="utf-8")
+    listed = dict(re.findall(r"^\| `(grpc\.[a-z0-9_.]+)` \| `(.*?)` \|", page, re.MULTILINE))
+    known = core_options._DEFAULTS | core_options._FIXED
+    assert listed == {name: repr(value) for name, value in known.items()}
+
+
+def test_metadata_between_the_limits_is_rejected_more_often_as_it_grows():
+    async def main():
+        async with serving(echo) as method:
+            return [
+                [await outcome(method(b"", metadata=[("k", "v" * size)])) for _ in range(40)].count(
+                    b""
+                )
+                for size in (7_000, 9_000, 15_000, 16_000)
+            ]
+
+    below, low, high, above = simulate(main)
+    assert 40 == below > low > 20 > high > above == 0
+
+
+def test_write_that_overlaps_a_short_one_fails_sometimes():
+    async def handler(request, context):
+        await context.write(b"")
+        second = await asyncio.gather(context.write(b""), outcome(context.write(b"")))
+        await context.write(repr(second[1]).encode())
+
+    async def main():
+        async with serving(handler, "unary_stream") as method:
+            return {(await collect(method(b"")))[0][-1] for _ in range(20)}
+
+    assert simulate(main) == {b"None", b"'ExecuteBatchError'"}
+
+
+def test_overlapping_client_writes_end_the_call():
+    async def main():
+        async with serving(Gate().handle, "stream_unary") as method:
+            call = method()
+            writes = (outcome(call.write(data), False) for data in (bytes(4 << 20), b""))
+            return await asyncio.gather(*writes), await call.code()
+
+    assert simulate(main) == ([None, "INTERNAL"], grpc.StatusCode.INTERNAL)
 
 
 @pytest.fixture
