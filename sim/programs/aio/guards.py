@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import builtins
 import os
-import selectors
 import socket
 import subprocess
 import sys
@@ -94,10 +93,6 @@ def patches() -> Iterator[Patch]:
     yield _make_refusal_patch(socket, "socketpair", "socketpair()", "use TCP on localhost")
     for name in ("send", "sendall", "sendfile", "recv", "recv_into", "recvfrom", "accept"):
         yield _make_refusal_patch(socket.socket, name, *_SOCKET)
-    polling = "use the event loop, select.select() or select.poll()"
-    yield _make_refusal_patch(
-        selectors.DefaultSelector, "__init__", "a selector of one's own", polling
-    )
     for name in ("_exit", "abort"):
         yield _make_refusal_patch(
             os, name, f"os.{name}()", "raise an exception, or use a crash fault"

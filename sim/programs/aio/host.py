@@ -20,6 +20,7 @@ from splitbrain.sim.programs.aio.clock import Clock
 from splitbrain.sim.programs.aio.loop import Loop, is_programming_error
 from splitbrain.sim.programs.aio.module_state import ModuleState
 from splitbrain.sim.programs.aio.net import Net
+from splitbrain.sim.programs.aio.polling import SOCKET_FDS
 from splitbrain.sim.programs.aio.running import Halt, NotSimulatedError, outside_simulation, running
 from splitbrain.sim.programs.aio.threads.scheduler import Scheduler
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -61,7 +62,7 @@ class Host:
         self.alive = True
         self.app: Any = None
         self.ctx: Context | None = None
-        self.next_fd = count(1 << 24).__next__  # beyond real descriptors
+        self.next_fd = count(SOCKET_FDS.start).__next__
         self.clock = Clock(node, self.rng.randrange(100_000_000, 1_000_000_000))
         self.net = Net(self)
         self.loop = Loop(self)

@@ -7,7 +7,6 @@ import datetime
 import gc
 import os
 import random
-import select
 import signal
 import socket
 import tempfile
@@ -171,5 +170,4 @@ def _network_patches() -> Iterator[Patch]:
     yield Patch(socket, "gethostbyname_ex", lookup_host_entry)
     yield Patch(socket, "gethostbyaddr", lookup_host_entry)
     yield Patch(socket, "getnameinfo", simulated_getnameinfo)
-    yield Patch(select, "select", polling.select_sockets)
-    yield Patch(select, "poll", polling.Poll)
+    yield from polling.patches()
