@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
 from importlib import import_module
 from typing import Any
 from weakref import WeakKeyDictionary
@@ -11,6 +13,9 @@ from weakref import WeakKeyDictionary
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import outside_simulation
+from splitbrain.sim.programs.rpc import blocking_batches
+from splitbrain.sim.programs.rpc.blocking_client import BlockingChannel
+from splitbrain.sim.programs.rpc.blocking_server import BlockingServer, BlockingServerCall
 from splitbrain.sim.programs.rpc.client import Channel
 from splitbrain.sim.programs.rpc.connection import cygrpc
 from splitbrain.sim.programs.rpc.frames import Frame, describe_frames
@@ -40,16 +45,75 @@ def patches() -> Iterator[Patch]:
 
 
 def _synchronous_api_patches() -> Iterator[Patch]:
+    yield from blocking_batches.patches()
+    yield Patch(
+        cygrpc,
+        "Channel",
+        lambda host, *args: BlockingChannel(host, _make_grpc_environment(host), *args),
+    )
+    yield Patch(
+        cygrpc,
+        "Server",
+        lambda host, *args: BlockingServer(host, _make_grpc_environment(host), *args),
+    )
+    yield Patch(cygrpc, "install_context_from_request_call_event", lambda host, event: None)
+    for name in ("auth_context", "peer_identities", "peer_identity_key"):
+        yield Patch(cygrpc, name, partial(_ask_servicer_context, name))
+    yield Patch(import_module("grpc._common"), "wait", _wait_without_polling)
     channels, servers = import_module("grpc._channel"), import_module("grpc._server")
-    for name in ("__init__", "subscribe"):
-        yield Patch(channels.Channel, name, _refuse_synchronous_api)
-    for name in ("__init__", "add_insecure_port", "add_secure_port", "start"):
-        yield Patch(servers._Server, name, _refuse_synchronous_api)
-    for call_type in _CALL_TYPES:
+    yield _CALL_HANDLER
+    yield Patch(channels.Channel, "subscribe", _refuse_real_grpc_object, _wraps_real_grpc_object)
+    for name in ("add_insecure_port", "add_secure_port", "start", "stop", "wait_for_termination"):
+        yield Patch(servers._Server, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
+    for call_type in (*_CALL_TYPES, "SingleThreadedUnaryStream"):
+        stub_method = getattr(channels, f"_{call_type}MultiCallable")
         for name in ("__call__", "with_call", "future"):
-            yield Patch(
-                getattr(channels, f"_{call_type}MultiCallable"), name, _refuse_synchronous_api
-            )
+            yield Patch(stub_method, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
+
+
+def _ask_servicer_context(name: str, host: Host, call: BlockingServerCall) -> object:
+    return getattr(call.context, name)()
+
+
+class _NumberedCallback(partial[None]):
+    """A callback with a reproducible hash. The health service iterates over a set of them."""
+
+    number = 0
+
+    def __hash__(self) -> int:
+        return self.number
+
+
+def _call_non_blocking_handler(host: Host, *args: Any, send_response_callback: Any) -> object:
+    callback = _NumberedCallback(send_response_callback)
+    callback.number = next(host.loop.numbers)
+    return _CALL_HANDLER.original_function(*args, send_response_callback=callback)
+
+
+_CALL_HANDLER = Patch(
+    import_module("grpc._server"),
+    "_call_behavior",
+    _call_non_blocking_handler,
+    lambda host, *args, send_response_callback=None: send_response_callback,
+)
+
+
+def _wait_without_polling(
+    host: Host,
+    wait: Callable[..., object],
+    is_complete: Callable[[], bool],
+    timeout: float | None = None,
+    spin_cb: object = None,
+) -> bool:
+    """Return whether the wait timed out.
+
+    grpcio wakes ten times a second to let signal handlers run, which would only cost steps here.
+    """
+    deadline = None if timeout is None else time.monotonic() + timeout
+    while not is_complete():
+        if not wait(timeout=None if deadline is None else max(0, deadline - time.monotonic())):
+            return not is_complete()
+    return False
 
 
 def _make_grpc_environment(host: Host) -> Environment:
@@ -78,18 +142,16 @@ def _register_call(host: Host, channel: Any, call: Any) -> None:
 
 
 def _wraps_real_grpc_object(host: Host, wrapper: Any, *args: Any, **kwargs: Any) -> bool:
-    core = getattr(wrapper, "_channel", None) or wrapper._server
-    return not isinstance(core, Channel | Server)
+    core = (
+        getattr(wrapper, "_channel", None)
+        or getattr(wrapper, "_server", None)
+        or wrapper._state.server
+    )
+    return not isinstance(core, Channel | Server | BlockingChannel | BlockingServer)
 
 
 def _refuse_real_grpc_object(host: Host, *args: Any, **kwargs: Any) -> None:
     host.raise_not_simulated(
-        "a gRPC channel or server that was created outside the node",
-        "create it in the node's async function",
-    )
-
-
-def _refuse_synchronous_api(host: Host, *args: Any, **kwargs: Any) -> None:
-    host.raise_not_simulated(
-        "synchronous gRPC", "use grpc.aio, which accepts the same generated stubs"
+        "a gRPC channel or server that was created outside the node, for example at import time,",
+        "create it in the node's function, or run the script with `protocol: command`",
     )

@@ -213,13 +213,22 @@ def test_channel_does_not_reach_a_real_port(real_address):
     assert simulate(main) == "UNAVAILABLE"
 
 
-def test_synchronous_grpc_is_refused(real_address):
-    assert_refused(lambda: grpc.insecure_channel(real_address, OPTIONS), "synchronous gRPC")
-    assert_refused(lambda: grpc.server(None), "synchronous gRPC")
+def test_synchronous_channel_or_server_from_outside_is_refused(real_address):
+    server = grpc.server(None)
+    assert_refused(lambda: server.add_insecure_port("127.0.0.1:0"), "at import time")
+    assert_refused(server.start, "at import time")
     with grpc.insecure_channel(real_address, OPTIONS) as channel:
         method = channel.unary_unary("/test.S/M")
-        assert_refused(lambda: method(b"", timeout=1), "synchronous gRPC")
-        assert_refused(lambda: method.future(b"", timeout=1), "synchronous gRPC")
+        assert_refused(lambda: method(b"", timeout=1), "at import time")
+        assert_refused(lambda: method.future(b"", timeout=1), "at import time")
+        assert_refused(lambda: channel.subscribe(print, True), "at import time")
+
+
+def test_synchronous_call_on_the_event_loop_is_refused(real_address):
+    def call():
+        grpc.insecure_channel(real_address, OPTIONS).unary_unary("/test.S/M")(b"")
+
+    assert_refused(call, "synchronous gRPC call /test.S/M")
 
 
 def test_channel_from_outside_is_refused(real_address):

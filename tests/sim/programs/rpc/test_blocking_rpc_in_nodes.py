@@ -1,0 +1,165 @@
+"""Synchronous gRPC between nodes. ``threads/grpc_cases.py`` compares it with grpcio."""
+
+import gc
+import queue
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+import pytest
+from grpc_health.v1 import health, health_pb2, health_pb2_grpc
+
+from splitbrain.protocols.api import MS, SECOND
+from splitbrain.sim.programs.rpc.blocking_client import BlockingChannel
+from splitbrain.sim.programs.rpc.blocking_server import BlockingServerCall
+from tests.sim.programs.aio.harness import cluster_of
+from tests.sim.programs.threads.grpc_cases import METHOD, start
+
+KINDS = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")
+
+
+def slow_messages():
+    for _ in range(4):
+        yield b"a"
+        time.sleep(1)
+
+
+def slow_server(kind, on_end=lambda: None):
+    """Return a node whose calls take at least four seconds."""
+
+    def handler(request, context):
+        context.add_callback(on_end)
+        if kind == "stream_stream":
+            return request
+        if kind == "unary_stream":
+            return slow_messages()
+        return b"".join(request if kind == "stream_unary" else slow_messages())
+
+    def server():
+        start(handler, kind, "[::]:50051").wait_for_termination()
+
+    return server
+
+
+def call(channel, kind):
+    request = slow_messages() if kind.startswith("stream") else b""
+    try:
+        list(getattr(channel, kind)(METHOD)(request, timeout=10))
+    except grpc.RpcError as error:
+        return error.code().name
+    return "OK"
+
+
+def interrupt_call(kind, fault, crash="kill"):
+    """Inject a fault 2 s into a call. Return when and how it ends at the client and the server."""
+    client_ends, server_ends = [], []
+
+    def client():
+        time.sleep(0.1)
+        with grpc.insecure_channel("n1:50051") as channel:
+            client_ends.append((call(channel, kind), cluster.now // SECOND))
+
+    server = slow_server(kind, lambda: server_ends.append(cluster.now // SECOND))
+    with cluster_of(n1=server, n2=client, crash=crash) as cluster:
+        cluster.run_until(2500 * MS)
+        fault(cluster)
+        cluster.run_until(15 * SECOND)
+        cluster.validate_final_states()
+    return client_ends, server_ends
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_call_ends_at_both_nodes_after_a_fault(kind):
+    expired = [("DEADLINE_EXCEEDED", 10)]
+    assert interrupt_call(kind, lambda c: None) == ([("OK", 4)], [4])
+    assert interrupt_call(kind, lambda c: c.crash("n1")) == ([("UNAVAILABLE", 2)], [])
+    assert interrupt_call(kind, lambda c: c.crash("n1"), "power") == (expired, [])
+    assert interrupt_call(kind, lambda c: c.crash("n2")) == ([], [2])
+    # A handler that needs no more requests finishes without noticing the partition.
+    server_end = 10 if kind.startswith("stream") else 4
+    assert interrupt_call(kind, lambda c: c.partition([["n1"], ["n2"]])) == (expired, [server_end])
+
+
+def test_crashes_leave_no_channels_or_calls_behind():
+    def client():
+        while True:
+            call(grpc.insecure_channel("n1:50051"), "stream_stream")
+            time.sleep(0.1)
+
+    with cluster_of(n1=slow_server("stream_stream"), n2=client) as cluster:
+        for node in ("n1", "n2", "n1"):
+            cluster.run_until(cluster.now + 2 * SECOND)
+            cluster.crash(node)
+            cluster.recover(node)
+    del cluster
+    gc.collect()
+    assert not [o for o in gc.get_objects() if type(o) in (BlockingChannel, BlockingServerCall)]
+
+
+def test_handler_may_take_a_cancelled_request_stream_for_a_complete_one():
+    """Both outcomes occur in grpcio, so the seeds must find both."""
+    outcomes = set()
+
+    def handler(requests, context):
+        try:
+            outcomes.add(b"".join(requests))
+        except grpc.RpcError:
+            outcomes.add("error")
+        return b""
+
+    def main():
+        server = start(handler, "stream_unary")
+        method = grpc.insecure_channel(server.address).stream_unary(METHOD)
+        for _ in range(12):
+            future = method.future(slow_messages())
+            time.sleep(1.5)
+            future.cancel()
+        time.sleep(1)
+
+    with cluster_of(n1=main) as cluster:
+        cluster.run_until(20 * SECOND)
+    assert outcomes == {b"aa", "error"}
+
+
+def test_health_service_notifies_its_watchers_in_a_reproducible_order():
+    def order_of_notifications():
+        order = queue.SimpleQueue()
+
+        def main():
+            server, servicer = grpc.server(ThreadPoolExecutor(1)), health.HealthServicer()
+            health_pb2_grpc.add_HealthServicer_to_server(servicer, server)
+            server.add_insecure_port("[::]:50051")
+            server.start()
+            stub = health_pb2_grpc.HealthStub(grpc.insecure_channel("localhost:50051"))
+
+            def watch(number):
+                for _ in stub.Watch(health_pb2.HealthCheckRequest()):
+                    order.put(number)
+
+            ThreadPoolExecutor(12).map(watch, range(12))
+            time.sleep(1)
+            servicer.enter_graceful_shutdown()
+            server.wait_for_termination()
+
+        with cluster_of(n1=main) as cluster:
+            cluster.run_until(2 * SECOND)
+        return [order.get_nowait() for _ in range(24)]
+
+    assert order_of_notifications() == order_of_notifications()
+
+
+def test_secure_channel_connects_only_to_a_secure_port():
+    codes = []
+
+    def main():
+        server = grpc.server(ThreadPoolExecutor(1))
+        server.add_secure_port("[::]:1", grpc.ssl_server_credentials([(b"key", b"chain")]))
+        server.add_insecure_port("[::]:2")
+        server.start()
+        for port in (1, 2):
+            with grpc.secure_channel(f"n1:{port}", grpc.ssl_channel_credentials()) as channel:
+                codes.append(call(channel, "unary_unary"))
+
+    with pytest.warns(UserWarning, match="gRPC authentication"), cluster_of(n1=main) as cluster:
+        cluster.run_until(SECOND)
+    assert codes == ["UNIMPLEMENTED", "UNAVAILABLE"]
