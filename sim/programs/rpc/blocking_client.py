@@ -1,4 +1,4 @@
-"""Replacements for ``cygrpc.Channel`` and its calls. ``grpc._channel`` dictates the method names."""
+"""Replacements for ``cygrpc.Channel`` and its calls, with the names that grpcio dictates."""
 
 from __future__ import annotations
 
@@ -134,9 +134,9 @@ class BlockingCall:
     def start_batch(self, batch: Batch, tag: object) -> None:
         """Start the operations. Their event carries ``tag``."""
         self._batches_due += 1
-        self._core.send(batch)
+        self._core.send_batch(batch)
         event = Event(tag, tuple(batch.values()), call=self)
-        self.queue.put_after(event, self._core.complete, batch)
+        self.queue.put_after(event, self._core.complete_batch, batch)
 
     def finish_batch(self) -> None:
         """Note that a thread has taken the event of a batch."""
@@ -167,7 +167,7 @@ def _take_event(queue: CompletionQueue, what: str) -> Event:
 class _BatchCall(Call):
     """A call that is driven by batches of operations."""
 
-    def send(self, batch: Batch) -> None:
+    def send_batch(self, batch: Batch) -> None:
         """Perform the batch's send operations at once, so that they share a packet."""
         message = batch.get(Kind.send_message)
         opening = batch.get(Kind.send_initial_metadata)
@@ -180,7 +180,7 @@ class _BatchCall(Call):
         elif Kind.send_close_from_client in batch:
             self._send_and_buffer_for_retry("half-close")
 
-    async def complete(self, batch: Batch) -> None:
+    async def complete_batch(self, batch: Batch) -> None:
         """Wait for the end of the batch's operations, and store what they have received."""
         message, status = batch.get(Kind.receive_message), batch.get(Kind.receive_status_on_client)
         if message and status:

@@ -23,6 +23,7 @@ from splitbrain.sim.programs.rpc.options import Environment
 from splitbrain.sim.programs.rpc.server import Server
 
 _CALL_TYPES = ("UnaryUnary", "UnaryStream", "StreamUnary", "StreamStream")
+_CORE_ATTRIBUTES = ("_channel", "_server", "channel", "server")
 
 
 def patches() -> Iterator[Patch]:
@@ -62,9 +63,10 @@ def _synchronous_api_patches() -> Iterator[Patch]:
     yield Patch(import_module("grpc._common"), "wait", _wait_without_polling)
     channels, servers = import_module("grpc._channel"), import_module("grpc._server")
     yield _CALL_HANDLER
-    yield Patch(channels.Channel, "subscribe", _refuse_real_grpc_object, _wraps_real_grpc_object)
-    for name in ("add_insecure_port", "add_secure_port", "start", "stop", "wait_for_termination"):
-        yield Patch(servers._Server, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
+    # Functions rather than methods, which a module may have bound before the run.
+    yield Patch(channels, "_subscribe", _refuse_real_grpc_object, _wraps_real_grpc_object)
+    for name in ("_add_insecure_port", "_add_secure_port", "_start", "_stop"):
+        yield Patch(servers, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
     for call_type in (*_CALL_TYPES, "SingleThreadedUnaryStream"):
         stub_method = getattr(channels, f"_{call_type}MultiCallable")
         for name in ("__call__", "with_call", "future"):
@@ -142,11 +144,7 @@ def _register_call(host: Host, channel: Any, call: Any) -> None:
 
 
 def _wraps_real_grpc_object(host: Host, wrapper: Any, *args: Any, **kwargs: Any) -> bool:
-    core = (
-        getattr(wrapper, "_channel", None)
-        or getattr(wrapper, "_server", None)
-        or wrapper._state.server
-    )
+    core = next(getattr(wrapper, name) for name in _CORE_ATTRIBUTES if hasattr(wrapper, name))
     return not isinstance(core, Channel | Server | BlockingChannel | BlockingServer)
 
 

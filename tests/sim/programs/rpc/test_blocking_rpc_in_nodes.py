@@ -10,6 +10,7 @@ import pytest
 from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 
 from splitbrain.protocols.api import MS, SECOND
+from splitbrain.sim.cluster.network_rules import CallableRule, Drop
 from splitbrain.sim.programs.rpc.blocking_client import BlockingChannel
 from splitbrain.sim.programs.rpc.blocking_server import BlockingServerCall
 from tests.sim.programs.aio.harness import cluster_of
@@ -50,6 +51,10 @@ def call(channel, kind):
     return "OK"
 
 
+def partition(cluster):
+    cluster.network.rules.append(CallableRule(lambda envelope, stage: Drop("partition")))
+
+
 def interrupt_call(kind, fault, crash="kill"):
     """Inject a fault 2 s into a call. Return when and how it ends at the client and the server."""
     client_ends, server_ends = [], []
@@ -77,7 +82,7 @@ def test_call_ends_at_both_nodes_after_a_fault(kind):
     assert interrupt_call(kind, lambda c: c.crash("n2")) == ([], [2])
     # A handler that needs no more requests finishes without noticing the partition.
     server_end = 10 if kind.startswith("stream") else 4
-    assert interrupt_call(kind, lambda c: c.partition([["n1"], ["n2"]])) == (expired, [server_end])
+    assert interrupt_call(kind, partition) == (expired, [server_end])
 
 
 def test_crashes_leave_no_channels_or_calls_behind():

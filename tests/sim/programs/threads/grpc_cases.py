@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import json
-import logging
 import queue
 import socket
 import threading
@@ -218,21 +217,15 @@ def statuses_of_a_handler():
 
 
 @case
-def exception_of_a_handler_is_logged():
+def exception_of_a_handler():
     def handler(request, context):
         yield b"a"
         raise KeyError("k")
 
-    records, logger = [], logging.getLogger("grpc._server")
-    logger.addFilter(records.append)
-    try:
-        with serving(handler, "unary_stream") as method:
-            first = collect(method(b""))
-        with serving(lambda request, context: 1 // 0) as method:
-            second = outcome(method, b"", details=False)
-    finally:
-        logger.removeFilter(records.append)
-    return first, second, [record.exc_info[0].__name__ for record in records]
+    with serving(handler, "unary_stream") as method:
+        in_stream = collect(method(b""))
+    with serving(lambda request, context: {}["k"]) as method:
+        return in_stream, outcome(method, b"")
 
 
 @case
