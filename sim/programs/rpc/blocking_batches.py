@@ -16,8 +16,11 @@ from typing import Any
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.threads.scheduler import Waiters, wake_all
-from splitbrain.sim.programs.rpc.client import cygrpc
-from splitbrain.sim.programs.rpc.connection import normalize_metadata, validate_serialized_message
+from splitbrain.sim.programs.rpc.connection import (
+    cygrpc,
+    normalize_metadata,
+    validate_serialized_message,
+)
 from splitbrain.sim.programs.rpc.frames import Metadata
 from splitbrain.sim.programs.rpc.servicer import Metadatum
 

@@ -21,7 +21,8 @@ from splitbrain.sim.programs.rpc.blocking_batches import (
     Operation,
     validate_batch,
 )
-from splitbrain.sim.programs.rpc.client import Call, Channel, cygrpc
+from splitbrain.sim.programs.rpc.client import Call, Channel
+from splitbrain.sim.programs.rpc.connection import cygrpc
 from splitbrain.sim.programs.rpc.options import Environment
 
 _CODE_NAMES = {code.value[0]: code.name for code in StatusCode}
@@ -39,6 +40,7 @@ class BlockingChannel:
         self.closers: Waiters = {}
         self._core = host.threads.call_on_loop(Channel, environment, target, options, credentials)
         self._queue = CompletionQueue(host)  # shared by futures and response streams
+        self._is_secure = credentials is not None
         self._closed_reason = ""
 
     def is_own_host_running(self) -> bool:
@@ -78,6 +80,8 @@ class BlockingChannel:
             wait_for_ready = bool(flags & _Flags.wait_for_ready)
         timeout = None if deadline is None else deadline - time.time()
         core = _BatchCall(self._core, method.decode(), timeout, wait_for_ready)
+        if credentials is not None and not self._is_secure:
+            core.fail("UNAUTHENTICATED", "call credentials require a secure channel")
         call = BlockingCall(self, core, queue)
         self.calls[call] = None
         for batch, tag in validated:

@@ -242,6 +242,13 @@ def failing_serializers_and_request_iterators():
 
 
 @case
+def call_credentials_on_an_insecure_channel():
+    with serving(echo) as method:
+        credentials = grpc.access_token_call_credentials("token")
+        return outcome(method, b"a", credentials=credentials, details=False)
+
+
+@case
 def message_over_the_limit():
     with serving(echo, options=[("grpc.max_receive_message_length", 3)]) as method:
         return method(b"abc"), outcome(method, b"abcd", details=False)
@@ -379,6 +386,20 @@ def stub_outlives_its_channel_object():
     response, future = method(b"a"), method.future(b"b")
     del method
     return response, future.result(), server.stop(PATIENCE).wait(PATIENCE / 2)
+
+
+@case
+def new_channel_per_call_has_no_backoff():
+    address = unused_address()
+
+    def call():
+        channel = grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)])
+        return outcome(channel.unary_unary(METHOD), b"a", details=False)
+
+    refused = call()
+    time.sleep(0.2)  # grpcio releases a channel in the background
+    with serving(echo, address=address):
+        return refused, call()
 
 
 @case
