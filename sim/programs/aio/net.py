@@ -1,26 +1,24 @@
-"""The network stack of a host: names, ports, and the demultiplexing of packets."""
+"""The network stack of a host: descriptors, routing, and the demultiplexing of packets."""
 
 from __future__ import annotations
 
 import errno
-import re
 import socket
+from collections.abc import Iterator
 from typing import Any
+from weakref import WeakValueDictionary
 
+from splitbrain.sim.programs.aio.addresses import ANY, LOOPBACK, Address, is_loopback
 from splitbrain.sim.programs.aio.packets import Packet, TcpControl, Udp, attach_body
-from splitbrain.sim.programs.aio.running import os_error
-from splitbrain.sim.programs.aio.sockets import (
-    ANY,
-    LOOPBACK,
-    Socket,
-    TcpSocket,
-    UdpSocket,
-)
+from splitbrain.sim.programs.aio.patching import Patch
+from splitbrain.sim.programs.aio.ports import Ports, select_receivers
+from splitbrain.sim.programs.aio.resolver import getaddrinfo, resolve_hostname
+from splitbrain.sim.programs.aio.running import os_error, outside_simulation
+from splitbrain.sim.programs.aio.sockets import Socket, parse_timeout
 from splitbrain.sim.programs.aio.tcp import UNNUMBERED, Connection
+from splitbrain.sim.programs.aio.tcp_sockets import TcpSocket
+from splitbrain.sim.programs.aio.udp_sockets import UdpSocket
 
-_ALIASES = {"": ANY, "::": ANY, "::1": LOOPBACK, "localhost": LOOPBACK}
-_IPV4 = re.compile(r"\d{1,3}(\.\d{1,3}){3}")
-_EPHEMERAL = range(32768, 61000)
 _LOOPBACK_S = 20e-6
 
 
@@ -28,22 +26,41 @@ def create_socket(
     host: Any, cls: type, family: int = -1, type: int = -1, proto: int = 0, fileno: Any = None
 ) -> Socket:
     """Create a socket in place of ``socket.socket``."""
-    if family == socket.AF_INET6:
-        # Not a refusal: many libraries try IPv6 first and fall back on this error.
-        raise OSError(errno.EAFNOSUPPORT, "the simulated host has no IPv6; configure IPv4 instead")
     if cls is not socket.socket:
         host.raise_not_simulated(
             f"the socket class {cls.__name__}", "use asyncio's streams, with ssl= for TLS"
         )
     if fileno in host.net.sockets:
-        return host.net.sockets[fileno]  # type: ignore[no-any-return]
+        return host.net.sockets[fileno].new_object_for(fileno)  # type: ignore[no-any-return]
     kind = socket.SOCK_STREAM if type == -1 else type & 15
     classes = [one for one in (TcpSocket, UdpSocket) if one.type == kind]
-    if family not in (-1, socket.AF_INET) or fileno is not None or not classes:
+    if family not in (-1, socket.AF_INET, socket.AF_INET6) or fileno is not None or not classes:
         host.raise_not_simulated("a Unix, raw or inherited socket", "use TCP or UDP on localhost")
     sock: Socket = classes[0](host.net, proto)
-    sock.setblocking(type == -1 or not type & getattr(socket, "SOCK_NONBLOCK", 0))
+    if family == socket.AF_INET6:
+        sock.family = socket.AF_INET6
+    if type != -1 and type & getattr(socket, "SOCK_NONBLOCK", 0):
+        sock.setblocking(False)
     return sock
+
+
+def _set_default_timeout(host: Any, timeout: float | None) -> None:
+    host.net.default_timeout = parse_timeout(timeout)
+
+
+def _is_simulated_descriptor(host: Any, fd: int) -> bool:
+    return fd in host.net.sockets
+
+
+def patches() -> Iterator[Patch]:
+    """Yield the patches."""
+    yield Patch(socket.socket, "__new__", create_socket)
+    yield Patch(socket, "setdefaulttimeout", _set_default_timeout)
+    yield Patch(socket, "getdefaulttimeout", lambda host: host.net.default_timeout)
+    yield Patch(
+        socket, "dup", lambda h, fd: h.net.sockets[fd].dup().detach(), _is_simulated_descriptor
+    )
+    yield Patch(socket, "close", lambda h, fd: h.net.sockets[fd].close(), _is_simulated_descriptor)
 
 
 class Net:
@@ -52,56 +69,81 @@ class Net:
     def __init__(self, host: Any) -> None:
         self.host, self.world = host, host.machine.world
         self.ip: str = self.world.ip_of(host.name)
-        self.sockets: dict[int, Socket] = {}
+        self.sockets: WeakValueDictionary[int, Socket] = WeakValueDictionary()
+        self.detached: dict[int, Socket] = {}  # keeps descriptors without an owner open
         self.active: dict[int, Socket] = {}  # the sockets that may be ready
-        self.bound: dict[tuple[int, int], Any] = {}  # by socket type and port
+        self.bound = Ports(self)
         self.connections: dict[int, Connection] = {}
         self.accepted: dict[int, Connection] = {}  # by the peer's id, to ignore a duplicate SYN
-        self._port: int = host.rng.randrange(len(_EPHEMERAL))
+        self._collected: dict[int, Socket] = {}
+        with outside_simulation():  # a module may have set it when it was imported
+            self.default_timeout = socket.getdefaulttimeout()
+
+    # -- descriptors ----------------------------------------------------------------------
+
+    def socket_with(self, descriptors: list[int]) -> Any:
+        """Return an object for the socket that has these descriptors, or None if it is closed."""
+        return self.sockets.get(descriptors[0]) if descriptors else None
+
+    def close_in_next_step(self, sock: Socket) -> None:
+        """Close a socket whose last reference has gone while this host was not running."""
+        if not self._collected:
+            self.host.loop.call_soon(self._close_collected_sockets)
+        self.sockets[sock.fd] = self._collected[sock.fd] = sock
+
+    def _close_collected_sockets(self) -> None:
+        for fd in sorted(self._collected):  # the collector's order varies between Pythons
+            self._collected.pop(fd)._real_close()
+
+    # -- addresses and routing ------------------------------------------------------------
 
     def resolve_hostname(self, name: str | bytes) -> str:
         """Return the IPv4 address of a host name, or raise ``socket.gaierror``."""
-        name = name.decode() if isinstance(name, bytes) else name
-        if _IPV4.fullmatch(name):
-            return name
-        if ip := _ALIASES.get(name) or self.world.ip_of(name.removesuffix(".")):
-            return ip
-        why = f"Name or service not known: {name!r} is not a node of the simulated cluster"
-        raise socket.gaierror(socket.EAI_NONAME, why)
+        return resolve_hostname(self.world, name)
 
-    def getaddrinfo(
-        self, host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
-    ) -> list[Any]:
-        """Resolve like ``socket.getaddrinfo`` on a machine without IPv6."""
-        if family not in (socket.AF_UNSPEC, socket.AF_INET):
-            raise socket.gaierror(socket.EAI_FAMILY, "only IPv4 is simulated")
-        if host is None:
-            host = ANY if flags & socket.AI_PASSIVE else LOOPBACK
-        address = self.resolve_hostname(host), int({"http": 80, "https": 443}.get(port, port) or 0)
-        kinds = (socket.SOCK_STREAM, socket.IPPROTO_TCP), (socket.SOCK_DGRAM, socket.IPPROTO_UDP)
-        return [(socket.AF_INET, *kind, "", address) for kind in kinds if type in (0, kind[0])]
+    def getaddrinfo(self, host: Any, port: Any, **hints: int) -> list[Any]:
+        """Resolve like ``socket.getaddrinfo``."""
+        return getaddrinfo(self.world, host, port, **hints)
 
     def is_local_ip(self, ip: str) -> bool:
         """Return whether the address belongs to this host."""
-        return ip in (ANY, self.ip) or ip.startswith("127.")
+        return ip in (ANY, self.ip) or is_loopback(ip)
 
-    def node_for_ip(self, ip: str) -> str:
-        """Return the node that has this address, or raise OSError."""
-        node: str | None = (
-            self.host.name if self.is_local_ip(ip) else self.world.program_node_at_ip(ip)
+    def is_on_machine(self, ip: str) -> bool:
+        """Return whether the address is local, or that of a host with the same ``localhost``."""
+        return self.is_local_ip(ip) or bool(
+            self.world.shares_localhost and self.world.program_node_at_ip(ip)
         )
-        if node is None:
-            raise os_error(errno.ENETUNREACH)
-        return node
 
-    def reserve_port(self, sock: Socket, port: int) -> int:
-        """Reserve a port, or any free one for 0, and return it."""
-        for _ in range(1 if port else len(_EPHEMERAL)):
-            self._port += 1
-            chosen = port or _EPHEMERAL[self._port % len(_EPHEMERAL)]
-            if self.bound.setdefault((sock.type, chosen), sock) is sock:
-                return chosen
-        raise os_error(errno.EADDRINUSE)
+    def source_ip_for(self, destination: str) -> str:
+        """Return the address from which a socket that is bound to none sends."""
+        if is_loopback(destination):
+            return LOOPBACK
+        if self.is_on_machine(destination):
+            return destination
+        return LOOPBACK if self.world.shares_localhost else self.ip
+
+    def nodes_in_broadcast(self, source_ip: str) -> list[str]:
+        """Return the nodes that a broadcast from this address reaches."""
+        confined = is_loopback(source_ip) and not self.world.shares_localhost
+        return [self.host.name] if confined else list(self.world.program_node_ids())
+
+    def route(self, kind: int, source: Address, destination: Address) -> str:
+        """Return the node to which a datagram or a SYN goes, or raise OSError."""
+        (ip, port), world = destination, self.world
+        if not self.is_on_machine(ip):
+            if (node := world.program_node_at_ip(ip)) is None:
+                raise os_error(errno.ENETUNREACH)
+            return str(node)
+        if receivers := select_receivers(self.bound.sockets_on_machine_at(kind, port), source, ip):
+            return str(receivers[0].net.host.name)
+        if not world.shares_localhost:
+            world.port_history.record_unserved(self.host.name, kind, destination)
+        elif former := world.port_history.nodes_that_served(kind, destination):
+            return str(former[-1])
+        return str(self.host.name)
+
+    # -- packets --------------------------------------------------------------------------
 
     def send(self, node: str, packet: Packet) -> None:
         """Transmit a packet. Loopback takes time too, or a local exchange could stop the clock."""
@@ -118,20 +160,22 @@ class Net:
         if type(packet) is Udp:
             self._deliver_datagram(src, packet.port, *body)
             return
-        kind, sender, receiver, port, seq, ack, data = body
+        kind, sender, receiver, port, seq, ack, data, (peer_ip, ip) = body
         connection = self.connections.get(receiver)
         if connection is not None and connection.peer_id in (0, sender):
             connection.peer_id = sender
             connection.receive_segment(kind, seq, ack, data)
             return
-        listener = self._find_reachable_socket(src, socket.SOCK_STREAM, packet.port)
-        if kind == "syn" and listener is not None and listener.listening:
+        listeners = self._find_receivers(socket.SOCK_STREAM, (peer_ip, port), ip, packet.port)
+        if kind == "syn" and listeners:
             if sender not in self.accepted:
-                self.accepted[sender] = Connection(self, packet.port, src, port, sender)
-                listener.enqueue_when_established(self.accepted[sender])
+                connection = Connection(self, packet.port, src, port, sender, ips=(ip, peer_ip))
+                self.accepted[sender] = connection
+                listeners[0].enqueue_when_established(connection)
         elif kind not in ("rst", "ack") and not self._twin_shares_connection(receiver):
             reset = TcpControl(port, "rst")
-            attach_body(reset, ("rst", receiver, sender, packet.port, UNNUMBERED, 0, b""))
+            body = "rst", receiver, sender, packet.port, UNNUMBERED, 0, b"", (ip, peer_ip)
+            attach_body(reset, body)
             self.send(src, reset)
 
     def _twin_shares_connection(self, connection: int) -> bool:
@@ -147,19 +191,16 @@ class Net:
                 )
         return False
 
-    def _find_reachable_socket(self, src: str, kind: int, port: int) -> Any:
-        sock = self.bound.get((kind, port))
-        hidden = sock is not None and sock.ip.startswith("127.") and src != self.host.name
-        return None if hidden else sock
+    def _find_receivers(self, kind: int, sender: Address, ip: str, port: int) -> list[Any]:
+        return select_receivers(self.bound.sockets_at(kind, port), sender, ip)
 
     def _deliver_datagram(
-        self, src: str, port: int, sender: tuple[str, int], data: bytes | None, connected: bool
+        self, src: str, port: int, sender: Address, ip: str, data: bytes | None, connected: bool
     ) -> None:
-        if (
-            sock := self._find_reachable_socket(src, socket.SOCK_DGRAM, port)
-        ) and sock.accepts_sender(sender):
+        receivers = self._find_receivers(socket.SOCK_DGRAM, sender, ip, port)
+        for sock in receivers:
             sock.enqueue_datagram(sender, data)
-        elif connected:  # other sockets ignore ICMP errors
+        if connected and not receivers:  # other sockets ignore ICMP errors
             error = Udp(sender[1], "(port unreachable)")
-            attach_body(error, ((self.ip, port), None, False))
+            attach_body(error, ((ip, port), sender[0], None, False))
             self.send(src, error)

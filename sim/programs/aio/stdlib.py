@@ -18,8 +18,7 @@ from dataclasses import replace
 from random import Random
 from typing import Any
 
-from splitbrain.sim.programs.aio import polling, sockets
-from splitbrain.sim.programs.aio.net import create_socket
+from splitbrain.sim.programs.aio import net, polling, resolver
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import running
 
@@ -155,19 +154,6 @@ def _uuid1(host: Any, node: int | None = None, clock_seq: int | None = None) -> 
 
 
 def _network_patches() -> Iterator[Patch]:
-    def lookup_host_entry(host: Any, name: str) -> tuple[str, list[str], list[str]]:
-        ip = host.net.resolve_hostname(name)
-        return "localhost" if ip.startswith("127.") else host.net.node_for_ip(ip), [], [ip]
-
-    def simulated_getnameinfo(host: Any, address: sockets.Address, flags: int) -> tuple[str, str]:
-        numeric = flags & socket.NI_NUMERICHOST
-        return address[0] if numeric else lookup_host_entry(host, address[0])[0], str(address[1])
-
-    yield Patch(socket.socket, "__new__", create_socket)
-    yield Patch(socket, "getaddrinfo", lambda h, /, *a, **k: h.net.getaddrinfo(*a, **k))
-    yield Patch(socket, "gethostname", lambda host: host.name)
-    yield Patch(socket, "gethostbyname", lambda host, name: host.net.resolve_hostname(name))
-    yield Patch(socket, "gethostbyname_ex", lookup_host_entry)
-    yield Patch(socket, "gethostbyaddr", lookup_host_entry)
-    yield Patch(socket, "getnameinfo", simulated_getnameinfo)
+    yield from net.patches()
+    yield from resolver.patches()
     yield from polling.patches()

@@ -25,13 +25,23 @@ class Connection:
     """An endpoint. Its ``id`` is unique in the run and does the job of the initial sequence number:
     a segment of an earlier connection is never accepted.
 
-    A segment's body is (kind, sender's id, receiver's id, sender's port, seq, ack, data).
+    A segment's body is (kind, sender's id, receiver's id, sender's port, seq, ack, data, ``ips``).
     """
 
-    def __init__(self, net: Any, port: int, peer: str, peer_port: int, peer_id: int = 0) -> None:
+    def __init__(
+        self,
+        net: Any,
+        port: int,
+        peer: str,
+        peer_port: int,
+        peer_id: int = 0,
+        *,
+        ips: tuple[str, str],
+    ) -> None:
         self.net, self.port, self.peer, self.peer_port = net, port, peer, peer_port
         self.id: int = next(net.host.machine.world.connection_ids)
         self.peer_id = peer_id
+        self.ips = ips  # of this endpoint and of the peer
         self.changed: Callable[[], None] | None = None
         self.received = bytearray()
         self.error = self.unacked_bytes = 0
@@ -173,7 +183,8 @@ class Connection:
     ) -> Packet:
         self._acked = self._expected
         segment = Tcp(self.peer_port, seq, text) if data else TcpControl(self.peer_port, kind)
-        attach_body(segment, (kind, self.id, self.peer_id, self.port, seq, self._acked, data))
+        body = kind, self.id, self.peer_id, self.port, seq, self._acked, data, self.ips
+        attach_body(segment, body)
         self.net.send(self.peer, segment)
         return segment
 

@@ -11,7 +11,9 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.aio.environment import ENVIRONMENT, run_cleanup_in_dead_host
 from splitbrain.sim.programs.aio.global_variables import GlobalVariables
 from splitbrain.sim.programs.aio.host import Host
+from splitbrain.sim.programs.aio.net import Net
 from splitbrain.sim.programs.aio.packets import Udp
+from splitbrain.sim.programs.aio.port_history import PortHistory
 
 _STEPS_PER_COLLECTION = 4000
 
@@ -24,6 +26,11 @@ class World:
         self.host_numbers, self.connection_ids = count(), count(1)
         self.unmodelled: dict[str, None] = {}
         self.collector: Host | None = None  # a dead host, in which finalizers have no effect
+        self.port_history = PortHistory()
+        # Any one kind of node turns it on for all, so that clients can use the servers' addresses.
+        self.shares_localhost = any(
+            cluster.nodes[name].process.localhost == "cluster" for name in self.program_node_ids()
+        )
         self._ips: dict[str, str] = {}
         self._names: dict[str, str] = {}
         self._variables: dict[object, GlobalVariables] = {}
@@ -49,6 +56,17 @@ class World:
         """Return the nodes that run an asyncio program."""
         return [name for name, node in self.cluster.nodes.items() if Udp in node.spec.handlers]
 
+    def nets_on_machine_of(self, net: Net) -> list[Net]:
+        """Return the network stacks that share ``localhost`` with this one, which is among them."""
+        if not self.shares_localhost:
+            return [net]
+        nets = [net]
+        for name in self.program_node_ids():
+            machine: Any = self.cluster.nodes[name].guest
+            if name != net.host.name and machine and machine.host and machine.host.alive:
+                nets.append(machine.host.net)
+        return nets
+
     def isolated_globals_of(self, process: Any) -> GlobalVariables:
         """Return the global variables of which each incarnation of ``process`` needs a copy."""
         key = type(process).__module__, process.isolate, process.share
@@ -73,3 +91,5 @@ class World:
             ENVIRONMENT.end_run()
         for what in self.unmodelled:
             warnings.warn(f"{what} is not modelled", stacklevel=1)
+        if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
+            warnings.warn(text, stacklevel=1)
