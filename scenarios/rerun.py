@@ -18,6 +18,7 @@ from splitbrain.sim.programs.output import Output
 
 if TYPE_CHECKING:
     from splitbrain.sim.programs.aio.app_snapshots import AppSnapshots
+    from splitbrain.sim.programs.aio.threads.reports import ThreadReports
 
 
 def record_app_snapshots(
@@ -58,8 +59,16 @@ def rerun_program(run: RunResult, steps: Collection[int] = ()) -> dict[int, Sour
     if steps or run.known.get(rerun_program) is None:
         again = _rerun(run, prepare)
         run.known[rerun_program] = again and again.get_or_create_shared_state(ActingLines).found
+        if steps and again:
+            run.known[thread_reports] = again.get_or_create_shared_state(ActingLines).threads
     lines: dict[int, SourceLine] | None = run.known[rerun_program]
     return lines
+
+
+def thread_reports(run: RunResult) -> ThreadReports | None:
+    """Return what `rerun_program` has recorded about threads, if it was given steps."""
+    reports: ThreadReports | None = run.known.get(thread_reports)
+    return reports
 
 
 def _rerun(run: RunResult, prepare: Callable[[Cluster], None]) -> Cluster | None:

@@ -48,6 +48,7 @@ ACTIVITY = Obligation(
     "client operations",
 )
 OBLIGATIONS = (ACTIVITY, INVARIANT)
+_MAX_UPDATE_US = 50_000  # ten times the longest preemption
 
 
 class ClusterState:
@@ -121,6 +122,8 @@ class _PredicateCheck:
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
         self._steps_after_boot = 0
         self._has_read = False
+        self._apps = cluster.get_or_create_shared_state(AppUsage)
+        self._excused: list[_ViolationPeriod] = []
         for node in nodes.values():
             add_after_step_callback(node, self._on_step)
         cluster.lifecycle_observers.append(self._on_node_event)
@@ -163,7 +166,20 @@ class _PredicateCheck:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
         state = self.present
         state._missed = state._received = False
-        why = evaluate_predicate(self.predicate, state)
+        if self._apps.preempted and any(self._apps.preempted.values()):
+            try:
+                why = evaluate_predicate(self.predicate, state)
+            except Exception as error:
+                why = f"it raised {describe_error(error)}"
+            if why is not None:
+                self._excuse(why)
+                return None
+        else:
+            why = evaluate_predicate(self.predicate, state)
+        if self._excused and (last := self._excused[-1]).until_us is None:
+            last.until_us = self.cluster.engine.now
+            if last.until_us - last.from_us <= _MAX_UPDATE_US:
+                self._excused.pop()
         self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)
@@ -171,15 +187,32 @@ class _PredicateCheck:
             why += " (no node is up; if that is allowed, return True for an empty state)"
         return why
 
+    def _excuse(self, why: str) -> None:
+        """Disregard a failure, because a preempted thread may be between two assignments.
+
+        A real violation outlasts the preemption, and is found then. If the failure lasts longer
+        than an update can, as when the node is paused, the verdict is ``unknown``.
+        """
+        if not self._excused or self._excused[-1].until_us is not None:
+            self._excused.append(_ViolationPeriod(why, (), self.cluster.engine.now, ()))
+
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
         """Count the evaluations from ``from_us`` on."""
-        evidence, apps = Evidence(), self.cluster.get_or_create_shared_state(AppUsage)
+        evidence, apps = Evidence(), self._apps
         # Steps before this check was created are unknown. Without handlers, boot is all there is.
         if self._from_boot and any(one.spec.has_handlers for one in self.present._nodes.values()):
             evidence.count(ACTIVITY, max(0, self._steps_after_boot - apps.delayed_boots))
         evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
         if apps.read and not apps.assigned:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
+            evidence.undecided(rule, why)
+        for excused in self._excused:
+            if excused.until_us is not None and excused.until_us <= from_us:
+                continue
+            why = (
+                f"the invariant failed at {shown(excused.from_us)} ({excused.why}), but only while "
+                "a thread was preempted, perhaps halfway through an update"
+            )
             evidence.undecided(rule, why)
         code = getattr(self.predicate, "__code__", None)
         if self._evaluations and not self._has_read and code and code.co_names:  # not a constant

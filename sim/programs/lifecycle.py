@@ -7,7 +7,7 @@ loop or a child process. The cluster owns the guest, which outlives crashes as a
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sized
 from typing import TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError
@@ -47,12 +47,15 @@ class AppUsage:
         assigned: The nodes that assigned ``node.app``.
         read: The nodes whose ``app`` an invariant read.
         delayed_boots: The steps that started a program after its boot delay, unless it has ended.
+        preempted: The threads of each node that are preempted now, perhaps halfway through an
+            update of its state.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.assigned: set[str] = set()
         self.read: set[str] = set()
         self.delayed_boots = 0
+        self.preempted: dict[str, Sized] = {}
 
 
 def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:

@@ -13,6 +13,7 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 from splitbrain.sim.programs.aio.app_snapshots import AppSnapshots
 from splitbrain.sim.programs.aio.packets import TcpControl
+from splitbrain.sim.programs.aio.threads.reports import ThreadReports
 from splitbrain.sim.programs.output import Output
 
 _EFFECTS = {
@@ -36,6 +37,7 @@ class ActingLines:
         self.wanted: Collection[int] = ()
         self.found: dict[int, SourceLine] = {}
         self.snapshots: AppSnapshots | None = None
+        self.threads = ThreadReports()
 
     @contextmanager
     def tracing(self, event: int, process: Any, app: Callable[[], object]) -> Iterator[None]:

@@ -72,6 +72,7 @@ class Host:
         self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
         self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
         self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
+        self.threads.reports = self._acting.threads if self._acting.wanted else None
         self._failure: BaseException | None = None
         self._fields: dict[str, object] = {}
         self._parts: dict[object, object] = {}
@@ -120,8 +121,9 @@ class Host:
         if not self.alive:
             return
         self.ctx, due_us, progress.has_stepped = ctx, None, True
+        step = self.machine.node.step_cause
         try:
-            if (step := self.machine.node.step_cause) in self._acting.wanted:
+            if step in self._acting.wanted:
                 with self._acting.tracing(step, self.process, lambda: self.app):
                     due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
             else:
@@ -130,6 +132,8 @@ class Host:
             pass
         finally:
             self.ctx = None
+        if step in self._acting.wanted:
+            self._acting.threads.record_stacks(self, step)
         if self._snapshots.recording:
             self._record_app()
         if self._fields:  # the host has halted in this step

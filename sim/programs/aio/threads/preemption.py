@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import builtins
 import linecache
+import sys
 import warnings
 from collections.abc import Iterator
 from functools import lru_cache
@@ -28,7 +29,10 @@ def _before_statement() -> None:
         threads = host.threads
         threads.budget -= 1
         if threads.budget < 0:
-            threads.preempt()
+            frame = sys._getframe(1)
+            threads.preempt((frame.f_code, frame.f_lasti))
+        if threads.reports is not None and threads.preempted:
+            threads.reports.record_statement(host, sys._getframe(1))
 
 
 def _before_iteration() -> None:

@@ -57,6 +57,8 @@ class Scheduler:
         current: The running thread, or None on the host's own event loop.
         fibers: The threads that have started and not ended.
         budget: The statements that the running thread may execute before it is preempted.
+        preempted: The threads that are stalled, with their places in the code.
+        reports: The `ThreadReports` of a run that is repeated to explain it.
         is_observing: Whether a probe or an invariant is reading the program's state.
         shared_locks: This host's copies of the locks that another host used first.
     """
@@ -72,7 +74,8 @@ class Scheduler:
         self.thread_numbers, self.pool_numbers, self._idents = count(1), count(), count(1)
         preemption = host.process.preemption
         self.preemption: float = preemption if type(preemption) is float else 0.0
-        self.preempted: Waiters = {}
+        self.preempted: dict[Fiber, object] = {}
+        self.reports: Any = None
         self.exit_waiters: Waiters = {}
         self._runnable: list[Fiber] = []
         self._first: Fiber | None = None
@@ -340,7 +343,7 @@ class Scheduler:
         else:
             self.budget = _UNLIMITED
 
-    def preempt(self) -> None:
+    def preempt(self, place: object) -> None:
         """Stall the running thread, whose budget is spent."""
         if (fiber := self.current) is None or self.is_observing:
             self.budget = _UNLIMITED
@@ -348,7 +351,8 @@ class Scheduler:
         self._unwind_if_dead(fiber)  # at every statement, so that no handler of the program runs
         is_alone = fiber is self.main and len(self.fibers) == 1 and not self.loop.has_jobs()
         if not is_alone and fiber.iterations < _FREE_ITERATIONS:
-            self.preempted[fiber] = None
+            self.preempted[fiber] = place
+            self.host.machine.app_usage.preempted[self.host.machine.node.id] = self.preempted
             try:
                 self._block(fiber, PREEMPTED, _MAX_STALL_S * self._rng.random() ** 4)
             finally:

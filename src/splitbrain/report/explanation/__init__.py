@@ -21,6 +21,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.selection import select_steps
 from splitbrain.report.explanation.state import offending_state, replay_steps
 from splitbrain.report.explanation.steps import StepWriter
+from splitbrain.report.explanation.threads import with_threads
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
@@ -60,7 +61,8 @@ def _explain_recorded(run: RunResult, kind: str) -> Explanation:
     found = next(result for name, result in failures(run) if name == kind)
     witness = witness_of(run, kind, found, events)
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
-    return with_exception(_or_else(partial(with_locations, selected, run, events), selected), run)
+    located = _or_else(partial(with_locations, selected, run, events), selected)
+    return with_threads(with_exception(located, run), run)
 
 
 def _verdict_only(run: RunResult, kind: str, found: Violated) -> Explanation:

@@ -1,0 +1,55 @@
+"""What a repeated run finds out about a program's threads, to explain its failure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from types import FrameType
+from typing import Any, NamedTuple
+
+from splitbrain._runtime.error_attribution import SourceLine
+
+
+class ThreadStack(NamedTuple):
+    """The threads that are suspended in one place. ``lines`` are the user's, outermost first."""
+
+    name: str
+    others: int
+    waits_for: str
+    lines: tuple[SourceLine, ...]
+
+
+class Overtaking(NamedTuple):
+    """A thread ran the statement before which another one was preempted."""
+
+    time_us: int
+    node: str
+    line: SourceLine
+    preempted: str
+    overtaker: str
+
+
+class ThreadReports:
+    """The stacks of each node's threads after its last step of interest, and possible races."""
+
+    def __init__(self) -> None:
+        self.stacks: dict[str, tuple[int, list[ThreadStack]]] = {}
+        self.overtakings: list[Overtaking] = []
+
+    def record_stacks(self, host: Any, step: int) -> None:
+        """Record where the host's threads are suspended."""
+        names: dict[tuple[str, tuple[SourceLine, ...]], str] = {}
+        counts: Counter[object] = Counter()
+        for fiber in host.threads.fibers:
+            place = fiber.waits_for or "runnable", tuple(reversed(fiber.user_lines(host.process)))
+            names.setdefault(place, fiber.thread.name)
+            counts[place] += 1
+        found = [ThreadStack(name, counts[place] - 1, *place) for place, name in names.items()]
+        self.stacks[host.machine.node.id] = step, found
+
+    def record_statement(self, host: Any, frame: FrameType) -> None:
+        """Note if the running thread has reached a statement at which another one is preempted."""
+        me, node = host.threads.current, host.machine.node
+        for fiber, place in host.threads.preempted.items():
+            if me is not None and fiber is not me and place == (frame.f_code, frame.f_lasti):
+                line, names = SourceLine.of(frame, frame.f_lineno), (fiber.thread.name, me.thread.name)
+                self.overtakings.append(Overtaking(node.cluster.now, node.id, line, *names))
