@@ -220,7 +220,7 @@ class _PredicateCheck:
             warnings.warn(text, stacklevel=1)
         nodes = self.present._nodes
         with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
-        unseen = apps.read - apps.assigned
+        unseen = (apps.read & apps.booted) - apps.assigned
         if blind := [name for name in nodes if name in unseen and nodes[name].spec in with_app]:
             text = f"an invariant reads `app`, but {', '.join(blind)} never assigned `node.app`"
             warnings.warn(text, stacklevel=1)

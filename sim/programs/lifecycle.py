@@ -45,6 +45,7 @@ class AppUsage:
 
     Attributes:
         assigned: The nodes that assigned ``node.app``.
+        booted: The nodes whose program has started.
         read: The nodes whose ``app`` an invariant read.
         delayed_boots: The steps that started a program after its boot delay, unless it has ended.
         preempted: The threads of each node that are preempted now, perhaps halfway through an
@@ -53,6 +54,7 @@ class AppUsage:
 
     def __init__(self, cluster: Cluster) -> None:
         self.assigned: set[str] = set()
+        self.booted: set[str] = set()
         self.read: set[str] = set()
         self.delayed_boots = 0
         self.preempted: dict[str, Sized] = {}

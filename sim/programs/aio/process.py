@@ -109,6 +109,7 @@ class AsyncioProcess(_HostSlot):
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
         host.machine.app_usage.delayed_boots += delay_us > 0
+        host.machine.app_usage.booted.add(host.machine.node.id)
         if host.threads.preemption:
             make_user_code_preemptible(host)
         await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)

@@ -51,5 +51,8 @@ class ThreadReports:
         me, node = host.threads.current, host.machine.node
         for fiber, place in host.threads.preempted.items():
             if me is not None and fiber is not me and place == (frame.f_code, frame.f_lasti):
-                line, names = SourceLine.of(frame, frame.f_lineno), (fiber.thread.name, me.thread.name)
+                line, names = (
+                    SourceLine.of(frame, frame.f_lineno),
+                    (fiber.thread.name, me.thread.name),
+                )
                 self.overtakings.append(Overtaking(node.cluster.now, node.id, line, *names))
