@@ -30,7 +30,7 @@ _RETRY_BUFFER_BYTES = 256 << 10
 class Channel:
     """The core of a ``grpc.aio.Channel``."""
 
-    _host: object = None
+    _host: Any = None  # until __init__ has succeeded
 
     def __init__(
         self, environment: Environment, target: bytes, options: Any, credentials: object, *_: Any
