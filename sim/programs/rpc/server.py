@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import errno
 import inspect
 import logging
 import socket
@@ -74,11 +73,11 @@ class Server(Waitable):
         listener = socket.socket()
         try:
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            if self._options["so_reuseport"] and hasattr(socket, "SO_REUSEPORT"):
+                listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
             listener.bind(addresses[0])
             listener.listen()
-        except OSError as error:
-            if error.errno == errno.EADDRINUSE and self._options["so_reuseport"]:
-                self._environment.report("sharing a port between gRPC servers (grpc.so_reuseport)")
+        except OSError:
             listener.close()
             return 0
         self._sockets.append((listener, security))

@@ -320,6 +320,17 @@ async def port_in_use():
 
 
 @case
+async def servers_share_a_port_by_default():
+    servers = aio.server(), aio.server()
+    port = servers[0].add_insecure_port("127.0.0.1:0")
+    shared = servers[1].add_insecure_port(f"127.0.0.1:{port}") == port
+    for server in servers:
+        await server.start()
+        await server.stop(None)
+    return shared
+
+
+@case
 async def tls_client_and_plain_server():
     async with serving(echo) as method:
         credentials = grpc.ssl_channel_credentials()

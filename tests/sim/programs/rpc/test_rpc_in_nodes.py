@@ -132,16 +132,6 @@ def test_backoff_ends_with_the_last_channel_whether_closed_or_dropped(close):
     assert simulate(main) == ("UNAVAILABLE", b"a")
 
 
-def test_second_server_on_a_port_is_reported():
-    async def main():
-        async with serving(echo) as method:
-            with pytest.raises(RuntimeError, match="Failed to bind"):
-                aio.server().add_insecure_port(method.server.address)
-
-    with pytest.warns(UserWarning, match="sharing a port"):
-        simulate(main)
-
-
 def test_manual_lists_the_modelled_options_with_their_defaults():
     page = (Path(__file__).parents[4] / "docs/programs-grpc.md").read_text(encoding="utf-8")
     listed = dict(re.findall(r"^\| `(grpc\.[a-z0-9_.]+)` \| `(.*?)` \|", page, re.MULTILINE))
