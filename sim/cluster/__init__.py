@@ -141,7 +141,7 @@ class Cluster:
     def leave(self, node: NodeId) -> None:
         """Remove a node from the cluster; messages to it are dropped."""
         gone = self._require_node(node)
-        gone.crash()
+        gone.remove()
         self.trace_event(node, "leave")
         del self.nodes[node]
         self.departed[node] = None

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from msgspec import UNSET
+from msgspec import UNSET, structs
 
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.api import Delay
@@ -29,9 +29,16 @@ from splitbrain.protocols.step import (
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster.context import SimContext
 from splitbrain.sim.cluster.network_rules import Envelope
-from splitbrain.sim.cluster.node import Node, Sent, Timer
+from splitbrain.sim.cluster.node import Kernel, Node, Sent, Timer
 from splitbrain.sim.cluster.outbox import Outbox
-from splitbrain.sim.cluster.recorder import BLOCK, Recorder, SendEffect, SetTimerEffect, Step
+from splitbrain.sim.cluster.recorder import (
+    BLOCK,
+    KernelStep,
+    Recorder,
+    SendEffect,
+    SetTimerEffect,
+    Step,
+)
 from splitbrain.sim.cluster.state_diff import has_changed
 from splitbrain.sim.cluster.step_events import (
     Change,
@@ -228,6 +235,28 @@ class InstrumentedContext(SimContext):
             if recorder is not None and line is not None:
                 recorder.discard_failed_step(line)
             raise
+
+    def run_kernel_step(self, kernel: Kernel, event: Event, cause: int, index: int) -> None:
+        """Let the kernel handle an event. Its messages leave at once, and it triggers no fault."""
+        node, recorder = self.node, self._recorder
+        self._held, self._effects = None, []
+        self._number = node.step_cause = -1 if recorder is None else recorder.allocate_event_id()
+        if recorder is not None and self._writes:
+            if len(recorder.pending) >= BLOCK:
+                recorder.flush()
+            now = self._network.engine.now
+            line = build_step_event(event, self._number, now, node.id, cause, index)
+            line.effects = self._effects
+            recorder.pending.append(KernelStep(*structs.astuple(line), kernel=True))  # type: ignore[call-arg,misc]
+        listener, self.listener = self.listener, None
+        try:
+            kernel.handle(self, event)
+        finally:
+            self.listener = listener
+
+    def unsent_messages(self) -> list[Envelope]:
+        """Return the messages that wait for an fsync, or that a crash in their step holds back."""
+        return self._outbox.unsent_messages()
 
     def finish_step(self) -> None:
         """Finish the step: persist its durable changes, then send its messages."""

@@ -9,7 +9,8 @@ A message or timer reaches its handler by one of three paths, which all give the
 * General path (`Node.deliver_or_queue`): everything else. The event waits in the inbox while the
   node is busy or paused, and the step may take service time and wait for an fsync.
 
-Messages to a node that is down are dropped.
+Messages to a node that is down are dropped. The exception is a node that runs a program on a
+simulated machine: its :class:`Kernel` may take steps while the process is down or paused.
 """
 
 from __future__ import annotations
@@ -83,6 +84,12 @@ class StepRunner(Protocol):
     def run(self, event: Event, cause: int, index: int) -> None:
         """Run the process's handler for an event of any kind."""
 
+    def run_kernel_step(self, kernel: Kernel, event: Event, cause: int, index: int) -> None:
+        """Let the kernel handle an event. Its messages leave at once, and it triggers no fault."""
+
+    def unsent_messages(self) -> list[Envelope]:
+        """Return the messages that wait for an fsync, or that a crash in their step holds back."""
+
     def finish_step(self) -> None:
         """Finish the step: persist its durable changes, then send its messages."""
 
@@ -110,6 +117,21 @@ class Guest(Protocol):
 
     def close(self) -> None:
         """Release all resources at the end of the run."""
+
+
+class Kernel(Protocol):
+    """The part of a node's machine that keeps working while its process is paused or down.
+
+    A kernel step is recorded like any other, and may send messages and set timers. It must not
+    change the process. It takes no service time, and checks are not evaluated after it. To leave
+    work for a paused process, the kernel queues an event with `Node.deliver_or_queue`.
+    """
+
+    def handles(self, event: Event) -> bool:
+        """Return whether the kernel takes an event that would otherwise be queued or dropped."""
+
+    def handle(self, ctx: Context, event: Event) -> None:
+        """Handle such an event."""
 
 
 @dataclass(slots=True, eq=False, repr=False)
@@ -148,6 +170,7 @@ class Node:
     spec: Spec = field(init=False)
     inbox_limit: InboxLimit | None = field(default=None, init=False)
     guest: Guest | None = field(default=None, init=False)  # None unless the node runs a program
+    kernel: Kernel | None = field(default=None, init=False)  # set by a guest that has one
     _check_types: Callable[[Any], object] = field(init=False)
     _validated: Values = field(init=False)  # the fields when their contents were last checked
     _work: PendingStep | None = field(default=None, init=False)  # the step that keeps the node busy
@@ -207,12 +230,10 @@ class Node:
         """Crash, losing timers, inbox and volatile state. Return the number of writes lost."""
         self.validate_final_fields()
         lost = 0
-        self.up = False
-        if self.guest is not None:
-            self.guest.crash()
-        for timer in self.timers.values():
-            timer.due = -1
-        self.timers.clear()
+        was_up, self.up = self.up, False
+        self._cancel_all_timers()  # first, because the guest may set one for its kernel
+        if was_up and (guest := self._guest_even_before_boot()) is not None:
+            guest.crash()
         waiting, self.inbox = self.inbox or (), None
         for event, cause, index, _ in waiting:
             if type(event) is Receive:
@@ -231,6 +252,28 @@ class Node:
         self.process = recovered(self.process, stored)
         self.refresh_fast_path_flags()
         return lost
+
+    def remove(self) -> None:
+        """Crash for good, as a node that leaves the cluster does. Its kernel stops too."""
+        self.crash()
+        self.kernel = None
+        self._cancel_all_timers()
+
+    def _cancel_all_timers(self) -> None:
+        for timer in self.timers.values():
+            timer.due = -1
+        self.timers.clear()
+
+    def _guest_even_before_boot(self) -> Guest | None:
+        """Return the guest. A fault may strike while the step that creates it takes service time."""
+        if self.guest is None and (create := getattr(type(self.process), "__guest__", None)):
+            self.attach_guest(create(self))
+        return self.guest
+
+    def attach_guest(self, guest: Guest) -> None:
+        """Make ``guest`` the node's guest until the cluster is closed."""
+        self.guest = guest
+        self.cluster.cleanup.callback(guest.close)
 
     def replace_process(self, process: Any) -> None:
         """Replace a crashed node's process with one of the same class, keeping durable state."""
@@ -259,6 +302,21 @@ class Node:
         """Pause the node; incoming events queue up in its inbox."""
         self.paused += 1
         self.refresh_fast_path_flags()
+        if (self._work or self.inbox) and self._guest_even_before_boot() and self.kernel:
+            # Not at once: a triggered fault pauses a node in the middle of its step.
+            self.cluster.engine.call_later(0, Node._pass_waiting_events_to_kernel, self)
+
+    def _pass_waiting_events_to_kernel(self) -> None:
+        """Let the kernel of a paused node handle the events that were waiting for service."""
+        if not self.paused or self.kernel is None:
+            return
+        waiting = [*(self.inbox or ())]
+        if self._work is not None and self.kernel.handles(self._work[0]):
+            waiting, self._work = [self._work, *waiting], None
+        self.inbox = deque(step for step in waiting if not self.kernel.handles(step[0]))
+        for step in waiting:
+            if self.kernel.handles(step[0]):
+                self._run_kernel_step(self.kernel, *step)
 
     def resume(self) -> None:
         """End one of the node's possibly overlapping pauses.
@@ -344,18 +402,19 @@ class Node:
         if self.on_fast_path:
             self.deliver((self, envelope.src, envelope.message), True)
             return
-        if not self.up:
+        event = Receive(envelope.src, envelope.message)
+        if self.up or (self.kernel is not None and self.kernel.handles(event)):
+            self.deliver_or_queue(event, envelope.cause, envelope.index)
+        else:
             self.cluster.network.drop(envelope, "destination down")
-            return
-        self.deliver_or_queue(
-            Receive(envelope.src, envelope.message), envelope.cause, envelope.index
-        )
 
     def deliver_or_queue(
         self, event: Event, cause: int = -1, index: int = 0, timer: Timer | None = None
     ) -> None:
         """Start the step for an event, or queue the event if the node is paused or busy."""
-        if self.paused or self._work or self.inbox:
+        if self.kernel is not None and (self.paused or not self.up) and self.kernel.handles(event):
+            self._run_kernel_step(self.kernel, event, cause, index, timer)
+        elif self.paused or self._work or self.inbox:
             if self.inbox is None:
                 self.inbox = deque()
             if timer is not None:
@@ -408,12 +467,8 @@ class Node:
 
     @one_step
     def _run_handler(self, event: Event, cause: int, index: int, timer: Timer | None) -> None:
-        if timer is not None:
-            if timer.due < 0:  # cancelled or replaced while it waited
-                return
-            timer.due = -1
-            if self.timers.get(timer.value) is timer:
-                del self.timers[timer.value]
+        if timer is not None and not self._expire_timer(timer):
+            return
         if type(event) is Receive:
             self.delivered += 1
         try:
@@ -428,6 +483,34 @@ class Node:
             self.watch(self)
         if self.stepping is not None:
             self.stepping.finish_step()
+
+    @one_step
+    def _run_kernel_step(
+        self, kernel: Kernel, event: Event, cause: int, index: int, timer: Timer | None
+    ) -> None:
+        if timer is not None and not self._expire_timer(timer):
+            return
+        self.delivered += type(event) is Receive
+        try:
+            if self.stepping is not None:
+                self.stepping.run_kernel_step(kernel, event, cause, index)
+            else:
+                kernel.handle(self.ctx, event)
+        except BaseException as error:
+            self.raise_run_error(error, event)
+
+    def _expire_timer(self, timer: Timer) -> bool:
+        """Unregister a timer that fires. Return False if it was cancelled or replaced meanwhile."""
+        if timer.due < 0:
+            return False
+        timer.due = -1
+        if self.timers.get(timer.value) is timer:
+            del self.timers[timer.value]
+        return True
+
+    def unsent_messages(self) -> list[Envelope]:
+        """Return the messages that the process has sent but that have not left the node."""
+        return [] if self.stepping is None else self.stepping.unsent_messages()
 
     def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` once the current step's writes are durable.

@@ -22,7 +22,7 @@ class Outbox:
     """A node's messages and replies that are waiting for an fsync, in step order."""
 
     __slots__ = (
-        *("_ends_us", "_extra_us", "_job"),
+        *("_aborted", "_ends_us", "_extra_us", "_job"),
         *("_node", "_synced", "_syncing", "_waiting", "_written"),
     )
 
@@ -30,6 +30,7 @@ class Outbox:
         self._node = node
         # Per step: the sequence number of the write it waits for, its output and its callbacks.
         self._waiting: deque[tuple[int, StepOutput, DurabilityCallbacks]] = deque()
+        self._aborted: StepOutput = ()  # what the step that is crashing the node does not send
         self._written = 0  # writes begun so far
         self._synced = 0  # writes synced so far
         self._syncing = 0  # last write covered by the fsync in progress, or 0
@@ -45,7 +46,12 @@ class Outbox:
                 self._send_outputs((), callbacks)
         self._waiting.clear()
         self._written = self._synced = self._syncing = 0
-        self._job = None
+        self._job, self._aborted = None, ()
+
+    def unsent_messages(self) -> list[Envelope]:
+        """Return the messages that wait for an fsync, or that a crash in their step holds back."""
+        steps = (*(leaving for _, leaving, _ in self._waiting), self._aborted)
+        return [one for leaving in steps for one in leaving if isinstance(one, Envelope)]
 
     def persist_then_send(
         self,
@@ -59,7 +65,7 @@ class Outbox:
         if not (written or self._waiting or self._syncing or disk.unsynced):
             return self._send_outputs(leaving, hearers)
         if written:
-            if not self._write_or_crash_if_full(disk, written, step):
+            if not self._write_or_crash_if_full(disk, written, leaving, step):
                 return
             self._written += 1
         self._waiting.append((self._written, leaving, hearers))
@@ -93,7 +99,7 @@ class Outbox:
         writes are now durable too.
         """
         node, disk = self._node, self._node.disk
-        if disk is not None and written and not self._write_or_crash_if_full(disk, written, step):
+        if disk and written and not self._write_or_crash_if_full(disk, written, leaving, step):
             return
         if disk is not None and disk.torn and written:
             escape = 0  # a torn write never completed, so nothing can have been sent
@@ -102,13 +108,18 @@ class Outbox:
                 disk.sync(len(disk.unsynced))
             for _, earlier, callbacks in self._waiting:
                 self._send_outputs(earlier, callbacks)
+            self._waiting.clear()
             self._send_outputs(leaving[:escape], hearers)
+        self._aborted = () if escape is None else leaving[escape:]
         node.cluster.crash(node.id, why=f"inside a step, {escape} messages out", cause=step)
 
-    def _write_or_crash_if_full(self, disk: Disk, written: Mapping[str, Any], step: int) -> bool:
+    def _write_or_crash_if_full(
+        self, disk: Disk, written: Mapping[str, Any], leaving: StepOutput, step: int
+    ) -> bool:
         """Start a write. If the disk is full, crash the node and return False."""
         if disk.full:
             disk.increment_fault_hit_counts("full")
+            self._aborted = leaving
             self._node.cluster.crash(self._node.id, why="disk full", cause=step)
             return False
         disk.write(written)

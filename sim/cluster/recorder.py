@@ -45,6 +45,12 @@ class Step(msgspec.Struct, gc=False, omit_defaults=True):
     effects: list[Any] = []  # filled in while the handler runs
 
 
+class KernelStep(Step):
+    """The trace event of a step that a node's kernel takes while the process is paused or down."""
+
+    kernel: bool = False
+
+
 class SendEffect(msgspec.Struct, gc=False):
     """The trace representation of a step sending a message."""
 

@@ -87,7 +87,7 @@ class Twins:
         if not in_force:
             del self._sides[sides.node]
             twin = self.copies.pop(sides.node)
-            twin.crash()
+            twin.remove()
             self.cluster.trace_event(twin.id, "leave", cause)
 
     def deliver_to_copies(self, envelope: Envelope) -> None:

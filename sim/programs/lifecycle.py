@@ -72,6 +72,5 @@ def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:
         )
     node = ctx.node
     if node.guest is None:
-        node.guest = create(node)
-        node.cluster.cleanup.callback(node.guest.close)
+        node.attach_guest(create(node))
     return cast(G, node.guest)

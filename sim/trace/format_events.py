@@ -26,7 +26,8 @@ def format_event(event: Event, width: int | None = None) -> str:
 
 def format_event_body(event: Event) -> str:
     """Format an event as one line, without its id, time and node."""
-    parts = [" ".join([event["kind"], *_format_details(event)])]
+    where = ["(in the kernel)"] if event.get("kernel") else []
+    parts = [" ".join([event["kind"], *_format_details(event), *where])]
     if event.get("delta"):
         parts.append(", ".join(f"{k}={format_value(v)}" for k, v in event["delta"].items()))
     if event.get("effects"):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TypeVar, cast
 
 from splitbrain.protocols.api import Context, timer
@@ -10,6 +11,7 @@ from splitbrain.protocols.step import Fire
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.aio.environment import run_cleanup_in_dead_host
 from splitbrain.sim.programs.aio.host import Host
+from splitbrain.sim.programs.aio.kernel import Kernel
 from splitbrain.sim.programs.aio.world import World
 from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.programs.output import Output
@@ -34,6 +36,7 @@ class Machine:
         self.variables = self.world.isolated_globals_of(node.process)
         self.app_usage = node.cluster.get_or_create_shared_state(AppUsage)
         self.host: Host | None = None
+        self.kernel = node.kernel = Kernel(self)
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
         self._parts: dict[object, object] = {}
@@ -58,9 +61,11 @@ class Machine:
 
     def crash(self) -> None:
         """End the incarnation, in a step of its own so that the trace shows the consequences."""
+        exited = self.host is not None and self.host is self._exited
+        mode = "kill" if exited else self.node.process.crash
+        power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
+        self.kernel.on_crash(power_loss)
         if self.host is not None:
-            mode = "kill" if self.host is self._exited else self.node.process.crash
-            power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
             self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)
 
     def run_final_crash_step(self, ctx: Context, power_loss: bool) -> None:
@@ -71,10 +76,7 @@ class Machine:
             raise error
         host.alive = False
         if not power_loss:
-            host.ctx = ctx
-            for connection in list(host.net.connections.values()):
-                connection.close()
-            host.ctx = None
+            self.kernel.close_connections(ctx, host)
         for callback in self.on_crash:
             callback(power_loss)
         while self._notes:
@@ -100,7 +102,11 @@ class Machine:
                 if restart_us is not None:
                     cluster.engine.call_later(restart_us, cluster.recover, node)
 
-        cluster.engine.call_later(0, crash, None)
+        schedule_crash = partial(cluster.engine.call_later, 0, crash, None)
+        if exited:  # a process does not get as far as its exit before its fsync has returned
+            self.node.when_durable(schedule_crash)
+        else:
+            schedule_crash()
 
     def pending_error(self) -> BaseException | None:
         """Return the exception of a failed task that the program has no time left to await."""

@@ -147,7 +147,7 @@ class Net:
 
     def send(self, node: str, packet: Packet) -> None:
         """Transmit a packet. Loopback takes time too, or a local exchange could stop the clock."""
-        if node == self.host.name:
+        if node == self.host.name and not self.host.machine.node.paused:  # else the loop is stopped
             self.host.loop.call_later(_LOOPBACK_S, self.host.send, node, packet)
         else:
             self.host.send(node, packet)

@@ -30,6 +30,7 @@ from splitbrain.sim.programs.aio.handle import (
     new_pending_invocation_table,
 )
 from splitbrain.sim.programs.aio.host import Host, Wake
+from splitbrain.sim.programs.aio.kernel import Continue
 from splitbrain.sim.programs.aio.machine import Machine, Shutdown
 from splitbrain.sim.programs.aio.packets import Packet, Tcp, TcpControl, Udp
 from splitbrain.sim.programs.aio.threads.scheduler import ThreadExit
@@ -43,9 +44,11 @@ class _HostSlot(AsyncioNode):
     """Links a process to its host, outside the fields that are validated and traced."""
 
     __slots__ = ("_host",)
+    __guest__ = Machine
 
     def _attach_new_host(self, machine: Machine) -> Host:
         self._host = machine.host = Host(machine)
+        machine.kernel.boot(self._host)
         return self._host
 
 
@@ -125,6 +128,10 @@ class AsyncioProcess(_HostSlot):
     @on_timer(Wake)
     def _on_wake_timer(self, ctx: Context, timer: Wake) -> None:
         self._host.run_event_step(ctx, self._host.mark_wake_timer_unset)
+
+    @on_timer(Continue)
+    def _on_continue_timer(self, ctx: Context, timer: Continue) -> None:
+        self._host.machine.kernel.continue_process(ctx, self._host)
 
     @on_timer(Shutdown)
     def _on_shutdown_timer(self, ctx: Context, timer: Shutdown) -> None:

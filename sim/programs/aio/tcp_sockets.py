@@ -260,11 +260,16 @@ class TcpSocket(Socket):
         self._read_shut |= how != socket.SHUT_WR
         self._mark_possibly_ready()
 
+    def connections_reset_by_close(self) -> list[Connection]:
+        """Return the connections not yet accepted, or the socket's own if it must not linger."""
+        linger = self.options.get((socket.SOL_SOCKET, socket.SO_LINGER), b"")
+        aborts = any(linger) and not any(linger[len(linger) // 2 :])  # on, with a timeout of 0
+        return [self.connection] if self.connection and aborts else [*self._backlog]
+
     def _release_resources(self) -> None:
         self._stop_listening()
         if self.connection is not None:
             self.connection.changed = None
-            linger = self.options.get((socket.SOL_SOCKET, socket.SO_LINGER), b"")
-            if any(linger) and not any(linger[len(linger) // 2 :]):  # on, with a timeout of 0
+            if self.connections_reset_by_close():
                 self.connection.reset()
             self.connection.close()

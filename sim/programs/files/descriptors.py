@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import errno
-import itertools
 import os
 import stat
 import sys
 from collections.abc import Iterable
 from dataclasses import dataclass
+from heapq import heappop, heappush
 from typing import Any
 
 from splitbrain.sim.programs.aio.host import Host
@@ -45,10 +45,11 @@ class Descriptors:
         self.host = host
         self.storage = host.machine.get_or_create_component(Storage)
         self._open: dict[int, OpenFile] = {}
+        self._closed: list[int] = []  # a heap of the descriptors that can be reused
 
     def add(self, file: OpenFile) -> int:
         """Assign the lowest free descriptor."""
-        fd = next(itertools.filterfalse(self._open.__contains__, itertools.count(FIRST_FD)))
+        fd = heappop(self._closed) if self._closed else FIRST_FD + len(self._open)
         self._open[fd] = file
         return fd
 
@@ -75,6 +76,7 @@ class Descriptors:
     def close(self, fd: int) -> None:
         self.get(fd)
         del self._open[fd]
+        heappush(self._closed, fd)
 
     def dup(self, fd: int) -> int:
         return self.add(self.get(fd))

@@ -136,6 +136,9 @@ class CrashPointRule(Rule):
 
         Drop the message if its sender has crashed.
         """
+        sender = self.cluster.nodes.get(envelope.src)
+        if sender is not None and sender.kernel is not None and (sender.paused or not sender.up):
+            return PASS  # a kernel's packet: no step of the process is there to interrupt
         if stage == "sent" and self.cluster.now >= self.from_us and not self.pending:
             what = f"before {envelope.src} sends {type(envelope.message).__name__}"
             self._count(f"{what} to {envelope.dst}", envelope.src, in_step=True)

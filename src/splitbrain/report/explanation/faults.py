@@ -32,7 +32,17 @@ class FaultIndex:
         self._plan, self._nodes = events.header["plan"], events.header["nodes"]
         self.began = events.of_kinds(("fault",), last)
         self._healed = {one["fault"]: one["t"] for one in events.of_kinds(("heal",), last)}
-        self._crashes = events.of_kinds(("crash",), last)
+        self._outages = events.of_kinds(("crash", "pause", "recover"), last)
+
+    def outage_before(self, event: Event) -> Event | None:
+        """Return the crash or pause that kept a node's process from handling an event."""
+        found = None
+        for one in self._outages:
+            if one["node"] != event["node"] or one["id"] > event["id"]:
+                continue
+            if one["kind"] != "pause" or found is None or found["kind"] == "pause":
+                found = None if one["kind"] == "recover" else one
+        return found
 
     def behind(self, event: Event) -> Event | None:
         """Return the ``fault`` event that caused an event, if the trace determines one."""
@@ -43,9 +53,9 @@ class FaultIndex:
             found = cause
         elif kind == "drop" and (index := _INDEX.search(event["reason"])):
             found = [fault for fault in earlier if fault["fault"] == int(index[1])][-1:]
-        elif kind == "drop" and event["reason"] == "destination down":
-            crashes = [e for e in self._crashes if e["node"] == event["node"] and e["id"] < number]
-            return self.behind(crashes[-1]) if crashes else None
+        elif event.get("kernel") or (kind == "drop" and event["reason"] == "destination down"):
+            outage = self.outage_before(event)
+            return outage and self.behind(outage)
         elif kind in _PLAN_KEYS:
             found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None

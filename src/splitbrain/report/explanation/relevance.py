@@ -145,6 +145,9 @@ class _Dependencies:
                 keys += [("step", node), ("handled", node, one.trigger)]
                 keys += [("wrote", node, part) for cell in one.cells for part in (cell, cell[0])]
                 keys += [("observed", node)] * bool(one.observed)
+                keys += [("buffered", node)] * bool(
+                    event.get("kernel") and "src" in event and one.trigger
+                )
                 if found.subject_cells(one):
                     keys.append(("wrote subject", node))
                 self._paths[node].update(dict.fromkeys(path for path, _ in one.cells))
@@ -179,6 +182,9 @@ class _Dependencies:
         if one.event["kind"] == "message":  # the other replies of a quorum, or another copy
             for rank, other in enumerate(last("handled", node, one.trigger, count=3)):
                 yield other, 0.8**rank * (0.35 + 0.4 * one.overlap(self._pool[other]))
+        if one.trigger == "Continue":  # it reads what its kernel received during the pause
+            for rank, other in enumerate(last("buffered", node, count=3)):
+                yield other, 0.85 * 0.8**rank
         for cell in one.cells:
             share = 0.85 if cell[0].partition(".")[0] in self._found.witness.fields else 0.55
             yield from ((other, share) for other in last("wrote", node, cell))

@@ -84,8 +84,15 @@ class StepWriter:
         if event["kind"] == "start":
             cause = event["cause"] is not None and self._found.events[event["cause"]]["kind"]
             return "restarts" if cause == "recover" else "starts"
-        if event["kind"] == "timer":
+        if event["kind"] == "timer" and not event.get("kernel"):
+            if event["node"] in self._found.hidden and event["value"] == {"$": "Continue"}:
+                return "resumes"
             return "wakes up" if self._is_hosts_timer(event, event["value"]) else f"timer {label}"
+        if event.get("kernel"):
+            outage = self._found.faults.outage_before(event)
+            state = "paused" if outage and outage["kind"] == "pause" else "down"
+            what = "wakes up" if sent_us is None else f"receives {label} from {event['src']}"
+            return f"is {state}, but its kernel {what}"
         if sent_us is None:
             return f"invokes {label}"
         fates = [_REMARKS.get(other["kind"]) for other in self._found.earlier_fates(event)]

@@ -87,6 +87,7 @@ sb.about = (event) => {
     for (const name of Object.keys(event)) if (!PLAIN.has(name)) words.push(`${name}=${shown(event[name])}`);
     if (event.why) words.push(`(${shown(event.why)})`);
   }
+  if (event.kernel) words.push('(in the kernel)');
   return oneLine(words.join(' '));
 };
 
