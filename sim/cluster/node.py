@@ -265,7 +265,7 @@ class Node:
         self.timers.clear()
 
     def _guest_even_before_boot(self) -> Guest | None:
-        """Return the guest. A fault may strike while the step that creates it takes service time."""
+        """Return the guest. A fault may strike before its first step has had service time."""
         if self.guest is None and (create := getattr(type(self.process), "__guest__", None)):
             self.attach_guest(create(self))
         return self.guest

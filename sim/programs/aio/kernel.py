@@ -91,7 +91,7 @@ class Kernel:
             node.deliver_or_queue(Fire(Continue()), node.step_cause)
 
     def continue_process(self, ctx: Context, host: Host) -> None:
-        """Run the first step after a pause. It also makes up for the `Wake` that the kernel took."""
+        """Run the first step after a pause. It makes up for any `Wake` that the kernel took."""
         self._continue_queued = False
         host.run_event_step(ctx, host.mark_wake_timer_unset)
 

@@ -69,13 +69,13 @@ def test_general_campaign_finds_and_shrinks_two_leaders():
 
 
 def test_lost_write_replays_and_disappears_with_a_fix():
-    assert "VIOLATED" in splitbrain("run", SNAPSHOT, "--seed", 32, "--out", "run")
+    assert "VIOLATED" in splitbrain("run", SNAPSHOT, "--seed", 82, "--out", "run")
     assert "IDENTICAL" in splitbrain("replay", "run", "--trust")
     package = shutil.copytree(Path(find_spec("pysyncobj").origin).parent, "fixed/pysyncobj")
     source, test = Path(package, "syncobj.py"), "leaderCommitIndex >"
     fixed = source.read_text().replace(f"if {test}", f"if 'prevLogIdx' in message and {test}")
     source.write_text(fixed)
-    assert "HOLDS" in splitbrain("run", SNAPSHOT, "--seed", 32, PYTHONPATH="fixed")
+    assert "HOLDS" in splitbrain("run", SNAPSHOT, "--seed", 82, PYTHONPATH="fixed")
 
 
 def test_retried_writes_need_deduplication():
