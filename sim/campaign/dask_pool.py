@@ -17,11 +17,13 @@ from typing import Any
 from splitbrain._runtime import hash_seed
 from splitbrain.sim.campaign.pools import (
     ChunkFuture,
+    ChunkResult,
     Job,
     PoolError,
     run_chunk,
     terminate_children_except,
 )
+from splitbrain.sim.programs.program_files import are_all_commands_trusted, trust_all_commands_scope
 
 _POLL_S = 2.0
 _CONNECT_S = 15
@@ -84,7 +86,8 @@ class DaskPool:
 
     def submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:
         """Submit a batch of seeds to Dask, which retries the batch if its worker dies."""
-        future: ChunkFuture = self.client.submit(run_chunk, job, keys, pure=False)
+        trust = are_all_commands_trusted()
+        future: ChunkFuture = self.client.submit(_run_chunk, job, keys, trust, pure=False)
         return future
 
     def lost(self, error: BaseException) -> bool:
@@ -115,6 +118,12 @@ class DaskPool:
 
     def _scheduler_gone_error(self) -> PoolError:
         return PoolError("the Dask scheduler is gone; results are kept, use --resume to continue")
+
+
+def _run_chunk(job: Job, keys: Sequence[int], trust: bool) -> ChunkResult:
+    """Run a chunk with the client's ``--trust``. A remote worker has its own environment."""
+    with trust_all_commands_scope(trust):
+        return run_chunk(job, keys)
 
 
 def _silence_loggers() -> None:

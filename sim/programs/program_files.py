@@ -10,26 +10,41 @@ import hashlib
 import json
 import os
 import re
+import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 TRUST_VARIABLE = "SPLITBRAIN_TRUST"
+_scopes: list[str | None] = []  # for each open scope, the value from before the first
+_scopes_lock = threading.Lock()
 
 
 @contextmanager
 def trust_all_commands_scope(trust: bool = True) -> Iterator[None]:
-    """Allow any command within this context, also in the workers that it starts."""
-    before = os.environ.get(TRUST_VARIABLE)
-    if trust:
+    """Allow any command within this context, also in the workers that it starts.
+
+    The scopes of a Dask worker's threads overlap, so the last one to close restores the variable.
+    """
+    if not trust:
+        yield
+        return
+    with _scopes_lock:
+        _scopes.append(_scopes[0] if _scopes else os.environ.get(TRUST_VARIABLE))
         os.environ[TRUST_VARIABLE] = "1"
     try:
         yield
     finally:
-        if before is None:
-            os.environ.pop(TRUST_VARIABLE, None)
-        else:
-            os.environ[TRUST_VARIABLE] = before
+        with _scopes_lock:
+            before = _scopes.pop()
+            if not _scopes:
+                os.environ.pop(TRUST_VARIABLE, None)
+                os.environ.update({} if before is None else {TRUST_VARIABLE: before})
+
+
+def are_all_commands_trusted() -> bool:
+    """Return whether ``--trust`` or its environment variable is in force."""
+    return os.environ.get(TRUST_VARIABLE) == "1"
 
 
 def _trust_marker_path(command: Sequence[str]) -> Path:
@@ -49,7 +64,7 @@ def mark_command_trusted(command: Sequence[str]) -> None:
 
 def is_command_trusted(command: Sequence[str]) -> bool:
     """Return whether the command may be started."""
-    return os.environ.get(TRUST_VARIABLE) == "1" or os.path.isfile(_trust_marker_path(command))
+    return are_all_commands_trusted() or os.path.isfile(_trust_marker_path(command))
 
 
 def _absolute_path(path: str) -> str:

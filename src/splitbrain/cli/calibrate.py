@@ -13,6 +13,7 @@ from splitbrain.cli.common import (
     quiet_option,
     scenario_argument,
     set_option,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.options import out_option
@@ -39,6 +40,7 @@ MEASUREMENT_LABELS = {
 @scenario_argument(metavar="[NAME|FILE]", default="raft-split-brain")
 @out_option("FILE", "File to write.", default=Path("machine.yaml"))
 @set_option
+@trust_option()
 @json_option
 @quiet_option
 def command(scenario: str, out: Path, changes: tuple[str, ...], as_json: bool, quiet: bool) -> None:

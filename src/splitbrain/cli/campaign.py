@@ -15,6 +15,7 @@ from splitbrain.cli.common import (
     print_result,
     quiet_option,
     scenario_argument,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
@@ -76,6 +77,7 @@ from splitbrain.cli.seed_runner import pool_of, run_seeds, seed_time_option, wor
     help="Continue the stored campaign, skipping its completed seeds.",
 )
 @out_option("DIR", "Folder for the campaign. [default: in runs/]")
+@trust_option()
 @json_option
 @quiet_option
 @click.pass_context

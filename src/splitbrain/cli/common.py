@@ -115,21 +115,31 @@ _json_flag = click.option(
 )
 
 
-def trust_programs(ctx: click.Context, parameter: click.Parameter, trust: bool) -> bool:
-    """Extend ``--trust`` to the programs that the command's scenario names."""
-    if trust:
-        from splitbrain.sim.programs.program_files import trust_all_commands_scope
+def trust_option(stored_code: str | None = None) -> Callable[[F], F]:
+    """Create ``--trust``, which lets this process and its workers start a scenario's programs.
 
-        ctx.find_root().with_resource(trust_all_commands_scope())
-    return trust
+    Args:
+        stored_code: The code of a stored run that the option also allows, as a phrase for the
+            help. If it is given, the command receives the flag as ``trust``.
+    """
+
+    def trust_programs(ctx: click.Context, parameter: click.Parameter, trust: bool) -> bool:
+        if trust:
+            from splitbrain.sim.programs.program_files import trust_all_commands_scope
+
+            ctx.find_root().with_resource(trust_all_commands_scope())
+        return trust
+
+    also = f", and {stored_code}" if stored_code else ""
+    return click.option(
+        "--trust",
+        is_flag=True,
+        expose_value=stored_code is not None,
+        callback=trust_programs,
+        help=f"Allow running the programs that the scenario names{also}.",
+    )
 
 
-trust_option = click.option(
-    "--trust",
-    is_flag=True,
-    callback=trust_programs,
-    help="Allow running Python files found in the run's folder, and programs that it names.",
-)
 quiet_option = click.option(
     "-q", "--quiet", is_flag=True, help="Do not print progress or informational messages."
 )

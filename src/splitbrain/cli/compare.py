@@ -18,6 +18,7 @@ from splitbrain.cli.common import (
     quiet_option,
     scenario_argument,
     set_option,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.progress import phase
@@ -48,6 +49,7 @@ SCHEMA = "splitbrain.comparison/1"
 @seed_count_option(2, 1000, "Number of simulated runs: 5 means seeds 1 to 5.", default=10)
 @set_option
 @machine_option
+@trust_option()
 @json_option
 @quiet_option
 @click.pass_context

@@ -15,6 +15,7 @@ from splitbrain.cli.common import (
     print_result,
     scenario_argument,
     set_option,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError
@@ -64,6 +65,7 @@ if TYPE_CHECKING:
     metavar="FILE",
     help="Save the crash map as an image in this file (.svg, .png, .pdf).",
 )
+@trust_option()
 @json_option
 @click.pass_context
 def command(

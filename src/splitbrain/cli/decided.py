@@ -83,7 +83,7 @@ _PROGRESS_INTERVAL = 25
 )
 @time_option("Stop after this time, such as 1m.")
 @out_option("DIR", "Folder for the result. [default: decided/ in the run's folder, or in runs/]")
-@trust_option
+@trust_option("Python files in the run's folder")
 @json_option
 @quiet_option
 @click.pass_context

@@ -18,6 +18,7 @@ from splitbrain.cli.common import (
     quiet_option,
     scenario_argument,
     set_option,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, CommandError, RunStopped, worst_exit_code
@@ -199,6 +200,7 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
     help="With --strategy pct: the number of ordering constraints that a bug may need.",
 )
 @out_option("DIR", "Folder for the counterexample's run. [default: in runs/]")
+@trust_option()
 @json_option
 @quiet_option
 @click.pass_context

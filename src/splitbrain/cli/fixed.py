@@ -17,7 +17,7 @@ from splitbrain.cli.common import (
     override_options,
     print_result,
     quiet_option,
-    trust_programs,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INCONCLUSIVE, INTERRUPTED
@@ -66,13 +66,7 @@ def _confidence(text: str) -> float:
 @time_option("Start no new seeds after this time, such as 10m.")
 @out_option("DIR", "Folder for the new seeds' results. [default: in runs/]")
 @override_options
-@click.option(
-    "--trust",
-    callback=trust_programs,
-    is_flag=True,
-    help="Allow running Python files in the campaign's folder or original working directory, "
-    "and programs that it names.",
-)
+@trust_option("Python files in the campaign's folder or original working directory")
 @json_option
 @quiet_option
 @click.pass_context

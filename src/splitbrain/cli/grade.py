@@ -8,7 +8,14 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._runtime import shell
-from splitbrain.cli.common import json_option, note, print_result, quiet_option, with_examples
+from splitbrain.cli.common import (
+    json_option,
+    note,
+    print_result,
+    quiet_option,
+    trust_option,
+    with_examples,
+)
 from splitbrain.cli.error_handling import INCONCLUSIVE, INTERNAL, CommandError
 from splitbrain.cli.options import out_option, time_option, worker_count_option
 from splitbrain.report.table import table
@@ -39,6 +46,7 @@ _PATH = click.Path(path_type=Path)
 @out_option("DIR", "Folder for grades and feedback. [default: grades/ASSIGNMENT]")
 @time_option("Stop after this time, such as 10m, and exit with 4. Repeat the command to resume.")
 @worker_count_option()
+@trust_option()
 @json_option
 @quiet_option
 def command(

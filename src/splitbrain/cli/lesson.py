@@ -18,6 +18,7 @@ from splitbrain.cli.common import (
     quiet_option,
     set_option,
     show_page,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INCONCLUSIVE, CommandError
@@ -97,6 +98,7 @@ EXIT = {"solved": 0, "not yet": 1, "unknown": INCONCLUSIVE}
     metavar="[FILE|-]",
     help="Check your solution to the exercise. Without FILE, print a template.",
 )
+@trust_option()
 @json_option
 @quiet_option
 @click.pass_context

@@ -10,6 +10,7 @@ from splitbrain.cli.common import (
     json_option,
     override_options,
     print_result,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError
@@ -74,6 +75,7 @@ _TEXTS = {**{name: kind.text for name, kind in KINDS.items()}, **MULTI_RUN_KINDS
 )
 @seed_option
 @override_options
+@trust_option()
 @json_option
 def command(
     run: str,

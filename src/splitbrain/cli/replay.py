@@ -43,7 +43,7 @@ SCHEMA = "splitbrain.replay/1"
     "splitbrain replay bug-report.jsonl.gz --json",
 )
 @click.argument("run", type=click.Path(path_type=Path), metavar="RUNDIR|TRACE")
-@trust_option
+@trust_option("Python files in the run's folder")
 @json_option
 @quiet_option
 @click.pass_context

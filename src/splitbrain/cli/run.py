@@ -23,7 +23,7 @@ from splitbrain.cli.common import (
     print_text,
     quiet_option,
     scenario_argument,
-    trust_programs,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import (
@@ -121,13 +121,7 @@ class Settings:
     help="Run the seed twice, in separate processes, and show the first divergence (exit 1).",
 )
 @machine_option
-@click.option(
-    "--trust",
-    callback=trust_programs,
-    is_flag=True,
-    help="Run the Python code in a shared link or file, and programs that the scenario names, "
-    "without asking.",
-)
+@trust_option("the Python code in a shared link or file")
 @json_option
 @quiet_option
 @click.pass_context

@@ -25,6 +25,7 @@ from splitbrain.cli.common import (
     print_text,
     scenario_argument,
     show_page,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError
@@ -74,6 +75,7 @@ SCHEMA = "splitbrain.serve/1"
 )
 @out_option("DIR", "Folder for the session; an existing one is resumed. [default: runs/NAME-live]")
 @click.option("--open", "opens", is_flag=True, help="Open the page in the browser.")
+@trust_option()
 @json_option
 def command(
     scenario: str,

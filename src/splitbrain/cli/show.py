@@ -17,6 +17,7 @@ from splitbrain.cli.common import (
     print_text,
     scenario_argument,
     set_option,
+    trust_option,
     with_examples,
 )
 from splitbrain.report.table import columns
@@ -36,6 +37,7 @@ SCHEMA = "splitbrain.scenario/1"
 @scenario_argument()
 @click.option("--source", is_flag=True, help="Print the scenario's YAML file.")
 @set_option
+@trust_option()
 @json_option
 @click.pass_context
 def command(

@@ -77,7 +77,7 @@ TRIES = "tries.jsonl"
     "over.",
 )
 @out_option("DIR", "Folder for the result. [default: minimal/ in the given folder, or in runs/]")
-@trust_option
+@trust_option("Python files in the run's folder")
 @json_option
 @quiet_option
 def command(

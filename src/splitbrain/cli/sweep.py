@@ -15,6 +15,7 @@ from splitbrain.cli.common import (
     print_result,
     quiet_option,
     scenario_argument,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
@@ -55,6 +56,7 @@ from splitbrain.cli.seed_runner import seed_time_option
 @worker_count_option()
 @time_option("Stop at the first run that ends after this time, such as 10m.")
 @seed_time_option
+@trust_option()
 @json_option
 @out_option("DIR", "Folder for rows.jsonl, which gets one line per completed run.")
 @click.option(

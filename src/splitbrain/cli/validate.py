@@ -14,6 +14,7 @@ from splitbrain.cli.common import (
     print_text,
     scenario_argument,
     set_option,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import USAGE
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
 )
 @scenario_argument("files", "FILE...", nargs=-1, required=True)
 @set_option
+@trust_option()
 @json_option
 @click.pass_context
 def command(

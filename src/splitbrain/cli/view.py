@@ -16,6 +16,7 @@ from splitbrain.cli.common import (
     quiet_option,
     recorded_run,
     show_page,
+    trust_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError, RunStopped
@@ -61,6 +62,7 @@ LARGE_BYTES = 20_000_000
 @seed_option
 @override_options
 @click.option("--open", "opens", is_flag=True, help="Open the page in the browser.")
+@trust_option()
 @json_option
 @quiet_option
 def command(
