@@ -38,14 +38,15 @@ KEEPALIVE = (("grpc.keepalive_time_ms", 3000), ("grpc.keepalive_timeout_ms", 200
 
 
 @pytest.mark.parametrize(
-    ("crash", "options", "expected"),
+    ("fault", "options", "expected"),
     [
         ("kill", (), ("UNAVAILABLE", 5)),
         ("power", (), ("DEADLINE_EXCEEDED", 20)),
         ("power", KEEPALIVE, ("UNAVAILABLE", 8)),  # TCP gives up on the ping at 6 s
+        ("pause", KEEPALIVE, ("DEADLINE_EXCEEDED", 20)),  # its kernel acknowledges that ping
     ],
 )
-def test_call_to_a_server_that_crashes(crash, options, expected):
+def test_call_to_a_server_that_fails(fault, options, expected):
     seen = []
 
     async def server(node):
@@ -57,9 +58,9 @@ def test_call_to_a_server_that_crashes(crash, options, expected):
             code = await outcome(channel.unary_unary("/test.S/M")(b"", timeout=20), False)
             seen.append((code, cluster.now // SECOND))
 
-    with cluster_of(n1=server, n2=client, crash=crash) as cluster:
+    with cluster_of(n1=server, n2=client, crash="kill" if fault == "pause" else fault) as cluster:
         cluster.run_until(5 * SECOND)
-        cluster.crash("n1")
+        (cluster.pause if fault == "pause" else cluster.crash)("n1")
         cluster.run_until(30 * SECOND)
     assert seen == [expected]
 
