@@ -27,6 +27,10 @@ UNNUMBERED = -1
 TCP_USER_TIMEOUT = 18  # Linux's number for the option, which the socket module lacks elsewhere
 
 
+class HandshakeBytes(bytes):
+    """TLS records whose size varies with OpenSSL's version and randomness, so it has no effect."""
+
+
 class Connection:
     """An endpoint. Its ``id`` is unique in the run and does the job of the initial sequence number:
     a segment of an earlier connection is never accepted.
@@ -69,7 +73,7 @@ class Connection:
             return
         self._maybe_coalesce_with_previous_write()
         first = _FIRST_BYTES if split else len(data)
-        self._send_reliably("data", data[:first], text)
+        self._send_reliably("data", data[:first] if split else data, text)
         for at in range(first, len(data), _SEGMENT_BYTES):
             self._send_reliably("data", data[at : at + _SEGMENT_BYTES], "(continued)")
 
@@ -210,12 +214,13 @@ class Connection:
 
     def _buffer_and_ack_segment(self, kind: str, seq: int, data: bytes) -> None:
         duplicate = seq < self._expected
+        is_large = len(data) > _FIRST_BYTES and type(data) is not HandshakeBytes
         if not duplicate:
             self._early[seq] = kind, data
             self._deliver_in_order_segments()
         if self._expected in self._early:
             self._send_segment("zero-window")
-        elif duplicate or not data or len(data) > _FIRST_BYTES or self._expected > self._acked + 16:
+        elif duplicate or not data or is_large or self._expected > self._acked + 16:
             self._send_segment("ack")
         elif "ack" not in self._timers:
             self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)

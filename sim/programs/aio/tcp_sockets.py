@@ -15,7 +15,12 @@ from splitbrain.sim.programs.aio.addresses import ANY
 from splitbrain.sim.programs.aio.packets import summarize_payload
 from splitbrain.sim.programs.aio.running import os_error
 from splitbrain.sim.programs.aio.sockets import Socket, view_bytes
-from splitbrain.sim.programs.aio.tcp import BUFFER_BYTES, TCP_USER_TIMEOUT, Connection
+from splitbrain.sim.programs.aio.tcp import (
+    BUFFER_BYTES,
+    TCP_USER_TIMEOUT,
+    Connection,
+    HandshakeBytes,
+)
 
 _Standard: Any = socket.socket  # its private members have no type stubs
 _KEEPALIVE = (("TCP_KEEPIDLE", 7200), ("TCP_KEEPINTVL", 75), ("TCP_KEEPCNT", 9))
@@ -177,10 +182,10 @@ class TcpSocket(Socket):
         if connection.ended or connection.shut:
             raise os_error(self._take_error() or errno.EPIPE)
         if data := bytes(view[start : start + BUFFER_BYTES]):
-            # OpenSSL's randomness varies the bytes and sizes of a handshake: neither may show.
-            text = self.label or ("(TLS)" if self.encrypted else summarize_payload(data))
-            self.label = ""
-            connection.write(data, text, split=not self.encrypted)
+            text, self.label = self.label, ""
+            if self.encrypted and not text:
+                data, text = HandshakeBytes(data), "(TLS)"
+            connection.write(data, text or summarize_payload(data), split=not self.encrypted)
         return len(data)
 
     def sendto(self, data: Any, *flags_and_address: Any) -> int:
