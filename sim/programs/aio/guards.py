@@ -90,7 +90,6 @@ def patches() -> Iterator[Patch]:
         )
     for name in ("connect_read_pipe", "connect_write_pipe"):
         yield _make_refusal_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
-    yield _make_refusal_patch(socket, "socketpair", "socketpair()", "use TCP on localhost")
     for name in ("send", "sendall", "sendfile", "recv", "recv_into", "recvfrom", "accept"):
         yield _make_refusal_patch(socket.socket, name, *_SOCKET)
     for name in ("_exit", "abort"):

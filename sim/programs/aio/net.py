@@ -14,6 +14,8 @@ from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.ports import Ports, select_receivers
 from splitbrain.sim.programs.aio.resolver import getaddrinfo, resolve_hostname
 from splitbrain.sim.programs.aio.running import os_error, outside_simulation
+from splitbrain.sim.programs.aio.socket_pairs import create_socket_pair
+from splitbrain.sim.programs.aio.socket_subclasses import new_subclass_instance
 from splitbrain.sim.programs.aio.sockets import Socket, parse_timeout
 from splitbrain.sim.programs.aio.tcp import UNNUMBERED, Connection
 from splitbrain.sim.programs.aio.tcp_sockets import TcpSocket
@@ -23,13 +25,9 @@ _LOOPBACK_S = 20e-6
 
 
 def create_socket(
-    host: Any, cls: type, family: int = -1, type: int = -1, proto: int = 0, fileno: Any = None
+    host: Any, family: int = -1, type: int = -1, proto: int = 0, fileno: Any = None
 ) -> Socket:
     """Create a socket in place of ``socket.socket``."""
-    if cls is not socket.socket:
-        host.raise_not_simulated(
-            f"the socket class {cls.__name__}", "use asyncio's streams, with ssl= for TLS"
-        )
     if fileno in host.net.sockets:
         return host.net.sockets[fileno].new_object_for(fileno)  # type: ignore[no-any-return]
     kind = socket.SOCK_STREAM if type == -1 else type & 15
@@ -44,6 +42,12 @@ def create_socket(
     return sock
 
 
+def _new_socket(host: Any, cls: type, /, *args: Any, **kwargs: Any) -> Any:
+    if cls is socket.socket:
+        return create_socket(host, *args, **kwargs)
+    return new_subclass_instance(host, cls)
+
+
 def _set_default_timeout(host: Any, timeout: float | None) -> None:
     host.net.default_timeout = parse_timeout(timeout)
 
@@ -54,7 +58,8 @@ def _is_simulated_descriptor(host: Any, fd: int) -> bool:
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield Patch(socket.socket, "__new__", create_socket)
+    yield Patch(socket.socket, "__new__", _new_socket)
+    yield Patch(socket, "socketpair", create_socket_pair)
     yield Patch(socket, "setdefaulttimeout", _set_default_timeout)
     yield Patch(socket, "getdefaulttimeout", lambda host: host.net.default_timeout)
     yield Patch(

@@ -13,7 +13,7 @@ from splitbrain.sim.programs.aio.packets import Udp, attach_body, summarize_payl
 from splitbrain.sim.programs.aio.running import os_error
 from splitbrain.sim.programs.aio.sockets import Socket, view_bytes
 
-_MAX_DATAGRAM, _MAX_QUEUED = 65507, 256
+_MAX_DATAGRAM, MAX_QUEUED = 65507, 256
 
 
 class UdpSocket(Socket):
@@ -96,7 +96,7 @@ class UdpSocket(Socket):
         """Queue a datagram. None stands for an ICMP "port unreachable"."""
         if data is None:
             self._error = errno.ECONNREFUSED if self.peer else 0
-        elif len(self._datagrams) < _MAX_QUEUED:
+        elif len(self._datagrams) < MAX_QUEUED:
             self._datagrams.append((data, sender))
         self._mark_possibly_ready()
 

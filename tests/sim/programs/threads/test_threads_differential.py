@@ -1,6 +1,7 @@
 """Threads and blocking calls have the same outcomes in a node as for real, on loopback."""
 
 import os
+import shutil
 import subprocess
 
 import pytest
@@ -16,7 +17,7 @@ PACKAGES = {
 
 def cases():
     for kind in differential.BLOCKING_KINDS:
-        if kind != "web":
+        if kind != "web" and (kind != "tls" or shutil.which("openssl")):
             for name, case in differential.blocking_cases(kind).items():
                 yield pytest.param(case, id=f"{kind}-{name}")
 
