@@ -31,7 +31,7 @@ SECTIONS = {
     "Clients": """Request Response NOT_LEADER NO_QUORUM OVERLOADED SESSION_EXPIRED SHUTTING_DOWN
         STEPPED_DOWN TRY_AGAIN""",
     "Components": "Machine CommandGenerator ServiceClient ClientOptions Rpc RpcRequest",
-    "asyncio programs": "NodeHandle Program",
+    "asyncio programs": "NodeHandle Program Command",
     "Unit testing": """step Start Receive Fire Invoke Send SetTimer CancelTimer Observe Reply
         durable_state recovered""",
     "Model checking": """explore ExploreResult Exploration Model State always at_end each eventually
@@ -51,6 +51,7 @@ INTERNAL_MEMBERS = {
     "FieldError": ("with_path_prefix",),
     "HistoryError": ("with_line", "with_path"),
     "Model": ("history_variables", "max_timeouts_of", "traitors"),
+    "Command": ("check_parameters",),
     "Program": ("has_files", "file_changes", "check_parameters", "on_start"),
     "ProtocolError": ("for_field",),
     "Rpc": ("incarnation", "pending"),

@@ -36,6 +36,7 @@ from splitbrain.scenarios.reading.yaml import (
 )
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError, FieldErrors, did_you_mean
 
 __all__ = [
@@ -52,6 +53,7 @@ __all__ = [
     "parse_scenario_plan",
     "read_raw",
     "scenario_of",
+    "trust_commands",
 ]
 
 FOLDERS: Mapping[str, Path] = {
@@ -110,6 +112,12 @@ def load(name_or_path: str | Path) -> Scenario:
     """
     path = find(name_or_path)
     return from_bytes(_content(path), path)
+
+
+def trust_commands(path: Path) -> None:
+    """Load a scenario file, and let its commands run without ``--trust`` from now on."""
+    with remembering_trust():
+        load_scenario(str(path))
 
 
 def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) -> Scenario:

@@ -17,7 +17,7 @@ from typing import Any, get_origin
 from splitbrain.protocols.machines import Machine
 from splitbrain.protocols.spec import _MISSING, Spec, spec_of
 from splitbrain.protocols.step import durable_state
-from splitbrain.protocols.values import NodeId
+from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.process.class_loading import Protocol, hints_of
 from splitbrain.scenarios.process.machines import reconcile
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
@@ -253,6 +253,8 @@ def _kind_parameters(
     the ids of the nodes of that kind.
     """
     providers: dict[str, Callable[[NodeId], Any]] = {}
+    if "_kinds" in spec_of(cls).params:  # a command, whose placeholders may name any kind
+        providers["_kinds"] = partial(_constant, Map(kinds))
     for name, nodes in kinds.items():
         if name in spec_of(cls).params:
             single = get_origin(hints_of(cls).get(name)) is not tuple

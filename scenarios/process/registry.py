@@ -264,6 +264,11 @@ _BUNDLED: dict[str, Protocol] = {
             "Attiya, Welch, ACM TOCS 12(2), 1994; Ahamad et al., Distributed Computing 9, 1995",
         ),
         Protocol(
+            "command",
+            "splitbrain.scenarios.process.command_program:Command",
+            "your Python program, started by a command line such as python server.py",
+        ),
+        Protocol(
             "maelstrom",
             "splitbrain.sim.programs.maelstrom.node:MaelstromNode",
             "your program, in any language, exchanging Maelstrom's JSON lines",

@@ -16,6 +16,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
 from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, failure_domains
+from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds, parse_kinds, with_seeded_bug
 from splitbrain.scenarios.process.parameters import by_kind, parse_parameters
@@ -92,6 +93,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     An optional key with a null value counts as absent, so a section's lines can be commented out.
     """
     raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
+    raw = with_absolute_directories(raw, source)
     fields = Fields(raw, KEYS, "a scenario")
     values: dict[str, Any] = {
         "name": fields.read_required("name", parse_name, "a name such as my-scenario"),

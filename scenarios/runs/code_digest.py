@@ -19,6 +19,7 @@ from typing import Any
 
 from splitbrain._compat.old_names import import_named, is_ours
 from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.scenarios.process.command_scenarios import command_digests, values_under
 from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.sim.programs.program_files import program_digest
 
@@ -43,21 +44,12 @@ def code_digest(*paths: str) -> str:
 
 
 def program_references(raw: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return ``sha256=…`` for the executables that a scenario runs, as input to `code_digest`."""
-    words = list(_command_words(raw)) if "maelstrom" in protocols_named(raw.get("protocol")) else []
-    return (_PROGRAM + program_digest(words),) if words else ()
-
-
-def _command_words(value: object, inside: bool = False) -> Iterator[str]:
-    """Yield every ``bin`` and ``args``, also of single nodes, restarts and drawn settings."""
-    if isinstance(value, Mapping):
-        for key in sorted(value):
-            yield from _command_words(value[key], inside or key.split(".")[-1] in ("bin", "args"))
-    elif isinstance(value, (list, tuple)):
-        for one in value:
-            yield from _command_words(one, inside)
-    elif inside:
-        yield str(value)
+    """Return ``sha256=…`` for the programs that a scenario runs, as input to `code_digest`."""
+    digests = list(command_digests(raw))
+    if "maelstrom" in protocols_named(raw.get("protocol")):
+        words = list(values_under(raw, ("bin", "args")))
+        digests += [program_digest(words)] if words else []
+    return tuple(_PROGRAM + digest for digest in digests)
 
 
 def modules_named(raw: Mapping[str, Any]) -> tuple[str, ...]:

@@ -17,6 +17,7 @@ from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from splitbrain._runtime.error_attribution import definition, describe_error, error_location
@@ -27,6 +28,7 @@ from splitbrain.sim.check.predicates import Pairs, evaluate_predicate
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.starting import InvariantErrors
 from splitbrain.sim.units import format_duration as shown
 
 if TYPE_CHECKING:
@@ -124,6 +126,8 @@ class _PredicateCheck:
         self._has_read = False
         self._apps = cluster.get_or_create_shared_state(AppUsage)
         self._excused: list[_ViolationPeriod] = []
+        self._startup_errors = InvariantErrors(cluster, "an invariant")
+        self._last_answer: str | None = None
         for node in nodes.values():
             add_after_step_callback(node, self._on_step)
         cluster.lifecycle_observers.append(self._on_node_event)
@@ -168,14 +172,14 @@ class _PredicateCheck:
         state._missed = state._received = False
         if self._apps.preempted and any(self._apps.preempted.values()):
             try:
-                why = evaluate_predicate(self.predicate, state)
+                why = self._call_predicate()
             except Exception as error:
                 why = f"it raised {describe_error(error)}"
             if why is not None:
                 self._excuse(why)
                 return None
         else:
-            why = evaluate_predicate(self.predicate, state)
+            why = self._call_predicate()
         if self._excused and (last := self._excused[-1]).until_us is None:
             last.until_us = self.cluster.engine.now
             if last.until_us - last.from_us <= _MAX_UPDATE_US:
@@ -195,6 +199,17 @@ class _PredicateCheck:
         """
         if not self._excused or self._excused[-1].until_us is not None:
             self._excused.append(_ViolationPeriod(why, (), self.cluster.engine.now, ()))
+
+    def _call_predicate(self) -> str | None:
+        """Call the predicate. If it cannot read a starting command, its last answer stands."""
+        state = self.present
+        if not self._apps.commands:
+            return evaluate_predicate(self.predicate, state)
+        call = partial(evaluate_predicate, self.predicate, state)
+        self._last_answer = self._startup_errors.evaluate(call, self._last_answer)
+        if self._startup_errors.is_failing:  # so this evaluation does not count
+            state._missed, state._received = True, False
+        return self._last_answer
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
         """Count the evaluations from ``from_us`` on."""

@@ -8,6 +8,7 @@ reached.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.sim.check.invariants import ClusterState, Predicate
@@ -15,6 +16,7 @@ from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.starting import InvariantErrors
 
 
 class CoverageMonitor:
@@ -29,6 +31,7 @@ class CoverageMonitor:
         self._steps = steps
         self.steps = len(steps)
         self._present = ClusterState(tuple(cluster.non_byzantine_nodes.values()), cluster.history)
+        self._startup_errors = InvariantErrors(cluster, "a `sometimes` condition")
         self.reached = 0
         self.waits = False
         self.at_us: int | None = None
@@ -43,7 +46,8 @@ class CoverageMonitor:
     @one_step
     def is_next_predicate_true(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
-        return evaluate_predicate(self._steps[self.reached], self._present) is None
+        evaluate = partial(evaluate_predicate, self._steps[self.reached], self._present)
+        return self._startup_errors.evaluate(evaluate, "a command is starting") is None
 
     def _after_step(self, node: Node) -> None:
         if self.waits and self.unsatisfied_count and self.is_next_predicate_true():

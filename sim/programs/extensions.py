@@ -5,6 +5,10 @@ from __future__ import annotations
 EXTENSIONS: tuple[tuple[str, str], ...] = (
     ("os", "splitbrain.sim.programs.files.patches"),
     ("ssl", "splitbrain.sim.programs.aio.tls"),
+    (
+        "splitbrain.sim.programs.command.python.interpreter",
+        "splitbrain.sim.programs.command.python.patches",
+    ),
     ("grpc", "splitbrain.sim.programs.rpc.patches"),
 )
 """Pairs of a library and the module whose ``patches()`` apply once that library is imported."""

@@ -32,6 +32,10 @@ class RestartRun(CannotRun):
     prepare: Callable[[Cluster], None]
 
 
+class NotDefinedYet(AttributeError):
+    """A driver has read a variable, a module or an instance that a command does not have."""
+
+
 class ProgramNode:
     """Base of the process classes that run a program. Their state cannot be copied or restored."""
 
@@ -50,6 +54,8 @@ class AppUsage:
         delayed_boots: The steps that started a program after its boot delay, unless it has ended.
         preempted: The threads of each node that are preempted now, perhaps halfway through an
             update of its state.
+        commands: The nodes that run a command, and whether its current incarnation has begun.
+        command_starts: How often a command has begun.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -58,6 +64,8 @@ class AppUsage:
         self.read: set[str] = set()
         self.delayed_boots = 0
         self.preempted: dict[str, Sized] = {}
+        self.commands: dict[str, bool] = {}
+        self.command_starts = 0
 
 
 def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:

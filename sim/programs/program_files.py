@@ -18,6 +18,7 @@ from pathlib import Path
 TRUST_VARIABLE = "SPLITBRAIN_TRUST"
 _scopes: list[str | None] = []  # for each open scope, the value from before the first
 _scopes_lock = threading.Lock()
+_marked: set[Path] = set()  # by this process, which trusts them even without a writable cache
 
 
 @contextmanager
@@ -57,14 +58,16 @@ def _trust_marker_path(command: Sequence[str]) -> Path:
 def mark_command_trusted(command: Sequence[str]) -> None:
     """Remember that the user gave this command. Rebuilding the program keeps it trusted."""
     with suppress(OSError):  # without a writable cache, later commands ask for --trust
-        marker = _trust_marker_path(command)
+        _marked.add(marker := _trust_marker_path(command))
         marker.parent.mkdir(parents=True, exist_ok=True)
         marker.touch()
 
 
 def is_command_trusted(command: Sequence[str]) -> bool:
     """Return whether the command may be started."""
-    return are_all_commands_trusted() or os.path.isfile(_trust_marker_path(command))
+    if are_all_commands_trusted():
+        return True
+    return (marker := _trust_marker_path(command)) in _marked or os.path.isfile(marker)
 
 
 def _absolute_path(path: str) -> str:
@@ -81,7 +84,29 @@ def _absolute_path_if_exists(word: str) -> str:
 def program_digest(command: Sequence[str]) -> str:
     """Return the SHA-256 of the files in a command and of the modules that its scripts name."""
     files = [Path(word).resolve() for word in command if os.path.isfile(word)]
-    roots = [file.parent for file in files]
+    return _digest(files, [file.parent for file in files])
+
+
+def python_command_digest(text: str, directories: Sequence[str]) -> str:
+    """Return the SHA-256 of the Python files that a command's text names, and of their imports."""
+    roots = [Path(directory) for directory in dict.fromkeys(directories)]
+    named = [root / word for root in roots for word in re.findall(r"[\w.][\w./\\-]*", text)]
+    files = [path.resolve() for path in named if os.path.isfile(path) and _is_python(path)]
+    roots += [path.resolve() for path in named if os.path.isdir(path)]  # as in PYTHONPATH
+    # A script may add its parent folder to sys.path.
+    folders = [folder for file in files for folder in file.parents[:2]]
+    # Modules and packages are named without a suffix: -m app, app:app. Flask needs no name at all.
+    modules = f"{text} __main__ app wsgi".encode()
+    for root in dict.fromkeys(roots):
+        files += _imported_files(Path("command.py"), modules, root)
+    return _digest(list(dict.fromkeys(files)), [*roots, *folders])
+
+
+def _is_python(path: Path) -> bool:
+    return path.suffix == ".py" or os.access(path, os.X_OK)
+
+
+def _digest(files: list[Path], roots: list[Path]) -> str:
     digest = hashlib.sha256()
     for file in files:  # grows while it is read
         with suppress(OSError):  # executable but unreadable

@@ -33,6 +33,15 @@ def source_name(attribute: str) -> str:
     return _MANGLING.sub("", attribute)
 
 
+class Variables:
+    """Base of an ``app`` that gathers its attributes from other objects."""
+
+    __slots__ = ()
+
+    def _variables(self) -> dict[str, Any]:
+        raise NotImplementedError
+
+
 class AppSnapshots:
     """The values that the nodes' ``app`` had, in the trace's notation.
 
@@ -59,7 +68,8 @@ class AppSnapshots:
 
     def snapshot(self, app: object) -> Any:
         """Return a bounded copy of ``app``."""
-        return self._copy(app, _NAMED_BUDGET, 0)
+        copy = self._copy(app, _NAMED_BUDGET, 0)
+        return None if issubclass(type(app), Variables) and len(copy) == 1 else copy
 
     def _copy(self, value: Any, budget: int, depth: int) -> Any:
         cls = type(value)
@@ -117,13 +127,17 @@ class AppSnapshots:
         text = to_json_key(tuple(copy) if type(copy) is list else format_value(copy))
         return repr(text) if text == "$" else text
 
-    def _copy_object(self, value: object, budget: int, depth: int) -> Any:
+    def _copy_object(self, value: Any, budget: int, depth: int) -> Any:
         cls = type(value)
         if cls not in self._descriptors:
             self._descriptors[cls] = found = _find_descriptors(cls)
-            self.classes[cls] = () if found is None else self.names_in(cls)
+            has_data = found is not None or issubclass(cls, Variables)
+            self.classes[cls] = self.names_in(cls) if has_data else ()
         names, is_app = self.classes[cls], depth == 1
-        attributes = dict(_attributes(value, self._descriptors[cls] or []))
+        if issubclass(cls, Variables):
+            attributes = value._variables()
+        else:
+            attributes = dict(_attributes(value, self._descriptors[cls] or []))
         small = len(attributes) <= min(budget, _MAX_ATTRIBUTES if is_app else _MAX_ITEMS)
         kept = [name for name in attributes if name in names]
         if small or (is_app and not kept):

@@ -40,6 +40,8 @@ def _do_nothing(*args: object, **kwargs: object) -> None:
 def _is_print_to_stdout_or_stderr(
     host: Host, *values: object, file: Any = None, **options: object
 ) -> bool:
+    if host.process._has_own_streams:
+        return False
     return file is None or file is sys.stdout or file is sys.stderr
 
 

@@ -156,7 +156,7 @@ class Host:
         due_us = self.loop.run_until_idle()
         # A preempted thread may be halfway through an update, so the fields keep their values.
         if self.app is not None and self.alive and not self.threads.preempted:
-            self.observe_app(self.process.probe)
+            self.observe_app(self.process._run_probe)
         return due_us
 
     def observe_app(self, function: Callable[[Any], T]) -> T:

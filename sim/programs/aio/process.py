@@ -45,6 +45,7 @@ class _HostSlot(AsyncioNode):
 
     __slots__ = ("_host",)
     __guest__ = Machine
+    _has_own_streams = False  # whether sys.stdout and sys.stderr already write to the trace
 
     def _attach_new_host(self, machine: Machine) -> Host:
         self._host = machine.host = Host(machine)
@@ -79,6 +80,9 @@ class AsyncioProcess(_HostSlot):
 
     def probe(self, app: Any) -> None:
         """Copy state into declared fields. This runs after every step once ``node.app`` is set."""
+
+    def _run_probe(self, app: Any) -> None:
+        self.probe(app)
 
     @property
     def app(self) -> Any:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Mapping
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ from splitbrain._api.importable_names import drop_stale_code, remember, with_ref
 from splitbrain.scenarios.loader import FOLDERS, ScenarioLike, find, scenario_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import format_assignment
+from splitbrain.sim.programs.command.keys import remembering_trust
 
 
 def load(scenario: str | Path | Mapping[str, Any] | Scenario, /, **changes: Any) -> Scenario:
@@ -69,6 +71,7 @@ def dotted(changes: Mapping[str, Any]) -> dict[str, Any]:
 def load_with(source: ScenarioLike, overrides: Mapping[str, Any]) -> Scenario:
     """Load a scenario like `load`, with overrides keyed by dotted path."""
     drop_stale_code()
+    is_written_in_python = isinstance(source, Mapping) and _holds_code(source.get("protocol"))
     if isinstance(source, Mapping):
         raw = with_references(source)
         defaults = {"name": "scenario", "title": "Untitled scenario"}
@@ -82,9 +85,15 @@ def load_with(source: ScenarioLike, overrides: Mapping[str, Any]) -> Scenario:
         folder = find(source).parent
         if folder not in FOLDERS.values() and str(folder.resolve()) not in sys.path:
             sys.path.append(str(folder.resolve()))
-    scenario = scenario_of(source, with_references(overrides))
+    with remembering_trust() if is_written_in_python else nullcontext():
+        scenario = scenario_of(source, with_references(overrides))
     remember(scenario.raw)
     return scenario
+
+
+def _holds_code(protocol: object) -> bool:
+    """Return whether a ``protocol`` holds a class or function, which no stored data can."""
+    return any(map(callable, protocol.values() if isinstance(protocol, Mapping) else [protocol]))
 
 
 def assignments(overrides: Mapping[str, Any]) -> tuple[str, ...]:

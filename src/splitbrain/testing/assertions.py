@@ -6,6 +6,7 @@ import sys
 import warnings
 from collections.abc import Mapping
 from dataclasses import fields, replace
+from pathlib import Path
 from typing import Any
 
 from splitbrain._api.loading import load
@@ -18,6 +19,7 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
+from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.testing.messages import (
     explained_error,
     is_reported,
@@ -141,7 +143,9 @@ def _assert_no_failure(result: RunResult, preface: str = "") -> None:
         raise AssertionError(preface + violation_message(result))
 
 
-def check_regression(scenario: str, seed: int, *, more_seeds: int = 0) -> RunResult:
+def check_regression(
+    scenario: str, seed: int, *, more_seeds: int = 0, file: str | None = None
+) -> RunResult:
     """Run a minimized scenario and assert that no check is violated. Generated tests call this.
 
     An inconclusive check gives a warning rather than a failure, because a correct protocol may
@@ -154,6 +158,7 @@ def check_regression(scenario: str, seed: int, *, more_seeds: int = 0) -> RunRes
         more_seeds: The number of further seeds to run, since an edit that only shifts the timing
             can make ``seed`` pass. They run only the safety checks: in a minimized scenario, a
             correct protocol may miss a deadline.
+        file: The test's ``__file__``, to which the ``directory`` of a command is relative.
 
     Returns:
         The run. Its verdict is `Ok` or `Unknown`.
@@ -164,7 +169,9 @@ def check_regression(scenario: str, seed: int, *, more_seeds: int = 0) -> RunRes
     """
     __tracebackhide__ = True
     current_tally("check_regression").add()  # an inconclusive run only warns, below
-    result = _run_and_assert(from_bytes(scenario.encode()).raw, seed, None)
+    with remembering_trust():  # the command is part of the test's own code
+        raw = from_bytes(scenario.encode(), Path(file) if file else None).raw
+    result = _run_and_assert(raw, seed, None)
     safety = _with_safety_checks(result.scenario)
     for other in range(seed + 1, seed + 1 + more_seeds):
         further = run_scenario(safety, other, trace=False, raises=False)

@@ -147,7 +147,7 @@ def items(scenarios: Sequence[str] = (), lessons: Sequence[str] = ()) -> Iterato
             yield from (item for item in bundled if _EXECUTABLES not in item["topic"])
     for name in scenarios:
         item = _scenario(name, "Scenarios")
-        if _EXECUTABLES in item["topic"].split(", "):
+        if {_EXECUTABLES, "command"} & {*item["topic"].split(", ")}:
             raise FieldError(name, "a Python protocol", hint="a browser cannot run executables")
         yield item
 

@@ -7,8 +7,11 @@ from typing import Any
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.command_scenarios import has_commands
 from splitbrain.search.shrinking.fault_reductions import without_node
 from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.programs.command.keys import CommandKeys, listed_nodes
 
 Raw = dict[str, Any]
 
@@ -20,7 +23,7 @@ def fewer_nodes(raw: Raw, gone: NodeId) -> Iterator[Raw]:
     """
     scenario = from_value(raw)
     kinds = {k.name: [n for n in k.nodes if n != gone] for k in scenario.kinds}
-    if not all(kinds.values()):
+    if not all(kinds.values()) or not _commands_allow_removing(scenario, gone):
         return
     faults = [left for fault in scenario.faults if (left := without_node(fault, gone)) is not None]
     smaller: Raw = {
@@ -38,6 +41,20 @@ def fewer_nodes(raw: Raw, gone: NodeId) -> Iterator[Raw]:
         return
     yield {**smaller, "topology": _remove_node(raw["topology"], gone)}
     yield {key: value for key, value in smaller.items() if key != "topology"}
+
+
+def _commands_allow_removing(scenario: Scenario, gone: NodeId) -> bool:
+    """Return whether the remaining commands would describe the same system with one node fewer.
+
+    A program that reads its peers from a file or its source would only find the node unreachable,
+    and might then fail for lack of a quorum. Removing an earlier node would shift ``{index}``.
+    """
+    kind = scenario.kinds.at(gone)[0]
+    if not issubclass(kind.protocol.cls, CommandKeys):
+        return True
+    make = scenario.maker()
+    lists = {"peers", "members", kind.name}
+    return gone == kind.nodes[-1] and all(lists & listed_nodes(make(n)) for n in kind.nodes)
 
 
 def _nodes_value(kinds: Mapping[str, Sequence[NodeId]]) -> Any:
@@ -83,7 +100,8 @@ def cluster_simplifications(raw: Raw) -> Iterator[Raw]:
     A change maps scenario keys to new values, where None means that the key is removed.
     """
     for key in ("node_parameters", "random_ties", "service", "inbox", "clocks", "disk"):
-        if key in raw:
+        # A command's overrides say how to start the cluster, such as which node bootstraps it.
+        if key in raw and not (key == "node_parameters" and has_commands(raw)):
             yield {key: None}
     link = raw.get("link")
     if not isinstance(link, Mapping):

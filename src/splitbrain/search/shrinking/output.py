@@ -10,6 +10,7 @@ import sys
 import textwrap
 from collections.abc import Collection
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 from unicodedata import east_asian_width
@@ -19,6 +20,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.scenarios.process.command_scenarios import has_commands, with_directories
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.runs.code_digest import modules_named
@@ -50,6 +52,7 @@ SCENARIO = """\\
 def test_minimal() -> None:
 {body}'''
 _BODY = "    check_regression(SCENARIO, SEED, more_seeds=30)\n"
+_BODY_OF_COMMAND = _BODY.replace(")", ", file=__file__)")
 _BODY_OF_0_1 = """\
     run = run_scenario(from_bytes(SCENARIO.encode()), SEED, trace=False)
     found = [f"{kind}: {bad.why}" for kind, bad in failures(run)]
@@ -84,13 +87,21 @@ def render_minimal(case: Case, kind: str, folder: Path | None = None) -> Minimal
     summary = f"Property: {why.property}. Violated: {why.happened}." if why else NOT_REPEATED
     raw, story = minimal_raw(case, kind, one_line(summary)), str(why or NOT_REPEATED)
     from_value(raw)  # validate before writing
+    written = with_directories(raw, partial(_relative_path, folder)) if folder else raw
     texts = {
-        MINIMAL: yaml_text(raw),
-        TEST: _test_source(raw, case.seed, story, _import_paths(raw, folder) if folder else ()),
+        MINIMAL: yaml_text(written),
+        TEST: _test_source(written, case.seed, story, _import_paths(raw, folder) if folder else ()),
         STORY: story + "\n",
         EXPLANATION: json.dumps(why and why.to_json(), indent=2) + "\n",
     }
     return MinimalOutput(raw, why, texts)
+
+
+def _relative_path(folder: Path, path: str) -> str:
+    try:
+        return Path(os.path.relpath(path, folder.resolve())).as_posix()
+    except ValueError:  # on another drive
+        return path
 
 
 def write_output(output: MinimalOutput, folder: Path) -> dict[str, str]:
@@ -195,7 +206,7 @@ def _test_source(raw: dict[str, Any], seed: int, story: str, paths: Collection[s
         docstring="\n".join(lines),
         noqa="  # noqa: E501" if is_wide else "",
         seed=seed,
-        body=_BODY,
+        body=_BODY_OF_COMMAND if has_commands(raw) else _BODY,
         scenario=_escape(yaml_text(without_text)),
     )
 

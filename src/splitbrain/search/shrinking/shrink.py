@@ -18,6 +18,7 @@ from typing import Any
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.command_scenarios import has_commands
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import ScriptedCall
@@ -304,7 +305,7 @@ class Shrinker:
             if not any(self.try_scenario(raw, other_seeds=True) for raw in smaller) and fixed_ids:
                 return
         raw = self.best.raw
-        if isinstance(raw["nodes"], int) or "topology" in raw:
+        if isinstance(raw["nodes"], int) or "topology" in raw or has_commands(raw):
             return
         if all(re.fullmatch(r"n\d+", node) for node in from_value(raw).nodes):  # keep custom names
             self.try_scenario(renumber_nodes(raw), other_seeds=True)

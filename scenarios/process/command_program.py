@@ -1,0 +1,79 @@
+"""The process class of ``protocol: command``, which is also the base class of drivers."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+from splitbrain.protocols.api import process
+from splitbrain.scenarios.process.asyncio_program import Program
+from splitbrain.sim.programs.aio.handle import NodeHandle
+from splitbrain.sim.programs.aio.host import Host
+from splitbrain.sim.programs.aio.machine import Machine
+from splitbrain.sim.programs.command.keys import (
+    CommandKeys,
+    Launch,
+    check_directory_and_trust,
+    launch_of,
+)
+from splitbrain.sim.programs.command.python.entry import Entry, find_entry
+from splitbrain.sim.programs.command.python.interpreter import Interpreter, interpreter_of
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.starting import StartupErrors
+from splitbrain.sim.validation import FieldError
+
+
+def _new_probe_errors(machine: Machine) -> StartupErrors:
+    return StartupErrors(machine.node.cluster, f"the probe of {machine.node.id}")
+
+
+@process
+class Command(CommandKeys, Program):
+    """Runs a Python command line, such as ``python server.py {index}``, as a node.
+
+    A subclass is a *driver*. It may give defaults to the parameters, and define `call` and `probe`
+    as any `Program` does. docs/programs-commands.md describes the parameters and ``app``.
+    """
+
+    preemption: float = 0.01
+    _has_own_streams = True
+
+    def check_parameters(self) -> None:
+        """Reject a command that is malformed, missing or not trusted."""
+        super().check_parameters()
+        # The other nodes do not exist yet, so stand-ins give their ports and addresses.
+        stand_in = SimpleNamespace(port=1)
+        launch = launch_of(self, lambda n: self if n in self.members else stand_in, str)
+        check_directory_and_trust(self)
+        self._find_entry(launch)
+
+    def _find_entry(self, launch: Launch) -> Entry:
+        try:
+            return find_entry(launch)
+        except ValueError as error:
+            allowed = "a Python command"
+            raise FieldError(self.command, allowed, path=("command",), hint=str(error)) from None
+
+    def _attach_new_host(self, machine: Machine) -> Host:
+        host, nodes = super()._attach_new_host(machine), machine.node.cluster.nodes
+        try:
+            launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of)
+            Interpreter(host, launch, self._find_entry(launch))
+        except FieldError as error:
+            raise machine.node.build_run_error(CannotRun, str(error), None, "") from None
+        machine.app_usage.commands[machine.node.id] = False
+        return host
+
+    async def main(self, node: NodeHandle) -> None:
+        """Run the command. An override can prepare its files first, and must then await this."""
+        interpreter, machine = interpreter_of(self._host), self._host.machine
+        assert interpreter is not None
+        node.app = interpreter.app
+        machine.app_usage.commands[machine.node.id] = True
+        machine.app_usage.command_starts += 1
+        await interpreter.run()
+
+    def _run_probe(self, app: Any) -> None:
+        if type(self).probe is not Program.probe:
+            errors = self._host.machine.get_or_create_component(_new_probe_errors)
+            errors.call(lambda: self.probe(app), self._host.number, None)

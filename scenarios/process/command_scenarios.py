@@ -1,0 +1,98 @@
+"""Finds the commands in a scenario that is still plain data."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.scenarios.process.node_kinds import Kind, parse_kinds
+from splitbrain.sim.programs.command.keys import CommandKeys
+from splitbrain.sim.programs.program_files import python_command_digest
+from splitbrain.sim.validation import FieldError
+
+Raw = Mapping[str, Any]
+
+
+def _kinds(raw: Raw) -> tuple[list[Kind], list[Kind]]:
+    """Return the node kinds that run commands, and the others."""
+    if not any(name == "command" or ":" in name for name in protocols_named(raw.get("protocol"))):
+        return [], []
+    try:
+        kinds = list(parse_kinds(raw["protocol"]))
+        commands = [kind for kind in kinds if issubclass(kind.protocol.cls, CommandKeys)]
+    except FieldError:  # the scenario's reader reports it
+        return [], []
+    return commands, [kind for kind in kinds if kind not in commands]
+
+
+def has_commands(raw: Raw) -> bool:
+    """Return whether some nodes run a command."""
+    return bool(_kinds(raw)[0])
+
+
+def with_directories(raw: Raw, convert: Callable[[str], str]) -> Raw:
+    """Apply ``convert`` to every ``directory`` of a command, and write out the default ones."""
+    commands, others = _kinds(raw)
+    parameters = raw.get("parameters") or {}
+    if not commands or not isinstance(parameters, Mapping):
+        return raw
+    is_ambiguous = any("directory" in spec_of(kind.protocol.cls).params for kind in others)
+    defaults = {kind.name: spec_of(kind.protocol.cls).params["directory"] for kind in commands}
+
+    def visit(value: Any) -> Any:
+        if isinstance(value, list):
+            return list(map(visit, value))
+        if not isinstance(value, Mapping):
+            return value
+        return {
+            key: convert(one) if key == "directory" and isinstance(one, str) else visit(one)
+            for key, one in value.items()
+        } | {key: value[key] for key in ("env", *(kind.name for kind in others)) if key in value}
+
+    if is_ambiguous or len({*defaults.values()}) > 1:
+        parameters = dict(parameters)
+        for name, default in defaults.items():
+            if isinstance(own := parameters.get(name) or {}, Mapping):
+                parameters[name] = visit({"directory": parameters.get("directory", default), **own})
+    else:
+        default = next(iter(defaults.values()))
+        parameters = visit({**parameters, "directory": parameters.get("directory", default)})
+    overrides = {key: visit(raw[key]) for key in ("node_parameters", "faults") if key in raw}
+    return {**raw, "parameters": parameters, **overrides}
+
+
+def with_absolute_directories(raw: Raw, source: Path | None) -> Raw:
+    """Resolve directories against the scenario's file, which workers and stored runs lack."""
+    folder = "" if source is None else source.parent
+    return with_directories(raw, lambda path: os.path.realpath(os.path.join(folder, path)))
+
+
+def command_digests(raw: Raw) -> Iterator[str]:
+    """Yield a hash of the files of each node kind that runs a command."""
+    parameters = raw.get("parameters") or {}
+    overrides = [raw.get(key) for key in ("node_parameters", "faults", "draw")]
+    for kind in _kinds(raw)[0]:
+        own = {
+            **spec_of(kind.protocol.cls).params,
+            **parameters,
+            **(parameters.get(kind.name) or {}),
+        }
+        directories = [own["directory"], *values_under(overrides, ("directory",))]
+        texts = values_under([own, overrides], ("command", "env"))
+        yield python_command_digest(" ".join(texts), directories)
+
+
+def values_under(value: object, keys: tuple[str, ...], inside: bool = False) -> Iterator[str]:
+    """Yield all values below the given keys, which may also end a dotted path."""
+    if isinstance(value, Mapping):
+        for key in sorted(value):
+            yield from values_under(value[key], keys, inside or key.split(".")[-1] in keys)
+    elif isinstance(value, list | tuple):
+        for one in value:
+            yield from values_under(one, keys, inside)
+    elif inside:
+        yield str(value)

@@ -1,0 +1,273 @@
+"""One incarnation of a Python command, from ``__main__`` to its exit status."""
+
+from __future__ import annotations
+
+import builtins
+import os
+import runpy
+import sys
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from enum import Enum
+from functools import lru_cache
+from importlib import import_module
+from operator import attrgetter
+from types import ModuleType
+from typing import Any, NoReturn
+from weakref import WeakValueDictionary
+
+from splitbrain._runtime.error_attribution import is_external_stop
+from splitbrain._runtime.watchdog import Overrun
+from splitbrain.sim.programs.aio import hashing
+from splitbrain.sim.programs.aio.host import Host, describe_exception
+from splitbrain.sim.programs.aio.machine import Machine
+from splitbrain.sim.programs.aio.packets import Tcp, TcpControl, Udp
+from splitbrain.sim.programs.aio.running import (
+    Halt,
+    NotSimulatedError,
+    outside_simulation,
+    running,
+)
+from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.command.python.app import App, Instances, Lookups
+from splitbrain.sim.programs.command.python.classes import Counterparts, Family
+from splitbrain.sim.programs.command.python.entry import Entry, install_advice
+from splitbrain.sim.programs.command.python.imports import Importer
+from splitbrain.sim.programs.command.python.overlay import OverlaidModuleState, Overlay
+from splitbrain.sim.programs.command.python.source import CLASS_HOOK
+from splitbrain.sim.programs.command.python.streams import InputSource, OutputSink, text_stream
+from splitbrain.sim.programs.command.supervisor import Supervisor
+from splitbrain.sim.programs.files.paths import FileSystem
+
+_LAUNCHERS = ("aiohttp", "fastapi", "flask", "hypercorn", "quart", "uvicorn", "waitress")
+"""Installed programs that only serve the user's modules, and so need not be imported afresh."""
+
+
+class CommandState(OverlaidModuleState):
+    """The ``globals`` of a host that runs a command."""
+
+    interpreter: Interpreter
+
+    def discard_host_values(self) -> None:
+        """Empty the program's modules, as Python does at exit, and restore the originals."""
+        self.interpreter.clear_modules()
+        super().discard_host_values()
+
+
+def interpreter_of(host: Host) -> Interpreter | None:
+    """Return a host's interpreter, if the host runs a command."""
+    return host.globals.interpreter if isinstance(host.globals, CommandState) else None
+
+
+def _new_supervisor(machine: Machine) -> Supervisor:
+    supervisor = Supervisor(machine.node)
+    machine.on_crash.append(lambda power_loss: supervisor.record_kill())
+    return supervisor
+
+
+class Interpreter:
+    """The state that a real Python process would have to itself. Create it outside the host.
+
+    Attributes:
+        exit_handlers: The calls that the program has registered with ``atexit``.
+        signal_handlers: Its handlers, by signal number.
+        files: The files that it has opened, which Python flushes when it exits.
+        sinks: Its stdout and stderr, by file descriptor.
+    """
+
+    def __init__(self, host: Host, launch: Launch, entry: Entry) -> None:
+        self._host, self._launch, self._entry = host, launch, entry
+        shared_state = host.machine.node.cluster.get_or_create_shared_state
+        self._counterparts = shared_state(Counterparts)
+        self._supervisor = host.machine.get_or_create_component(_new_supervisor)
+        self._classes: Family = WeakValueDictionary()
+        self._instances = Instances()
+        self.overlay = Overlay()
+        self.importer = Importer(host, self.overlay)
+        self.app = App(self.overlay, self._instances, shared_state(Lookups))
+        self.exit_handlers: list[tuple[Callable[..., object], tuple[Any, ...], Any]] = []
+        self.signal_handlers: dict[int, Any] = {}
+        self.files: WeakValueDictionary[int, Any] = WeakValueDictionary()
+        self.sinks = {
+            1: OutputSink(host, self._supervisor, "stdout"),
+            2: OutputSink(host, self._supervisor, "stderr"),
+        }
+        self._set_up_sys()
+        self._watch_sends()
+        state = host.globals = CommandState(host, host.machine.variables)
+        state.overlay, state.interpreter = self.overlay, self
+
+    def _set_up_sys(self) -> None:
+        entry, directory = self._entry, self._launch.directory
+        first = {"script": [os.path.dirname(os.path.realpath(entry.target))], "module": [directory]}
+        given = filter(None, self._launch.env.get("PYTHONPATH", "").split(os.pathsep))
+        folders = [os.path.normpath(os.path.join(directory, folder)) for folder in given]
+        values: dict[str, object] = {
+            "argv": list(entry.argv),
+            "path": [*first.get(entry.kind, ()), *folders, *filter(None, sys.path)],
+            "meta_path": list(sys.meta_path),
+            "excepthook": sys.__excepthook__,
+        }
+        stdin = InputSource(self._host, self._supervisor, self._launch.stdin)
+        for name, buffer in (
+            ("stdin", stdin),
+            ("stdout", self.sinks[1]),
+            ("stderr", self.sinks[2]),
+        ):
+            values[name] = values[f"__{name}__"] = text_stream(buffer)
+        for name, value in values.items():
+            self.overlay.set(sys, name, value)
+        self.overlay.set(threading, "excepthook", threading.excepthook)
+        self.importer.optimize = entry.optimize
+        package = entry.target.partition(":")[0].partition(".")[0]
+        if entry.kind != "script" and package not in (*_LAUNCHERS, *sys.stdlib_module_names):
+            self.importer.isolated.add(package)
+
+    def _watch_sends(self) -> None:
+        send, supervisor = self._host.send, self._supervisor
+
+        def send_and_note(dst: str, message: Any) -> None:
+            # The kernel sends the other control segments, whatever the program does.
+            if type(message) in (Tcp, Udp) or (
+                type(message) is TcpControl and message.kind == "syn"
+            ):
+                supervisor.has_sent = True
+            send(dst, message)
+
+        vars(self._host)["send"] = send_and_note
+
+    # -- running --------------------------------------------------------------------------
+
+    async def run(self) -> NoReturn:
+        """Run the program until its main thread and all its non-daemon threads have ended."""
+        host = self._host
+        self._supervisor.record_boot()
+        os.environ.update({"PWD": self._launch.directory, **self._launch.env})
+        host.get_or_create_component(FileSystem)._start_directory = self._launch.directory
+        self.isolate_registries()
+        status = await host.threads.run_main(lambda: self._status_of(self._execute_entry))
+        await host.threads.join_non_daemon_threads()
+        if self.exit_handlers:
+            await host.threads.run_in_thread("MainThread", self._run_exit_handlers)
+        for file in list(self.files.values()):
+            with suppress(OSError, ValueError):  # it is closed
+                file.flush()
+        self.exit(status)
+
+    def _execute_entry(self) -> None:
+        kind, target = self._entry.kind, self._entry.target
+        main = vars(sys.modules["__main__"])
+        main["__builtins__"] = builtins
+        if kind == "script":
+            main["__file__"] = target
+            exec(self.importer.code_of(target), main)
+        elif kind == "module":
+            self.importer.claim(target)
+            vars(runpy)["_run_module_as_main"](target)
+        else:
+            module, _, function = target.partition(":")
+            sys.exit(attrgetter(function)(import_module(module))())
+
+    def _status_of(self, function: Callable[[], object]) -> int:
+        """Call the program, and return the exit status that Python would."""
+        try:
+            function()
+        except (Halt, Overrun, NotSimulatedError):
+            raise
+        except SystemExit as exit:
+            if exit.code is None or isinstance(exit.code, int):
+                return (exit.code or 0) & 0xFF
+            print(exit.code, file=sys.stderr)
+            return 1
+        except Exception as error:
+            if is_external_stop(error):
+                raise
+            self._report_exception(error)
+            return 1
+        return 0
+
+    def _report_exception(self, error: Exception) -> None:
+        host = self._host
+        if isinstance(error, ModuleNotFoundError) and not self._supervisor.has_sent:
+            advice = install_advice(str(error.name).partition(".")[0])
+            text = f"the command cannot start: {error}. If it is the program's own module, check "
+            text += f"`directory` or set PYTHONPATH in `env`; otherwise {advice}"
+            host.fail_run(NotSimulatedError(text).with_traceback(error.__traceback__))
+        elif host.process.unhandled == "fail":
+            error.add_note("The main thread raised this. To continue, set `unhandled: log`.")
+            host.fail_run(error)
+        elif sys.excepthook is sys.__excepthook__:
+            print(describe_exception(error), file=sys.stderr)
+            return
+        else:
+            sys.excepthook(type(error), error, error.__traceback__)
+            return
+        raise Halt
+
+    def _run_exit_handlers(self) -> None:
+        while self.exit_handlers:
+            function, args, kwargs = self.exit_handlers.pop()
+            self._status_of(lambda: function(*args, **kwargs))  # noqa: B023
+
+    def exit(self, status: int) -> NoReturn:
+        """End the process at once, as ``os._exit`` does."""
+        host, process = self._host, self._host.process
+        if not host.alive:
+            raise Halt
+        for sink in self.sinks.values():
+            sink.flush()
+        host.write_trace_line("simulator", f"the command exited with status {status}")
+        if status != 0 and process.restart == "never" and process.unhandled == "fail":
+            host.fail_run(self._supervisor.exit_error(status))
+            raise Halt
+        host.crash_mid_step(self._supervisor.record_exit(status), exited=True)
+
+    # -- state outside the program's modules ----------------------------------------------
+
+    def adopt_class(self, cls: type, file: str) -> type:
+        """Register a class that the program has defined, and return the one that it must use."""
+        with outside_simulation():
+            adopted = self._counterparts.adopt(cls, _real_path(file), self._classes, self.overlay)
+        if not issubclass(cls, Enum | type):
+            self._instances.track(cls)
+            hashing.install_instance_numbering(cls, _Permanent)
+        return adopted
+
+    def isolate_registries(self) -> None:
+        """Give the incarnation an empty Prometheus registry, which rejects a name's second use."""
+        registry = getattr(sys.modules.get("prometheus_client"), "REGISTRY", None)
+        if registry is not None and not self.overlay.has(registry):
+            for name in ("_collector_to_names", "_names_to_collectors"):
+                self.overlay.set(registry, name, {})
+
+    def clear_modules(self) -> None:
+        """Free the program's objects, even if a library's cache still holds one of its classes."""
+        for name, module in self.overlay.current_modules().items():
+            if type(module) is ModuleType and (name == "__main__" or name in self.overlay.hidden):
+                namespace = vars(module)
+                for key in [key for key in namespace if not key.startswith("__")]:
+                    namespace.pop(key, None)
+
+
+class _Permanent:
+    """Stands in for the patcher, which would keep each incarnation's classes until the run ends."""
+
+    override_attribute = staticmethod(type.__setattr__)
+
+
+_real_path = lru_cache(maxsize=1024)(os.path.realpath)
+
+
+def _adopt_class(value: Any) -> Any:
+    caller = sys._getframe(1)
+    interpreter = None if running.host is None else interpreter_of(running.host)
+    # A decorator or a call may also return a library's class, or no class at all.
+    if interpreter is None or not isinstance(value, type):
+        return value
+    if value.__module__ != caller.f_globals.get("__name__"):
+        return value
+    return interpreter.adopt_class(value, caller.f_code.co_filename)
+
+
+setattr(builtins, CLASS_HOOK, _adopt_class)

@@ -1,0 +1,136 @@
+"""Patches that apply only in the hosts of commands: imports, standard streams, signals and exit."""
+
+from __future__ import annotations
+
+import atexit
+import builtins
+import io
+import logging
+import os
+import signal
+import sys
+from collections.abc import Callable, Iterator
+from importlib.machinery import PathFinder, SourceFileLoader
+from typing import Any
+
+from splitbrain.sim.programs.aio.host import Host
+from splitbrain.sim.programs.aio.patching import Patch
+from splitbrain.sim.programs.command.python.interpreter import Interpreter, interpreter_of
+from splitbrain.sim.programs.command.python.streams import text_stream
+
+_IMPORTLIB = sys.modules["importlib._bootstrap"]
+
+
+def patches() -> Iterator[Patch]:
+    """Yield the patches."""
+    yield from (_IMPORT, _FINDER, _OPEN, _patch(io, "open", _open))
+    yield _patch(
+        SourceFileLoader,
+        "get_code",
+        lambda python, loader, name: python.importer.code_of(os.path.abspath(loader.path)),
+    )
+    yield _patch(builtins, "input", _input)
+    yield _patch(os, "write", lambda python, fd, data: python.sinks[fd].write(data), _is_output)
+    yield _patch(os, "_exit", lambda python, status: python.exit(status & 0xFF))
+    yield _patch(os, "abort", lambda python: python.exit(128 + signal.SIGABRT))
+    # weakref.finalize registers one handler for the whole real process.
+    yield _patch(atexit, "register", _register, when=lambda f, *_, **__: not _is_weakrefs(f))
+    yield _patch(atexit, "unregister", _unregister)
+    yield _patch(signal, "signal", _set_handler)
+    yield _patch(signal, "getsignal", _get_handler)
+    yield _patch(signal, "raise_signal", _deliver)
+    yield _patch(os, "kill", lambda p, _, n: _deliver(p, n), lambda pid, _: pid == os.getpid())
+    yield Patch(signal, "pause", _pause, when=interpreter_of)
+    yield _patch(logging.Logger, "addFilter", lambda *_: None)  # loggers outlive the incarnation
+
+
+def _patch(
+    owner: Any,
+    name: str,
+    simulated: Callable[..., Any],
+    when: Callable[..., object] = lambda *_, **__: True,
+) -> Patch:
+    """Build a patch that receives the interpreter instead of the host."""
+    return Patch(
+        owner,
+        name,
+        lambda host, /, *args, **kwargs: simulated(interpreter_of(host), *args, **kwargs),
+        lambda host, /, *args, **kwargs: interpreter_of(host) and when(*args, **kwargs),
+    )
+
+
+def _import(python: Interpreter, name: str, import_parent: Callable[..., Any]) -> Any:
+    if python.importer.claim(name):
+        return python.importer.load(name, import_parent)
+    module = _IMPORT.original_function(name, import_parent)
+    python.isolate_registries()
+    return module
+
+
+def _finder_for_folder(python: Interpreter, folder: Any) -> Any:
+    """Resolve a relative entry of ``sys.path`` against the node's working directory."""
+    return _FINDER.original_function(os.path.abspath(folder))
+
+
+_IMPORT = _patch(_IMPORTLIB, "_find_and_load", _import)
+_FINDER = _patch(PathFinder, "_path_importer_cache", _finder_for_folder)
+
+
+def _input(python: Interpreter, prompt: object = "") -> str:
+    print(prompt, end="", flush=True)
+    if not (line := sys.stdin.readline()):  # the program has replaced sys.stdin
+        raise EOFError("EOF when reading a line")
+    return line.removesuffix("\n")
+
+
+def _is_output(fd: object = None, *args: object, **kwargs: object) -> bool:
+    return type(fd) is int and fd in (1, 2)
+
+
+def _open(python: Interpreter, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
+    if _is_output(file):
+        return python.sinks[file] if "b" in mode else text_stream(python.sinks[file])
+    opened = _OPEN.original_function(file, mode, *args, **kwargs)
+    python.files[id(opened)] = opened
+    return opened
+
+
+_OPEN = _patch(builtins, "open", _open)
+
+
+def _is_weakrefs(function: object) -> bool:
+    return getattr(function, "__module__", None) == "weakref"
+
+
+def _register(python: Interpreter, function: Any, /, *args: Any, **kwargs: Any) -> Any:
+    python.exit_handlers.append((function, args, kwargs))
+    return function
+
+
+def _unregister(python: Interpreter, function: object) -> None:
+    python.exit_handlers[:] = [call for call in python.exit_handlers if call[0] != function]
+
+
+def _get_handler(python: Interpreter, number: int) -> Any:
+    default = signal.default_int_handler if number == signal.SIGINT else signal.SIG_DFL
+    return python.signal_handlers.get(number, default)
+
+
+def _set_handler(python: Interpreter, number: int, handler: Any) -> Any:
+    previous, python.signal_handlers[number] = _get_handler(python, number), handler
+    return previous
+
+
+def _deliver(python: Interpreter, number: int) -> None:
+    """Handle a signal that the process sends to itself, in the sending thread."""
+    handler = _get_handler(python, number)
+    if number == 0 or handler == signal.SIG_IGN:
+        return
+    # A KeyboardInterrupt would be taken for the user's Ctrl-C.
+    if not callable(handler) or handler is signal.default_int_handler:
+        python.exit(128 + number)
+    handler(number, sys._getframe())
+
+
+def _pause(host: Host) -> None:
+    host.threads.wait_until(bool, (), what="signal.pause()")

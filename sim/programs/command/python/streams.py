@@ -1,0 +1,94 @@
+"""The standard streams of a command. A debugger runs outside the host, and gets the real ones."""
+
+from __future__ import annotations
+
+import io
+import sys
+from typing import Any
+
+from splitbrain.sim.programs.aio.host import MAX_LINE, Host
+from splitbrain.sim.programs.aio.running import running
+from splitbrain.sim.programs.command.supervisor import Supervisor
+
+
+class OutputSink(io.BufferedIOBase):
+    """Writes each line to the trace. Closing it has no effect, since wrappers may share it."""
+
+    mode = "wb"
+
+    def __init__(self, host: Host, supervisor: Supervisor, stream: str) -> None:
+        self._host, self._supervisor, self._stream = host, supervisor, stream
+        self._real, self._unfinished, self.name = getattr(sys, stream), b"", f"<{stream}>"
+
+    def writable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 1 if self._stream == "stdout" else 2
+
+    def write(self, data: Any) -> int:
+        data = bytes(data)
+        if running.host is None:
+            self._real.write(data.decode(errors="replace"))
+            self._real.flush()
+            return len(data)
+        *lines, self._unfinished = (self._unfinished + data).split(b"\n")
+        for line in lines:
+            self._emit(line)
+        if len(self._unfinished) >= MAX_LINE:
+            self.flush()
+        return len(data)
+
+    def flush(self) -> None:
+        if self._unfinished and running.host is self._host:
+            line, self._unfinished = self._unfinished, b""
+            self._emit(line)
+
+    def close(self) -> None:
+        self.flush()
+
+    def _emit(self, line: bytes) -> None:
+        if self._host.alive:
+            text = line.decode(errors="backslashreplace").removesuffix("\r")
+            if text.strip():
+                self._supervisor.output.append(text)
+            self._host.write_trace_line(self._stream, text)
+
+
+class InputSource(io.BufferedIOBase):
+    """Gives the parameter ``stdin``, and then blocks like a terminal at which nobody types.
+
+    Unlike a BufferedReader it has no real lock, which a second reading thread would block on.
+    """
+
+    mode, name = "rb", "<stdin>"
+
+    def __init__(self, host: Host, supervisor: Supervisor, text: str) -> None:
+        self._host, self._supervisor, self._real = host, supervisor, sys.stdin
+        self._data = io.BytesIO(text.encode() + (b"\n" if text[-1:] not in ("", "\n") else b""))
+
+    def readable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 0
+
+    def read1(self, size: int | None = -1) -> bytes:
+        if running.host is None:
+            return str(self._real.readline()).encode()
+        if (data := self._data.read(size)) or size == 0:
+            return data
+        self._supervisor.is_idle = not self._host.net.sockets
+        while True:
+            self._host.threads.wait_until(bool, (), what="reading stdin")
+
+    def read(self, size: int | None = -1) -> bytes:
+        data = b""
+        while size is None or size < 0 or len(data) < size:
+            data += self.read1(-1 if size is None or size < 0 else size - len(data))
+        return data
+
+
+def text_stream(buffer: Any) -> io.TextIOWrapper:
+    """Wrap one of these streams, as ``sys.stdout`` wraps its ``buffer``."""
+    return io.TextIOWrapper(buffer, "utf-8", "backslashreplace", "\n", write_through=True)

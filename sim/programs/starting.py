@@ -1,0 +1,91 @@
+"""Excuses the exceptions of an invariant or a probe that reads a command which is still starting.
+
+A script defines its state bit by bit, and nothing says when it has finished. The reader itself
+does: once it has run without an exception, the state that it needs exists.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import PurePath
+from typing import TYPE_CHECKING, TypeVar
+
+from splitbrain._runtime.error_attribution import describe_error, error_location
+from splitbrain.protocols.api import SECOND
+from splitbrain.sim.programs.lifecycle import AppUsage, NotDefinedYet
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import Cluster
+
+T = TypeVar("T")
+_MISSING_STATE = (AttributeError, LookupError, NameError, TypeError, ValueError)
+
+
+class StartupErrors:
+    """The exceptions of one reader. The run is inconclusive if they outlast the start.
+
+    A ``boot`` is a number that changes whenever one of the nodes that are read starts again. It is
+    None while a script has not even begun.
+    """
+
+    def __init__(self, cluster: Cluster, reader: str) -> None:
+        self._cluster, self._reader = cluster, reader
+        self._proven_boot: int | None = None
+        self._failing_since_us: int | None = None
+        self._longest_start_us = 0
+        self._error = ""
+        cluster.cleanup.callback(self._report_lasting_error)
+
+    @property
+    def is_failing(self) -> bool:
+        """Whether the reader's last call raised."""
+        return self._failing_since_us is not None
+
+    def call(self, reader: Callable[[], T], boot: int | None, otherwise: T) -> T:
+        """Return the reader's result, or ``otherwise`` if a start explains its exception."""
+        try:
+            result = reader()
+        except _MISSING_STATE as error:
+            if not self._excuse(error, boot):
+                raise
+            return otherwise
+        self._record_success(boot)
+        return result
+
+    def _excuse(self, error: Exception, boot: int | None) -> bool:
+        is_starting = boot is None or boot != self._proven_boot
+        if not (is_starting or isinstance(error, NotDefinedYet)):
+            return False
+        if self._failing_since_us is None:
+            self._failing_since_us = self._cluster.now
+        self._error = f"{describe_error(error)} ({PurePath(error_location(error)).name})"
+        return True
+
+    def _record_success(self, boot: int | None) -> None:
+        self._proven_boot = boot if boot is not None else self._proven_boot
+        if self._failing_since_us is not None:
+            start_us, self._failing_since_us = self._cluster.now - self._failing_since_us, None
+            self._longest_start_us = max(self._longest_start_us, start_us)
+
+    def _report_lasting_error(self) -> None:
+        if self._failing_since_us is None:
+            return
+        # A node may have restarted just before the end, and need about as long as it did earlier.
+        lasted_us = self._cluster.now - self._failing_since_us
+        if self._proven_boot is None or lasted_us > 2 * self._longest_start_us + SECOND:
+            since = format_duration(self._failing_since_us)
+            why = f"{self._reader} raised from {since} until the end: {self._error}"
+            self._cluster.inconclusive.setdefault("unreadable-state", why)
+
+
+class InvariantErrors(StartupErrors):
+    """The exceptions of a predicate on all nodes."""
+
+    def evaluate(self, evaluate: Callable[[], T], otherwise: T) -> T:
+        """Return the predicate's result. In a run without commands, no exception is excused."""
+        usage, nodes = self._cluster.get_or_create_shared_state(AppUsage), self._cluster.nodes
+        if not usage.commands:
+            return evaluate()
+        have_begun = all(begun or not nodes[node].up for node, begun in usage.commands.items())
+        return self.call(evaluate, usage.command_starts if have_begun else None, otherwise)
