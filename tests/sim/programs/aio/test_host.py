@@ -227,7 +227,7 @@ def test_record_classifies_outcomes_and_propagates_programming_errors():
         ("a subprocess", lambda *_: subprocess.run([sys.executable, "-c", ""])),
         ("time.sleep", lambda *_: time.sleep(0.01)),
         ("another event loop", lambda *_: asyncio.run(None)),
-        ("blocking socket", lambda _, own: socket.create_connection(own.getsockname())),
+        ("socket.connect", lambda _, own: socket.create_connection(own.getsockname())),
         ("a real socket", lambda _, own: own.connect(own.getsockname())),
         ("sqlite3", lambda folder, _: sqlite3.connect(folder / "db")),
     ],
