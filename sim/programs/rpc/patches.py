@@ -63,6 +63,7 @@ def _synchronous_api_patches() -> Iterator[Patch]:
     yield Patch(import_module("grpc._common"), "wait", _wait_without_polling)
     channels, servers = import_module("grpc._channel"), import_module("grpc._server")
     yield _CALL_HANDLER
+    yield Patch(import_module("grpc._simple_stubs").ChannelCache, "get", _refuse_channel_cache)
     # Functions rather than methods, which a module may have bound before the run.
     yield Patch(channels, "_subscribe", _refuse_real_grpc_object, _wraps_real_grpc_object)
     for name in ("_add_insecure_port", "_add_secure_port", "_start", "_stop"):
@@ -152,4 +153,11 @@ def _refuse_real_grpc_object(host: Host, *args: Any, **kwargs: Any) -> None:
     host.raise_not_simulated(
         "a gRPC channel or server that was created outside the node, for example at import time,",
         "create it in the node's function, or run the script with `protocol: command`",
+    )
+
+
+def _refuse_channel_cache(host: Host) -> None:
+    host.raise_not_simulated(
+        "a call through grpc.experimental, whose cache of channels all nodes would share,",
+        "create a channel and a stub",
     )

@@ -2,6 +2,7 @@
 
 import gc
 import queue
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -9,12 +10,16 @@ import grpc
 import pytest
 from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 
+import splitbrain as sb
 from splitbrain.protocols.api import MS, SECOND
 from splitbrain.sim.cluster.network_rules import CallableRule, Drop
+from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.rpc.blocking_client import BlockingChannel
 from splitbrain.sim.programs.rpc.blocking_server import BlockingServerCall
-from tests.sim.programs.aio.harness import cluster_of
-from tests.sim.programs.threads.grpc_cases import METHOD, start
+from tests.sim.programs.aio.harness import cluster_of, simulate
+from tests.sim.programs.rpc import heartbeats
+from tests.sim.programs.test_library_examples import in_new_processes
+from tests.sim.programs.threads.grpc_cases import METHOD, OPTIONS, start
 
 KINDS = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")
 
@@ -168,3 +173,65 @@ def test_secure_channel_connects_only_to_a_secure_port():
     with pytest.warns(UserWarning, match="gRPC authentication"), cluster_of(n1=main) as cluster:
         cluster.run_until(SECOND)
     assert codes == ["UNIMPLEMENTED", "UNAVAILABLE"]
+
+
+def test_exception_of_a_handler_is_logged_and_does_not_fail_the_run():
+    def main():
+        server = start(lambda request, context: {}["missing"])
+        print(call(grpc.insecure_channel(server.address), "unary_unary"))
+
+    run = sb.run({"protocol": main, "nodes": 1, "duration": "1s"})
+    log, printed = (record.observation.text for record in run.observations)
+    assert "grpc._server" in log and "KeyError" in log and printed == "UNKNOWN"
+
+
+def test_trace_shows_decoded_messages():
+    trace = str(sb.run(heartbeats.scenario(heartbeats.channel_per_peer)).events)
+    assert 'Health/Check #1 request {service: "vote 1"}' in trace
+    assert "Health/Check #1 response {status: SERVING} OK" in trace
+
+
+def test_channel_of_another_incarnation_is_refused():
+    methods = []
+
+    def main():
+        methods.append(grpc.insecure_channel("n1:1", OPTIONS).unary_unary(METHOD))
+        methods[0].future(b"").exception()
+
+    with pytest.raises(CannotRun, match="another node"), cluster_of(n1=main) as cluster:
+        cluster.run_until(SECOND)
+        cluster.crash("n1")
+        cluster.recover("n1")
+        cluster.run_until(2 * SECOND)
+
+
+def test_call_without_a_channel_is_refused():
+    with pytest.raises(CannotRun, match="create a channel and a stub"):
+        simulate(lambda: health_pb2_grpc.Health.Check(None, "n1:1", insecure=True), blocking=True)
+
+
+def digest(seed):
+    node = (heartbeats.channel_per_peer, heartbeats.channel_per_call)[seed % 2]
+    return sb.run(heartbeats.scenario(node), seed).digest
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("count", [4, pytest.param(50, marks=pytest.mark.long)])
+def test_digests_do_not_depend_on_the_process_or_on_earlier_seeds(count):
+    forward = list(map(digest, range(count)))
+    backward = in_new_processes(digest, reversed(range(count)))
+    assert len(set(forward)) == count and backward[::-1] == forward
+
+
+def blocks_after(seed):
+    digest(seed)
+    if seed % 50 == 0:
+        gc.collect()
+    return sys.getallocatedblocks()
+
+
+@pytest.mark.slow
+@pytest.mark.long
+def test_memory_does_not_grow_over_200_seeds_with_crashes():
+    blocks = in_new_processes(blocks_after, range(201))
+    assert blocks[200] < 1.01 * blocks[50]
