@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from grpc import StatusCode
@@ -35,7 +36,7 @@ class BlockingChannel:
     def __init__(
         self, host: Host, environment: Environment, target: bytes, options: Any, credentials: object
     ) -> None:
-        self.host = host
+        self.host, self.number = host, next(host.loop.numbers)
         self.calls: dict[BlockingCall, None] = {}  # those with events that no thread has taken
         self.closers: Waiters = {}
         self._core = host.threads.call_on_loop(Channel, environment, target, options, credentials)
@@ -107,7 +108,10 @@ class BlockingChannel:
         return Event(success=self.host.threads.await_on_loop(watch()))
 
     def close(self, code: int, details: str) -> None:
-        if self._closed_reason or not self.is_own_host_running():
+        if self._closed_reason or not self.host.alive:
+            return
+        if not self.is_own_host_running():
+            self.host.get_or_create_component(_CollectedChannels).add(self, code, details)
             return
         self._closed_reason, threads = details, self.host.threads
         for call in self.calls:
@@ -125,6 +129,27 @@ class BlockingChannel:
                 "a gRPC channel of another node or incarnation",
                 "create the channel in the node that uses it",
             )
+
+
+class _CollectedChannels:
+    """Closes the channels that the garbage collector has found, in their host's next step.
+
+    The collector runs outside the host. Left open, a channel would keep its backoff for all later
+    channels to its target.
+    """
+
+    def __init__(self, host: Host) -> None:
+        self._loop = host.loop
+        self._closers: dict[int, Callable[[], None]] = {}
+
+    def add(self, channel: BlockingChannel, code: int, details: str) -> None:
+        if not self._closers:
+            self._loop.call_soon(self._close_all)
+        self._closers[channel.number] = partial(channel.close, code, details)
+
+    def _close_all(self) -> None:
+        for number in sorted(self._closers):  # the order of finalizers is not reproducible
+            self._closers.pop(number)()
 
 
 class BlockingCall:

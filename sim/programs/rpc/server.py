@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from grpc import StatusCode, aio
 
+from splitbrain.sim.programs.aio.running import running
 from splitbrain.sim.programs.rpc.connection import Connection, Waitable, cygrpc
 from splitbrain.sim.programs.rpc.frames import Frame, Metadata
 from splitbrain.sim.programs.rpc.options import Environment, Options, parse_target
@@ -203,7 +204,7 @@ class Server(Waitable):
 
     async def _run_in_executor(self, call: ServerCall, function: Any, request: Any) -> Any:
         if call.handler.request_streaming:
-            request = iter(partial(self._refuse_blocking_read, call.method), _END)
+            request = iter(partial(_read_in_thread, call), _END)
         run = partial(self.loop.run_in_executor, self._executor)
         result = await run(function, request, SyncServicerContext(call))
         if call.handler.response_streaming:
@@ -212,7 +213,9 @@ class Server(Waitable):
                 await ServicerContext(call).write(message)
         return result
 
-    def _refuse_blocking_read(self, method: str) -> object:
-        self._environment.refuse(
-            f"a blocking read of the request stream of {method}", "make the handler an async def"
-        )
+
+def _read_in_thread(call: ServerCall) -> object:
+    async def read() -> object:
+        return await anext(call, _END)
+
+    return running.host.threads.await_on_loop(read(), f"reading the requests of {call.method}")

@@ -106,6 +106,29 @@ def test_crashes_leave_no_channels_or_calls_behind():
     assert not [o for o in gc.get_objects() if type(o) in (BlockingChannel, BlockingServerCall)]
 
 
+def test_channel_in_a_reference_cycle_is_closed_after_a_collection():
+    codes = []
+
+    def call_on_a_new_channel():
+        cycle = [grpc.insecure_channel("n1:1", [("grpc.initial_reconnect_backoff_ms", 60_000)])]
+        cycle.append(cycle)
+        codes.append(call(cycle[0], "unary_unary"))
+
+    def main():
+        call_on_a_new_channel()
+        server = start(lambda request, context: request, address="[::]:1")
+        call_on_a_new_channel()  # it shares the backoff of the first
+        time.sleep(5)
+        call_on_a_new_channel()
+        server.wait_for_termination()
+
+    with cluster_of(n1=main) as cluster:
+        cluster.run_until(2 * SECOND)
+        cluster.nodes["n1"].guest.world.collect_garbage_if_due(10**6)
+        cluster.run_until(6 * SECOND)
+    assert codes == ["UNAVAILABLE", "UNAVAILABLE", "OK"]
+
+
 def test_handler_may_take_a_cancelled_request_stream_for_a_complete_one():
     """Both outcomes occur in grpcio, so the seeds must find both."""
     outcomes = set()
@@ -175,18 +198,20 @@ def test_secure_channel_connects_only_to_a_secure_port():
     assert codes == ["UNIMPLEMENTED", "UNAVAILABLE"]
 
 
-def test_exception_of_a_handler_is_logged_and_does_not_fail_the_run():
-    def main():
-        server = start(lambda request, context: {}["missing"])
-        print(call(grpc.insecure_channel(server.address), "unary_unary"))
+def call_a_failing_handler():
+    server = start(lambda request, context: {}["missing"])
+    print(call(grpc.insecure_channel(server.address), "unary_unary"))
 
-    run = sb.run({"protocol": main, "nodes": 1, "duration": "1s"})
+
+def test_exception_of_a_handler_is_logged_and_does_not_fail_the_run():
+    run = sb.run({"protocol": call_a_failing_handler, "nodes": 1, "duration": "1s"})
     log, printed = (record.observation.text for record in run.observations)
     assert "grpc._server" in log and "KeyError" in log and printed == "UNKNOWN"
 
 
 def test_trace_shows_decoded_messages():
-    trace = str(sb.run(heartbeats.scenario(heartbeats.channel_per_peer)).events)
+    run = sb.run(heartbeats.scenario(heartbeats.channel_per_peer))
+    trace = str(run.cluster.recorder.events())
     assert 'Health/Check #1 request {service: "vote 1"}' in trace
     assert "Health/Check #1 response {status: SERVING} OK" in trace
 
@@ -205,6 +230,7 @@ def test_channel_of_another_incarnation_is_refused():
         cluster.run_until(2 * SECOND)
 
 
+@pytest.mark.filterwarnings("ignore::grpc.experimental.ExperimentalApiWarning")
 def test_call_without_a_channel_is_refused():
     with pytest.raises(CannotRun, match="create a channel and a stub"):
         simulate(lambda: health_pb2_grpc.Health.Check(None, "n1:1", insecure=True), blocking=True)

@@ -551,6 +551,15 @@ def synchronous_client_of_an_aio_server():
 
 
 @case
+def plain_handler_of_an_aio_server_reads_a_request_stream():
+    async def main():
+        async with aio_cases.serving(join, "stream_unary") as method:
+            return await method(iter([b"a", b"b"]))
+
+    return asyncio.run(main())
+
+
+@case
 def aio_client_of_a_synchronous_server():
     async def client(address):
         async with grpc.aio.insecure_channel(address, OPTIONS) as channel:
