@@ -205,7 +205,7 @@ def call_a_failing_handler():
 
 def test_exception_of_a_handler_is_logged_and_does_not_fail_the_run():
     run = sb.run({"protocol": call_a_failing_handler, "nodes": 1, "duration": "1s"})
-    log, printed = (record.observation.text for record in run.observations)
+    log, printed = (output.text for _, _, output, _ in run.observations)
     assert "grpc._server" in log and "KeyError" in log and printed == "UNKNOWN"
 
 
