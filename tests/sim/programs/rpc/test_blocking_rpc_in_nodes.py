@@ -236,6 +236,39 @@ def test_call_without_a_channel_is_refused():
         simulate(lambda: health_pb2_grpc.Health.Check(None, "n1:1", insecure=True), blocking=True)
 
 
+SCRIPT = """
+import sys, time
+from concurrent.futures import ThreadPoolExecutor
+import grpc
+from grpc_health.v1 import health, health_pb2, health_pb2_grpc
+
+index = int(sys.argv[1])
+stub = health_pb2_grpc.HealthStub(grpc.insecure_channel(f"127.0.0.1:{5001 - index}"))
+server = grpc.server(ThreadPoolExecutor(2))
+health_pb2_grpc.add_HealthServicer_to_server(health.HealthServicer(), server)
+server.add_insecure_port(f"127.0.0.1:{5000 + index}")
+server.start()
+print(stub.Check(health_pb2.HealthCheckRequest(), wait_for_ready=True).status)
+server.wait_for_termination()
+"""
+
+
+def test_command_may_create_its_channel_and_server_at_module_level(tmp_path, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    (tmp_path / "server.py").write_text(SCRIPT)
+    parameters = {"command": "python server.py {index}", "localhost": "cluster", "crash": "kill"}
+    scenario = {
+        "protocol": "command",
+        "parameters": parameters | {"directory": str(tmp_path)},
+        "nodes": 2,
+        "faults": [{"at": "3s", "for": "1s", "crash": "n1"}],
+        "duration": "6s",
+    }
+    run = sb.run(scenario)
+    printed = [(node, output.text) for _, node, output, _ in run.observations]
+    assert sorted(printed) == [("n1", "1"), ("n1", "1"), ("n2", "1")]
+
+
 def digest(seed):
     node = (heartbeats.channel_per_peer, heartbeats.channel_per_call)[seed % 2]
     return sb.run(heartbeats.scenario(node), seed).digest

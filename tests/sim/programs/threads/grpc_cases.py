@@ -68,6 +68,12 @@ def unused_address():
         return f"127.0.0.1:{listener.getsockname()[1]}"
 
 
+def wait_for_the_end_of_polling(channel):
+    """grpcio's thread for subscriptions may raise if the channel is closed before it ends."""
+    while channel._connectivity_state.polling:
+        time.sleep(0.02)
+
+
 def echo(request, context):
     return request
 
@@ -342,10 +348,12 @@ def wait_for_ready():
         method = channel.unary_unary(METHOD)
         refused = outcome(method, b"", details=False)
         expired = outcome(method, b"", timeout=0.05, wait_for_ready=True, details=False)
-        not_ready = outcome(grpc.channel_ready_future(channel).result, 0.05)
+        ready = grpc.channel_ready_future(channel)
+        not_ready = outcome(ready.result, 0.05)
         future = method.future(b"a", wait_for_ready=True)
         server = start(echo, address=address)
-        results = grpc.channel_ready_future(channel).result(PATIENCE), future.result()
+        results = ready.result(PATIENCE), future.result()
+        wait_for_the_end_of_polling(channel)
     server.stop(None)
     return refused, expired, not_ready, results
 
@@ -363,6 +371,7 @@ def subscription():
         method.server.stop(None)
         seen.append(next_stable_state())
         method.channel.unsubscribe(states.put)
+        wait_for_the_end_of_polling(method.channel)
         return seen, outcome(method, b"", details=False), states.empty()
 
 
