@@ -17,18 +17,21 @@ class Names:
 
     Attributes:
         used: The globals and attributes that functions mention.
-        assigned: Those that functions assign, as (object, name). The object is "" for a global,
-            and otherwise the last name before the dot.
+        configured: The globals whose attributes the module's top level uses, as in ``@app.get``.
+        assigned: The names that functions assign, as (object, name). The object is "" for a
+            global, and otherwise the last name before the dot.
         imports: The imported modules, with leading dots if relative.
     """
 
     used: dict[str, None] = field(default_factory=dict)
+    configured: dict[str, None] = field(default_factory=dict)
     assigned: dict[tuple[str, str], None] = field(default_factory=dict)
     imports: dict[str, None] = field(default_factory=dict)
 
     def update(self, other: Names) -> None:
         """Add the other's names."""
         self.used |= other.used
+        self.configured |= other.configured
         self.assigned |= other.assigned
         self.imports |= other.imports
 
@@ -47,7 +50,9 @@ def names_in_code(top: CodeType) -> Names:
         in_function = code.co_name != "<module>"
         if in_function:
             names.used |= dict.fromkeys(code.co_names)
-            names.used |= {one: None for one in code.co_consts if type(one) is str}  # getattr
+            # A string may name a variable too, for getattr or as in "service:app".
+            texts = (one for one in code.co_consts if type(one) is str)
+            names.used |= {text.rpartition(":")[2]: None for text in texts}
         steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
         for at, step in enumerate(steps):
             if step.opname == "IMPORT_NAME":
@@ -55,6 +60,9 @@ def names_in_code(top: CodeType) -> Names:
                 prefix = f"{module}." if step.argval else module
                 members = (prefix + member for member in steps[at - 1].argval or ())
                 names.imports |= dict.fromkeys((module, *members))
+            elif step.opname in ("LOAD_ATTR", "LOAD_METHOD"):
+                if steps[at - 1].opname == "LOAD_NAME":
+                    names.configured[steps[at - 1].argval] = None
             elif in_function and step.opname in ("STORE_GLOBAL", "DELETE_GLOBAL"):
                 names.assigned["", step.argval] = None
             elif in_function and step.opname == "STORE_ATTR":

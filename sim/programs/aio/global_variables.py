@@ -8,42 +8,35 @@ an invariant can use ``isinstance`` and compare the enums and dataclasses of dif
 from __future__ import annotations
 
 import asyncio
-import collections
-import gc
-import io
-import itertools
 import os
-import queue
-import socket
 import sys
 import uuid
-import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from enum import Enum
 from functools import cache, partial
 from importlib.util import resolve_name
 from pathlib import Path
-from random import Random
 from types import (
-    BuiltinMethodType,
     FunctionType,
-    MethodType,
     ModuleType,
-    SimpleNamespace,
     WrapperDescriptorType,
 )
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.programs.aio.code_names import Names, names_in_code, names_in_file
-from splitbrain.sim.programs.aio.hashing import install_instance_numbering
+from splitbrain.sim.programs.aio.hashing import (
+    install_instance_numbering,
+    install_library_numbering,
+)
 from splitbrain.sim.programs.aio.members import (
-    CACHED_FUNCTION,
+    instance_dict,
     iter_decorator_chain,
     iter_owner_and_nested_classes,
+    slots_of_python_class,
 )
 from splitbrain.sim.programs.aio.patching import ABSENT, Patcher
+from splitbrain.sim.programs.aio.stateful_values import StatefulValues
 
 
 @cache
@@ -51,17 +44,6 @@ def _is_user_file(file: str) -> bool:
     return {"site-packages", "dist-packages"}.isdisjoint(Path(file).parts) and is_user_code(file)
 
 
-_MUTABLE = (
-    *(dict, list, set, bytearray, collections.deque, collections.UserDict, collections.UserList),
-    *(weakref.WeakSet, weakref.WeakKeyDictionary, weakref.WeakValueDictionary, SimpleNamespace),
-    *(asyncio.Event, asyncio.Lock, asyncio.Queue, asyncio.Semaphore, asyncio.Condition),
-    *(asyncio.AbstractEventLoop, itertools.count, queue.Queue, Random),
-)
-_DATABASES = ("sqlite3.Connection", "sqlite3.Cursor", "shelve.DbfilenameShelf")
-_FILE_WRAPPERS = (
-    *("_csv.writer", "csv.DictWriter", "codecs.StreamReaderWriter", "gzip.GzipFile"),
-    *("bz2.BZ2File", "lzma.LZMAFile", "zipfile.ZipFile", "tempfile._TemporaryFileWrapper"),
-)
 _UUID_STATE = ("_last_timestamp_v6", "_last_timestamp_v7", "_last_counter_v7")
 
 
@@ -89,24 +71,6 @@ def _make_variable_accessor(label: str, owner: Any, name: str) -> Variable:
     return Variable(label, partial(read, name, ABSENT), set_or_delete)
 
 
-def is_real_writable_file(value: Any) -> bool:
-    """Return whether this is, or wraps, a file that was opened for writing outside the run."""
-    cls = type(value)
-    if cls is BuiltinMethodType:
-        # A method that is bound already bypasses the guards on its class.
-        return type(value.__self__) is socket.socket or is_real_writable_file(value.__self__)
-    if (name := f"{cls.__module__}.{cls.__name__}") in _DATABASES:
-        return True
-    if name in _FILE_WRAPPERS:
-        parts = vars(value).values() if cls.__dictoffset__ else gc.get_referents(value)
-        return any(map(is_real_writable_file, parts))
-    if cls not in (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom, io.FileIO):
-        return False
-    with suppress(OSError, ValueError):  # in memory, or closed
-        return bool(value.writable() and value.fileno() > 2 and value.name != os.devnull)
-    return False
-
-
 class GlobalVariables:
     """The variables of a module and of the isolated modules that it imports, transitively.
 
@@ -122,12 +86,15 @@ class GlobalVariables:
         self.found += [
             _make_variable_accessor(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)
         ]
-        self.uncopied: dict[str, None] = {}  # stateful objects of packages that are not isolated
         file, package = getattr(sys.modules.get(root), "__file__", None), root.partition(".")[0]
         if file and not _is_user_file(file) and package != "splitbrain":  # an installed program
             isolate = (*isolate, package)
         self._isolate = tuple(f"{name}." for name in (root, *isolate))
         self._share = tuple(f"{name}." for name in share)
+        self.values = StatefulValues(self.is_module_isolated, self._share)
+        for name in share:
+            module, _, variable = name.rpartition(".")
+            self.values.share(getattr(sys.modules.get(module), variable, None))
         self._names = Names()
         self._modules: dict[str, Names] = {}
         self._known: dict[tuple[int, str], None] = {}
@@ -150,23 +117,6 @@ class GlobalVariables:
         """Return the names of the isolated modules that the program has imported so far."""
         return list(filter(self.is_module_isolated, self._modules))
 
-    def needs_copy(self, value: Any) -> bool:
-        """Return whether hosts must not share this value."""
-        cls: Any = type(value)
-        if is_real_writable_file(value):
-            return True
-        if cls is CACHED_FUNCTION:
-            return self.is_module_isolated(value.__module__)
-        if cls is MethodType:
-            return self.needs_copy(value.__self__)
-        if issubclass(cls, type | Enum | ModuleType | str | int | FunctionType):
-            return False
-        if issubclass(cls, tuple | frozenset | partial):
-            return any(map(self.needs_copy, gc.get_referents(value)))
-        if getattr(getattr(cls, "__dataclass_params__", None), "frozen", False):
-            return any(self.needs_copy(getattr(value, one, 0)) for one in cls.__dataclass_fields__)
-        return issubclass(cls, _MUTABLE) or self.is_module_isolated(cls.__module__)
-
     def add_modules(self, *modules: str) -> None:
         """Include these modules and their imports, as far as they are isolated and loaded."""
         pending, before = list(modules), len(self._modules)
@@ -183,6 +133,9 @@ class GlobalVariables:
                 with suppress(ImportError):
                     pending.append(resolve_name(imported, module.__package__))
         if len(self._modules) > before:  # new code may use variables of the earlier modules
+            for cls in _subclasses(asyncio.BaseProtocol):  # a library's connections
+                if self._is_library_class(cls):
+                    install_library_numbering(cls, self.patcher)
             assigned = {name for target, name in self._names.assigned if target}
             for name in filter(self.is_module_isolated, self._modules):
                 self._scan_module(sys.modules[name], self._modules[name], assigned)
@@ -196,51 +149,69 @@ class GlobalVariables:
                 if target == short or (target in local and (target, name) in own.assigned):
                     self._add_isolated_variable(f"{label}.{name}", owner, name)
             for name, value in list(vars(owner).items()):
-                for function in iter_decorator_chain(value):
-                    if self.is_module_isolated(function.__module__):
-                        self._scan_function(f"{label}.{name}", function)
+                self.scan_functions(f"{label}.{name}", value)
+                if isinstance(owner, ModuleType) and self._is_library_class(value):
+                    install_library_numbering(value, self.patcher)
                 if name == "_fields_" or (name.startswith("__") and name.endswith("__")):
                     continue  # ctypes forbids assigning _fields_ again
                 rebound = name in assigned and not hasattr(type(value), "__get__")
-                if name in self._names.used and (rebound or self.needs_copy(value)):
+                is_used = name in self._names.used or (
+                    name in own.configured and self.values.is_library(type(value).__module__)
+                )
+                if is_used and (rebound or self.values.needs_copy(value)):
                     self._add_isolated_variable(f"{label}.{name}", owner, name)
-                if (
-                    name in self._names.used
-                    and _is_cache_or_web_app(value)
-                    and not self.needs_copy(value)
-                ):
-                    self._record_uncopied_variable(f"{label}.{name}")
+                    self._forward_original_to_copy(f"{label}.{name}", value)
             if owner is not module:
                 install_instance_numbering(owner, self.patcher)
 
+    def _is_library_class(self, value: Any) -> bool:
+        return issubclass(type(value), type) and self.values.is_library(value.__module__)
+
+    def _forward_original_to_copy(self, label: str, value: object) -> None:
+        """Give a library's object the attributes of its copy while a host runs.
+
+        The library may still refer to the original, as Prometheus's registry does to a counter.
+        """
+        cls = type(value)
+        is_plain = cls.__dictoffset__ and slots_of_python_class(cls) is not None
+        if is_plain and self.values.is_library(cls.__module__) and self.values.needs_copy(value):
+            store = partial(object.__setattr__, value, "__dict__")
+            self._add(Variable(label, partial(instance_dict, value), store), value, "__dict__")
+
+    def scan_functions(self, label: str, value: object) -> None:
+        """Include the defaults and closures of an isolated function, and of its decorators."""
+        for function in iter_decorator_chain(value):
+            if self.is_module_isolated(function.__module__):
+                self._scan_function(label, function)
+
     def _scan_function(self, label: str, function: FunctionType) -> None:
+        needs_copy, author = self.values.needs_copy, function.__globals__.get("__name__")
         defaults = *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()
-        if self.needs_copy(defaults):
+        if needs_copy(defaults):
             self._add_isolated_variable(label, function, "__defaults__")
             self._add_isolated_variable(label, function, "__kwdefaults__")
+        if not self.is_module_isolated(author) and not self.values.is_library(author):
+            return
         for cell in function.__closure__ or ():
             with suppress(ValueError):  # an empty cell
                 value = cell.cell_contents
-                ours = self.is_module_isolated(function.__globals__.get("__name__"))
-                if ours and (value is None or type(value) in (int, bool) or self.needs_copy(value)):
+                if value is None or type(value) in (int, bool) or needs_copy(value):
                     self._add_isolated_variable(label, cell, "cell_contents")
 
     def _add_isolated_variable(self, label: str, owner: object, name: str) -> None:
-        if (id(owner), name) not in self._known and not f"{label}.".startswith(self._share):
+        self._add(_make_variable_accessor(label, owner, name), owner, name)
+
+    def _add(self, variable: Variable, owner: object, name: str) -> None:
+        is_shared = f"{variable.name}.".startswith(self._share)
+        if (id(owner), name) not in self._known and not is_shared:
             self._known[id(owner), name] = None
-            self.found.append(_make_variable_accessor(label, owner, name))
-
-    def _record_uncopied_variable(self, label: str) -> None:
-        if not f"{label}.".startswith(self._share):
-            self.uncopied[label] = None
+            self.found.append(variable)
 
 
-def _is_cache_or_web_app(value: object) -> bool:
-    """Recognize a library's caches and web applications."""
-    cls = type(value)
-    if str(cls.__module__).partition(".")[0] in sys.stdlib_module_names or issubclass(cls, type):
-        return False
-    return hasattr(cls, "__setitem__") or hasattr(cls, "add_route")
+def _subclasses(cls: type) -> Iterator[type]:
+    for subclass in type.__subclasses__(cls):
+        yield subclass
+        yield from _subclasses(subclass)
 
 
 def _names_in_module(module: ModuleType) -> Names:

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import weakref
+from abc import ABCMeta
+from collections.abc import Callable, Iterator
 from functools import wraps
+from itertools import count
+from operator import attrgetter
 from types import FunctionType
 from typing import Any
 
@@ -29,7 +33,27 @@ def _original_hash_method(cls: type) -> Any:
     return next(method for method in methods if method is not _reproducible_hash)
 
 
-def install_instance_numbering(cls: Any, patcher: Patcher) -> None:
+def is_hashed_by_identity(cls: type) -> bool:
+    """Return whether a class has the default hash, apart from the numbering."""
+    return _original_hash_method(cls) is object.__hash__
+
+
+def _assign_number(instance: object, draw: Callable[[], int]) -> None:
+    key, cls = id(instance), type(instance)
+    if key not in _numbers and cls.__weakrefoffset__ and is_hashed_by_identity(cls):
+        forget = _numbers.pop
+        _numbers[key] = draw(), weakref.ref(instance, lambda _: forget(key))
+
+
+def number_copy(instance: object, number: int) -> None:
+    """Number a host's copy of an object, for which no ``__init__`` runs."""
+    if type(instance).__hash__ is _reproducible_hash:
+        _assign_number(instance, lambda: number)
+
+
+def install_instance_numbering(
+    cls: Any, patcher: Patcher, numbers_of: Callable[[Any], Any] = attrgetter("loop.numbers")
+) -> None:
     """Number the instances that hosts create, if the class has an __init__ and the default hash."""
     init = vars(cls).get("__init__")
     if cls.__hash__ is not object.__hash__ or not isinstance(init, FunctionType):
@@ -37,12 +61,19 @@ def install_instance_numbering(cls: Any, patcher: Patcher) -> None:
 
     @wraps(init)
     def init_with_creation_number(self: object, /, *args: Any, **kwargs: Any) -> None:
-        host, key, kind = running.host, id(self), type(self)
-        new = host is not None and key not in _numbers and kind.__weakrefoffset__
-        if new and _original_hash_method(kind) is object.__hash__:
-            forget = _numbers.pop
-            _numbers[key] = next(host.loop.numbers), weakref.ref(self, lambda _: forget(key))
+        if (host := running.host) is not None:
+            _assign_number(self, numbers_of(host).__next__)
         init(self, *args, **kwargs)
 
     patcher.override_attribute(cls, "__init__", init_with_creation_number)
     patcher.override_attribute(cls, "__hash__", _reproducible_hash)
+
+
+def install_library_numbering(cls: Any, patcher: Patcher) -> None:
+    """Number the instances of a library's class, without affecting the order of other sets."""
+    if type(cls) in (type, ABCMeta):  # another metaclass may react to the assignments
+        install_instance_numbering(cls, patcher, lambda h: h.get_or_create_component(_new_counter))
+
+
+def _new_counter(host: object) -> Iterator[int]:
+    return count()

@@ -1,11 +1,12 @@
-"""Walks the classes and functions that a module defines."""
+"""Walks the classes and functions that a module defines, and the attributes of an object."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from enum import Enum
-from functools import cache
-from types import FunctionType
+from functools import cache, lru_cache
+from struct import calcsize
+from types import FunctionType, MemberDescriptorType
 from typing import Any
 
 CACHED_FUNCTION: Any = type(cache(int))
@@ -33,3 +34,25 @@ def iter_decorator_chain(value: Any) -> Iterator[FunctionType]:
         if type(value) is FunctionType:
             yield value
         value = getattr(value, "__wrapped__", None)
+
+
+def instance_dict(value: object) -> dict[str, Any]:
+    """Return an object's ``__dict__``, without running a proxy's ``__getattribute__``."""
+    attributes: dict[str, Any] = object.__getattribute__(value, "__dict__")
+    return attributes
+
+
+@lru_cache(maxsize=1024)
+def slots_of_python_class(cls: Any) -> tuple[MemberDescriptorType, ...] | None:
+    """Return a class's slots, or None if its instances have state outside them and ``__dict__``."""
+    slots: list[MemberDescriptorType] = []
+    for base in cls.__mro__[:-1]:
+        if base.__flags__ & _IMMUTABLE_TYPE and base.__basicsize__ > object.__basicsize__:
+            return None
+        if "__slots__" in vars(base):
+            slots += (one for one in vars(base).values() if type(one) is MemberDescriptorType)
+    pointers = len(slots) + (cls.__dictoffset__ > 0) + (cls.__weakrefoffset__ > 0)
+    if cls.__basicsize__ != object.__basicsize__ + pointers * calcsize("P"):
+        return None
+    has_native_constructor = type(cls.__new__) is not FunctionType and cls.__new__ != object.__new__
+    return None if has_native_constructor else tuple(slots)

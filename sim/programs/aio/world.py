@@ -14,6 +14,7 @@ from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.net import Net
 from splitbrain.sim.programs.aio.packets import Udp
 from splitbrain.sim.programs.aio.port_history import PortHistory
+from splitbrain.sim.programs.aio.uncopied_values import UncopiedValues
 
 _STEPS_PER_COLLECTION = 4000
 
@@ -25,6 +26,7 @@ class World:
         self.cluster = cluster
         self.host_numbers, self.connection_ids = count(), count(1)
         self.unmodelled: dict[str, None] = {}
+        self.uncopied = UncopiedValues()
         self.collector: Host | None = None  # a dead host, in which finalizers have no effect
         self.port_history = PortHistory()
         # Any one kind of node turns it on for all, so that clients can use the servers' addresses.
@@ -87,6 +89,7 @@ class World:
             if self.collector is not None:
                 run_cleanup_in_dead_host(self.collector, gc.collect)
                 run_cleanup_in_dead_host(self.collector, self.collector.release_program_objects)
+            self.uncopied.report(self.cluster, self.unmodelled)
         finally:
             ENVIRONMENT.end_run()
         for what in self.unmodelled:

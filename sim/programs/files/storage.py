@@ -63,6 +63,8 @@ class Storage:
         self.volume.mark_changes_complete(stored)
 
     def _crash(self, power_loss: bool) -> None:
+        if not self.volume.changes:
+            return  # draw nothing: a library may read a file only in a process's first run
         self._mark_changes_complete()
         for loss in self.volume.crash(self._machine.rng, power_loss=power_loss):
             self._machine.add_crash_note(_escape_surrogates(loss))

@@ -12,7 +12,8 @@ from splitbrain.sim.trace.diff import divergence_to_json, format_divergence
 SCHEMA = "splitbrain.determinism/1"
 _ADVICE = (
     "common causes: the random module, the wall clock, hash() or id(), and iteration over a set "
-    "(use sorted())"
+    "(use sorted() or a dict; for a set of a library's objects, list the library in the "
+    "parameter `isolate`)"
 )
 
 

@@ -50,7 +50,7 @@ def load(tmp_path, monkeypatch):
         ),
         ("open", "BOUND(TARGET, 'wb', 0).write(b'x')", False),
         ("os.remove", "BOUND(TARGET)", False),
-        ("functools.partial(open, TARGET, 'wb', 0)", "BOUND().write(b'x')", True),
+        ("functools.partial(open, TARGET, 'wb', 0)", "BOUND().write(b'x')", False),
         ("own(open(TARGET, 'wb', 0)).write", "BOUND(b'x')", True),
         ("own(open(TARGET, 'wb', 0)).fileno()", "os.write(BOUND, b'x')", True),
         ("own(open(TARGET, 'wb', 0)).fileno()", "open(BOUND, 'wb', 0).write(b'x')", True),

@@ -1,0 +1,82 @@
+"""Watches the objects that all hosts share against the program's will, as they cannot be copied."""
+
+from __future__ import annotations
+
+import gc
+from contextlib import suppress
+from operator import length_hint
+from typing import Any
+
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.aio.members import instance_dict, slots_of_python_class
+from splitbrain.sim.programs.aio.stateful_values import StatefulValues
+
+_REMEDY = "create it in the node's function, or list it in the parameter `share`"
+_PROBES = (
+    repr,
+    length_hint,
+    lambda value: memoryview(value).tobytes(),
+    lambda file: file.tell(),
+    lambda generator: generator.gi_frame.f_lasti,
+    lambda hasher: hasher.digest(),
+)
+_changed: dict[int, object] = {}
+"""The objects that earlier runs have changed. A later run may only repeat the same assignments."""
+
+
+class _Snapshot:
+    """All that can be seen of an object's state: what it refers to, and what it tells of itself."""
+
+    def __init__(self, root: Any, values: StatefulValues) -> None:
+        self.state: list[object] = []
+        self._parts: dict[int, object] = {}  # kept alive, so that their ids stay theirs
+        pending = [root]
+        while pending:
+            value = pending.pop()
+            if type(value) in (str, int, float, bytes):
+                self.state.append(repr(value))
+                continue
+            self.state.append(id(value))
+            if id(value) in self._parts:
+                continue
+            self._parts[id(value)] = value
+            if value is root or values.needs_copy(value):
+                self._look_at(value, pending)
+
+    def _look_at(self, value: Any, pending: list[object]) -> None:
+        if type(value) is dict:
+            if "__builtins__" not in value:  # a module's namespace
+                pending += (*value, *value.values())
+            return
+        with suppress(AttributeError):
+            instance_dict(value)  # once it exists, it replaces the attributes among the referents
+        if type(value) not in (list, tuple) and slots_of_python_class(type(value)) is None:
+            for probe in _PROBES:
+                with suppress(Exception):  # it does not apply to this type
+                    self.state.append(probe(value))
+        pending += gc.get_referents(value)
+
+
+class UncopiedValues:
+    """The uncopyable objects of one run."""
+
+    def __init__(self) -> None:
+        self._watched: dict[int, tuple[str, object, StatefulValues, _Snapshot]] = {}
+
+    def add(self, name: str, value: object, values: StatefulValues) -> None:
+        """Start to watch an object that was found in the variable ``name``."""
+        if id(value) not in self._watched:
+            self._watched[id(value)] = name, value, values, _Snapshot(value, values)
+
+    def report(self, cluster: Cluster, unmodelled: dict[str, None]) -> None:
+        """Warn of each variable, and make the run inconclusive if one is seen to have changed."""
+        for key, (name, value, values, before) in self._watched.items():
+            unmodelled[f"a copy of {name} for each node ({_REMEDY})"] = None
+            if key in _changed or _Snapshot(value, values).state != before.state:
+                _changed[key] = value
+                why = (
+                    f"the program changed {name}, which all nodes and incarnations share because "
+                    f"a {type(value).__name__} object cannot be copied; {_REMEDY}"
+                )
+                cluster.inconclusive.setdefault("isolated-module-state", why)
+        self._watched.clear()

@@ -1,0 +1,268 @@
+"""A library's objects in module globals belong to one incarnation, or the run says otherwise."""
+
+import importlib
+import os
+import sys
+import urllib.request
+import warnings
+from textwrap import dedent
+
+import pytest
+
+import splitbrain as sb
+from tests.sim.programs.aio.harness import simulate
+from tests.sim.programs.aio.test_global_variables import apps_after_restart
+
+LIBRARY = """
+import datetime, functools, os, threading, time, weakref
+MISSING = type("Missing", (), {"__module__": __name__})()
+REGISTRY = []
+
+class Store:
+    __slots__ = ("items", "lock", "last", "clock", "__dict__", "__weakref__")
+    def __init__(self):
+        self.items, self.lock, self.last, self.clock = [], threading.RLock(), MISSING, time.time
+        self.owner, self.now = weakref.ref(self), datetime.datetime.now
+    def __getstate__(self):
+        return None
+    def add(self):
+        assert self.last is MISSING and self.owner() is self and self.clock() == time.time()
+        with self.lock:
+            self.items.append(1)
+        return len(self.items)
+
+class Meter:
+    def __init__(self):
+        self.samples = []
+        REGISTRY.append(self)
+
+class Handle:
+    def __init__(self):
+        self.buffer = memoryview(bytearray(1))
+    def __del__(self):
+        self.buffer.release()
+
+class Peer:
+    def __init__(self, number):
+        self.number = number
+
+@functools.cache
+def read_settings():
+    return os.stat(__file__)
+
+def make_counter():
+    total = 0
+    def count():
+        nonlocal total
+        total += 1
+        return total
+    return count
+
+def counted(function):
+    calls = []
+    @functools.wraps(function)
+    def wrapper():
+        calls.append(1)
+        return len(calls)
+    return wrapper
+"""
+PROGRAM = """
+import collections, concurrent.futures, io, itertools, queue, threading, types, unittest.mock
+import installed_library as library
+{setup}
+def main(node):
+    node.app = {use}
+def holds(state):
+    return True
+"""
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    def load(setup, use):
+        (folder := tmp_path / "site-packages").mkdir()
+        (folder / "installed_library.py").write_text(LIBRARY)
+        (tmp_path / "stateful.py").write_text(PROGRAM.format(setup=dedent(setup), use=use))
+        monkeypatch.syspath_prepend(folder)
+        monkeypatch.syspath_prepend(tmp_path)
+        return importlib.import_module("stateful")
+
+    yield load
+    for name in ("stateful", "installed_library"):
+        sys.modules.pop(name, None)
+
+
+WAITING = """
+STATE = library.Meter()
+STATE.jobs, STATE.done, STATE.slots = queue.Queue(), threading.Event(), threading.Semaphore(0)
+STATE.simple, STATE.changed = queue.SimpleQueue(), threading.Condition()
+def work():
+    STATE.samples.append(STATE.jobs.get())
+    STATE.simple.put(1), STATE.slots.release(), STATE.done.set()
+    with STATE.changed:
+        STATE.changed.notify()
+WORKER = threading.Thread(target=work)
+def run():
+    assert not STATE.done.is_set()
+    with STATE.changed:
+        WORKER.start(), STATE.jobs.put(1), STATE.simple.get(), STATE.slots.acquire()
+        STATE.done.wait(), STATE.changed.wait()
+    return len(STATE.samples)
+"""
+FACTORY = """
+def create_app():
+    app, seen = library.Meter(), []
+    app.handler = lambda: seen.append(1) or len(seen)
+    return app
+APP = create_app()
+"""
+CASES = {
+    "slots": ("STORE = library.Store()", "STORE.add()"),
+    "bound": ("add = library.Store().add", "add()"),
+    "nested": ("ALL = {'a': (library.Store(),)}", "ALL['a'][0].add()"),
+    "registry": ("M = library.Meter()", "M.samples.append(1) or len(library.REGISTRY[0].samples)"),
+    "closure": ("count = library.make_counter()", "count()"),
+    "decorator": ("@library.counted\ndef count(): pass", "count()"),
+    "factory": (FACTORY, "APP.handler()"),
+    "waiting": (WAITING, "run()"),
+    "cycle": ("TURNS = itertools.cycle([1, 2, 3, 4])", "next(TURNS)"),
+    "built-in method": ("draw = itertools.count(1).__next__", "draw()"),
+    "buffer": ("TEXT = io.StringIO()", "TEXT.write('x') and TEXT.tell()"),
+    "local": ("L = threading.local(); L.seen = []", "L.seen.append(1) or len(L.seen)"),
+    "pool": (
+        "POOL = concurrent.futures.ThreadPoolExecutor(1)",
+        "[POOL.submit(int, 1).result(), POOL.shutdown()][0]",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_each_incarnation_starts_with_the_state_at_import(case, load):
+    assert apps_after_restart(load(*CASES[case]).main) == [1, 1]
+
+
+FLASK = """
+from flask import Flask, current_app, request
+app = Flask(__name__); app.config["SEEN"] = []
+@app.get("/")
+def visit():
+    current_app.config["SEEN"].append(request.path)
+    return str(len(app.config["SEEN"]))
+"""
+FASTAPI = """
+from fastapi import FastAPI, Request
+from fastapi.testclient import TestClient
+app = FastAPI(); app.state.seen = []
+@app.get("/")
+def visit(request: Request):
+    request.app.state.seen.append(1)
+    return len(app.state.seen)
+"""
+PUBLISHED = {
+    "flask": (FLASK, "int(app.test_client().get('/').text)"),
+    "fastapi": (FASTAPI, "TestClient(app).get('/').json()"),
+    "prometheus_client": (
+        "from prometheus_client import *; "
+        "R = CollectorRegistry(); C = Counter('c', '', registry=R)",
+        "C.inc() or R.get_sample_value('c_total')",
+    ),
+    "requests": (
+        "import requests; S = requests.Session()",
+        "S.cookies.set(str(len(S.cookies)), '') and len(S.cookies)",
+    ),
+    "msgspec": (
+        "import msgspec\nclass Log(msgspec.Struct):\n    items: list = []\nLOG = Log()",
+        "LOG.items.append(1) or len(LOG.items)",
+    ),
+    "google.protobuf": (
+        "from google.protobuf.struct_pb2 import ListValue; V = ListValue()",
+        "V.append(0) or len(V)",
+    ),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:.*starlette.testclient")
+@pytest.mark.parametrize("package", PUBLISHED)
+def test_objects_of_published_libraries_are_per_incarnation(package, load):
+    pytest.importorskip(package)
+    assert apps_after_restart(load(*PUBLISHED[package]).main) == [1, 1]
+
+
+def test_invariant_sees_the_nodes_own_copy(load):
+    module = load("STORE = library.Store()", "STORE.add() and STORE")
+    first, second = apps_after_restart(module.main)
+    assert (first.items, second.items, module.STORE.items) == ([1], [1], [])
+
+
+def test_mocks_and_listed_objects_stay_shared(load):
+    setup = "SPY = unittest.mock.Mock(); STORE = library.Store(); ALIAS = [STORE]"
+    module = load(setup, "SPY(ALIAS[0].add())")
+    apps_after_restart(module.main, share=("stateful.STORE",))
+    assert module.SPY.call_count == len(module.STORE.items) == 3
+
+
+def run_program(module, **parameters):
+    checks = [{"finally": {"that": module.holds}}]
+    scenario = {"protocol": module.main, "nodes": 2, "duration": "1s", "checks": checks}
+    return sb.run({**scenario, "parameters": parameters})
+
+
+@pytest.mark.parametrize(
+    ("setup", "use", "verdict"),
+    [
+        ("SHARED = (n for n in range(9))", "next(SHARED)", "unknown"),
+        ("SHARED = (n for n in range(9))", "bool(SHARED)", "ok"),
+        ("SHARED = library.Handle()", "SHARED.buffer.__setitem__(0, 1) or 1", "unknown"),
+        ("SHARED = library.Handle()", "SHARED.buffer[0]", "ok"),
+    ],
+)
+def test_uncopyable_global_warns_and_cannot_pass_once_it_changes(setup, use, verdict, load):
+    module = load(setup, use)
+    for _ in range(2):  # the second run may find the object as it leaves it
+        with pytest.warns(UserWarning, match="a copy of stateful.SHARED"):
+            result = run_program(module).verdict
+        assert result.verdict == verdict
+        assert ("stateful.SHARED" in result.why and "`share`" in result.why) == (verdict != "ok")
+    with warnings.catch_warnings(action="error"):
+        assert run_program(module, share=["stateful.SHARED"]).passed
+
+
+def test_sets_of_a_librarys_objects_iterate_in_creation_order(load):
+    setup = "from installed_library import Peer; PEERS = {Peer(0)}"
+    module = load(setup, "[peer.number for peer in {Peer(n) for n in range(50)}]")
+    assert apps_after_restart(module.main) == [list(range(50))] * 2
+
+
+def test_developers_proxies_are_hidden_from_nodes(monkeypatch):
+    monkeypatch.setenv("http_proxy", "http://localhost:3128")
+    monkeypatch.setenv("APP_MODE", "test")
+
+    async def main():
+        return urllib.request.getproxies().get("http"), os.getenv("APP_MODE")
+
+    assert simulate(main) == (None, "test")
+
+
+@pytest.mark.slow
+def test_httpx_client_created_at_import_ignores_the_developers_proxy(load, monkeypatch):
+    pytest.importorskip("httpx")
+    monkeypatch.setenv("HTTP_PROXY", "http://localhost:3128")
+    setup = """
+    import asyncio, httpx
+    CLIENT = httpx.AsyncClient(verify=False)
+    async def answer(reader, writer):
+        await reader.readline()
+        writer.write(b"HTTP/1.1 204 No Content\\r\\n\\r\\n")
+    async def ask():
+        await asyncio.start_server(answer, port=80)
+        return (await CLIENT.get("http://localhost/")).status_code
+    """
+    assert apps_after_restart(load(setup, "asyncio.run(ask())").main) == [204, 204]
+
+
+def test_file_that_a_library_reads_only_once_does_not_change_the_run(load):
+    setup = "import random"
+    module = load(setup, "library.read_settings() and random.random()")
+    first = apps_after_restart(module.main, crash="power")
+    assert apps_after_restart(module.main, crash="power") == first
