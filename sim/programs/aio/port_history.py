@@ -14,7 +14,7 @@ class PortHistory:
 
     def __init__(self) -> None:
         self._bindings: dict[tuple[int, int], list[tuple[str, str]]] = {}  # node and IP, by port
-        self._unserved: dict[tuple[str, int, Address], None] = {}
+        self._unserved: set[tuple[str, int, Address]] = set()
 
     def record_binding(self, sock: Socket) -> None:
         """Record that a socket can receive datagrams or connections."""
@@ -30,14 +30,14 @@ class PortHistory:
 
     def record_unserved(self, node: str, kind: int, address: Address) -> None:
         """Record that a node has sent to an address of its own at which nothing was bound."""
-        self._unserved[node, kind, address] = None
+        self._unserved.add((node, kind, address))
 
     def describe_misdirected_traffic(self, ips: dict[str, str]) -> Iterator[str]:
         """Describe the traffic that nodes sent to themselves but evidently meant for a peer."""
-        for node, kind, (ip, port) in self._unserved:
+        for node, kind, (ip, port) in sorted(self._unserved):  # the same text for most seeds
             if node in self.nodes_that_served(kind, (ip, port)):
                 continue
-            for peer, bound_ip in self._bindings.get((kind, port), ()):
+            for peer, bound_ip in sorted(self._bindings.get((kind, port), ())):
                 # Each node finds another address under gethostname(), where a laptop has one.
                 same = bound_ip in (ip, ANY) or (ip, bound_ip) == (ips[node], ips[peer])
                 if peer != node and same:

@@ -20,6 +20,8 @@ def _conflicts(new: Socket, ip: str, old: Socket) -> bool:
     """Return whether ``old`` keeps ``new`` from using the same port at ``ip``."""
     if ip != old.ip and ANY not in (ip, old.ip):
         return False
+    if old.net is not new.net and old.type == socket.SOCK_STREAM and old.peer is not None:
+        return False  # or, in a few seeds, a client's ephemeral port would stop a server's boot
     if new.family != old.family and (new.options.get(_V6ONLY) or old.options.get(_V6ONLY)):
         return False
     if new.options.get(_REUSEPORT) and old.options.get(_REUSEPORT):

@@ -82,6 +82,9 @@ class Socket(ABC):
     def __repr__(self) -> str:
         return f"<simulated socket {self.ip}:{self.port}>"
 
+    def __getstate__(self) -> object:
+        raise TypeError("cannot pickle 'socket' object")
+
     def __enter__(self) -> Self:
         return self
 

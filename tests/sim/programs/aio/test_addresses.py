@@ -215,6 +215,22 @@ def test_ephemeral_ports_of_a_shared_localhost_do_not_collide():
     assert ports[3] == ports[1] + 1
 
 
+def test_clients_ephemeral_port_does_not_keep_another_node_from_binding():
+    ports, accepted = [], []
+
+    async def client(node):
+        await asyncio.start_server(lambda *ends: accepted.append(ends), "localhost", 5001)
+        node.app = await asyncio.open_connection("localhost", 5001)
+        ports.append(node.app[-1].get_extra_info("sockname")[1])
+
+    async def server():
+        await asyncio.sleep(0.1)
+        with socket.create_server(("", ports[0])) as listener:
+            return listener.getsockname()[1]
+
+    assert [simulate(server, n2=client, **SHARED)] == ports
+
+
 def test_shared_localhost_carries_udp_replies_and_broadcasts():
     nodes = {"n2": udp_greeter(""), "n3": udp_greeter("")}
     replies = [(f"{name} 127.0.0.1".encode(), ("127.0.0.1", 5001)) for name in nodes]

@@ -11,8 +11,17 @@ import xmlrpc.client
 import xmlrpc.server
 from contextlib import closing, contextmanager
 from functools import partial
+from multiprocessing.connection import Client, Listener
 
-from tests.sim.programs.threads.socket_cases import HOST, SHORT_S, UDP, attempt, bound, port_of
+from tests.sim.programs.threads.socket_cases import (
+    HOST,
+    SHORT_S,
+    UDP,
+    attempt,
+    bound,
+    in_background,
+    port_of,
+)
 
 
 @contextmanager
@@ -127,7 +136,27 @@ def xmlrpc_calls_and_faults():
             return proxy.divmod(7, 2), fault.faultString
 
 
+def multiprocessing_connection():
+    def serve():
+        with listener.accept() as peer:
+            peer.send({"sum": sum(peer.recv())})
+
+    with (
+        Listener((HOST, 0), authkey=b"key") as listener,
+        in_background(serve),
+        Client(listener.address, authkey=b"key") as connection,
+    ):
+        silent = connection.poll(SHORT_S)
+        connection.send(list(range(10_000)))
+        reply = connection.poll(None), connection.recv()
+        try:
+            connection.recv()
+        except EOFError:
+            return silent, reply
+
+
 CASES = {
+    "multiprocessing_connection": multiprocessing_connection,
     "tcp_server": partial(two_tcp_clients, socketserver.TCPServer),
     "threading_tcp_server": partial(two_tcp_clients, socketserver.ThreadingTCPServer),
     "udp_server": partial(udp_client, socketserver.UDPServer),

@@ -1,6 +1,7 @@
 """Blocking socket cases, which must have the same outcome on real loopback and in a node."""
 
 import array
+import copy
 import errno
 import gc
 import io
@@ -317,7 +318,8 @@ def most_specific_address_receives():
 def listener_is_reachable_only_at_its_address():
     with socket.create_server((OTHER_HOST, 0)) as listener:
         refused = attempt(socket.create_connection, (HOST, port_of(listener)))
-        with socket.create_connection(listener.getsockname()), listener.accept()[0] as server:
+        socket.create_connection(listener.getsockname()).close()  # first, to take the TIME_WAIT
+        with listener.accept()[0] as server:
             return refused, server.getsockname()[0], server.getpeername()[0]
 
 
@@ -344,6 +346,7 @@ def invalid_arguments():
             attempt(udp.recv, -1),
             attempt(udp.recv, 1.5),
             attempt(udp.listen),
+            attempt(copy.copy, udp),
             attempt(tcp.send, "text"),
             attempt(tcp.sendall, 5),
             attempt(tcp.listen, "5"),
