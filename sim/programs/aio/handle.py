@@ -176,7 +176,8 @@ class NodeHandle:
 
         async def invoke() -> int | None:
             if host.machine.node.alias:
-                return await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
+                await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
+                return None
             return await self._schedule_invocation(recorded)
 
         recorded = RecordedCall(op, frozen_copy(key), frozen_copy(value))

@@ -96,7 +96,8 @@ class AsyncioProcess(_HostSlot):
         """Return ``function(app)`` under the node's clocks and globals; None if there is no app."""
         if self.app is None:
             return None
-        return self._host.call_in_context(self._host.observe_app, function)
+        host: Host = self._host
+        return host.call_in_context(lambda: host.observe_app(function))
 
     def check_parameters(self) -> None:
         """Raise ValueError if ``isolate`` names an unknown package, or ``preemption`` is wrong."""

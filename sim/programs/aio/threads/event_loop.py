@@ -47,7 +47,8 @@ class _BlockingSelector(selectors._BaseSelectorImpl):
 class ThreadLoop(Loop):
     """A loop that the program starts, stops and closes itself."""
 
-    stop = asyncio.BaseEventLoop.stop  # type: ignore[assignment]
+    stop = asyncio.BaseEventLoop.stop
+    _thread_id: Any
 
     def __init__(self, host: Any) -> None:
         super().__init__(host, _BlockingSelector(host))

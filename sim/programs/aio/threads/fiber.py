@@ -6,17 +6,18 @@ import sys
 import traceback
 from asyncio import _enter_task, _get_running_loop, _leave_task, _set_running_loop, current_task
 from collections.abc import Callable
+from contextlib import suppress
 from contextvars import Context
+from importlib import import_module
 from types import FrameType
 from typing import Any
 
 from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
 from splitbrain._runtime.watchdog import one_step
 
-try:
-    import greenlet
-except ImportError:
-    greenlet = None  # type: ignore[assignment]
+greenlet: Any = None
+with suppress(ImportError):
+    greenlet = import_module("greenlet")
 
 
 class Fiber:

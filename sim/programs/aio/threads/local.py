@@ -33,7 +33,7 @@ class _InheritingLocal(Local):  # type: ignore[misc]
     def __init__(self, real: Any) -> None:
         # What a module has set at import belongs to the main thread.
         if (host := running.host) is not None and host.threads.current in (None, host.threads.main):
-            vars(self).update(vars(real))
+            self.__dict__.update(vars(real))
 
 
 def _storage_of(local: SharedLocal) -> Any:

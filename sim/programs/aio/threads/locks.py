@@ -95,7 +95,7 @@ class Lock:
 class RLock(Lock):
     """A lock that its owner may take again. It has the methods that ``Condition`` looks for."""
 
-    _create_real: Any = staticmethod(_thread.RLock)  # type: ignore[attr-defined]
+    _create_real: Any = staticmethod(_thread.RLock)
 
     def _take(self, timeout: float | None, *, scoped: bool) -> bool:
         if self._is_held_by_current_thread():

@@ -53,7 +53,7 @@ def replace_classes(patcher: Patcher) -> None:
     ):
         patcher.replacements[id(getattr(owner, name))] = new
         patcher.override_attribute(owner, name, new)
-    patcher.wrappers = {_thread.LockType: Lock, _thread.RLock: RLock, _thread._local: SharedLocal}  # type: ignore[attr-defined]
+    patcher.wrappers = {_thread.LockType: Lock, _thread.RLock: RLock, _thread._local: SharedLocal}
     for cls in (threading.Thread, futures.Future):
         install_instance_numbering(cls, patcher)
     pool, next_number = futures.ThreadPoolExecutor, vars(futures.ThreadPoolExecutor)["_counter"]

@@ -50,6 +50,12 @@ def wake_all(waiters: Waiters) -> None:
             host.threads.wake(fiber)
 
 
+def _retrieve_and_wake(waiters: Waiters, task: asyncio.Task[Any]) -> None:
+    if not task.cancelled():
+        task.exception()  # the waiting thread raises it, so the loop must not report it
+    wake_all(waiters)
+
+
 class Scheduler:
     """The threads of one host.
 
@@ -286,9 +292,7 @@ class Scheduler:
         """Run a coroutine on the host's loop, and block until it has ended."""
         waiters: Waiters = {}
         task: asyncio.Task[T] = self.loop.create_task(coroutine)
-        task.add_done_callback(
-            lambda done: (done.cancelled() or done.exception(), wake_all(waiters))
-        )
+        task.add_done_callback(partial(_retrieve_and_wake, waiters))
         self.wait_until(task.done, [waiters], None, what)
         try:
             return task.result()
