@@ -10,7 +10,7 @@ from tests.interpreters import extra_packages
 from tests.sim.programs import differential
 
 PACKAGES = {
-    "grpc": ("grpcio", "protobuf"),
+    "grpc": ("grpcio", "protobuf", "grpcio-health-checking", "grpcio-reflection"),
     "web": ("flask", "requests", "fastapi", "uvicorn", "httpx"),
 }
 
