@@ -247,7 +247,7 @@ class InstrumentedContext(SimContext):
             now = self._network.engine.now
             line = build_step_event(event, self._number, now, node.id, cause, index)
             line.effects = self._effects
-            recorder.pending.append(KernelStep(*structs.astuple(line), kernel=True))  # type: ignore[call-arg,misc]
+            recorder.pending.append(KernelStep(*structs.astuple(line), kernel=True))  # type: ignore[misc]
         listener, self.listener = self.listener, None
         try:
             kernel.handle(self, event)

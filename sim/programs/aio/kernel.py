@@ -7,16 +7,14 @@ program's code.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import Any
 
 from splitbrain.protocols.api import Context, timer
 from splitbrain.protocols.step import Event, Fire, Receive
+from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.aio.host import Host, Wake
 from splitbrain.sim.programs.aio.packets import Packet
 from splitbrain.sim.programs.aio.tcp_sockets import TcpSocket
-
-if TYPE_CHECKING:
-    from splitbrain.sim.programs.aio.machine import Machine
 
 
 @timer
@@ -32,8 +30,9 @@ class Kernel:
         withheld: During a kernel step, the ids of the packets that wait for the process's fsync.
     """
 
-    def __init__(self, machine: Machine) -> None:
-        self._machine, self._node = machine, machine.node
+    def __init__(self, machine: Any) -> None:
+        self._machine = machine
+        self._node: Node = machine.node
         self.powered = True
         self.withheld: frozenset[int] = frozenset()
         self._idle: Host | None = None
@@ -75,11 +74,12 @@ class Kernel:
 
     def handle(self, ctx: Context, event: Event) -> None:
         """Receive a packet or run TCP's timers, and set a timer for their next deadline."""
-        node, host = self._node, self._machine.host or self._idle_host()
+        node = self._node
+        host: Host = self._machine.host or self._idle_host()
         self.withheld = self._unsent_packet_ids()
         host.ctx = ctx
         try:
-            if host is self._idle:
+            if self._machine.host is None:
                 _run_network_stack(host, event)
             else:
                 host.call_in_context(_run_network_stack, host, event)

@@ -2,7 +2,9 @@
 
 import asyncio
 import os
-from contextlib import closing
+import random
+from contextlib import closing, suppress
+from pathlib import Path
 
 import pytest
 
@@ -217,3 +219,56 @@ def test_lowest_closed_descriptor_is_reused():
         return [os.dup(fds[0]) - fds[0] for _ in range(3)]
 
     assert simulate(main) == [1, 3, 5]
+
+
+async def journal(node):
+    """Acknowledge a number once it is on disk, and tell each connection the highest one."""
+    path = Path("/data/highest")
+
+    async def handle(reader, writer):
+        with closing(writer):
+            writer.write(b"%d\n" % (path.stat().st_size if path.exists() else 0))
+            while await reader.readline():
+                with path.open("ab", buffering=0) as file:
+                    file.write(b"x")
+                    writer.write(b"%d\n" % file.tell())
+
+    await asyncio.start_server(handle, port=80)
+
+
+async def appender():
+    highest = 0
+    while True:
+        with suppress(OSError, EOFError):
+            reader, writer = await asyncio.open_connection("n1", 80)
+            with closing(writer):
+                while True:
+                    previous, highest = highest, int(await reader.readuntil())
+                    assert highest >= previous, "an acknowledged write is lost"
+                    await asyncio.sleep(0.01)
+                    writer.write(b"\n")
+        await asyncio.sleep(0.02)
+
+
+@pytest.mark.parametrize("more", [{}, {"disk": {"sync": "30ms"}}, {"service": "3ms"}])
+def test_random_kills_and_pauses_lose_no_acknowledged_write(more, tmp_path):
+    scenario = {
+        "protocol": {"a": journal, "b": appender},
+        "nodes": {"a": 1, "b": 1},
+        "parameters": {"crash": "kill"},
+        "link": {"latency": "1ms..5ms", "loss": "3%"},
+        "duration": "2s",
+        **more,
+    }
+    kernel_steps = 0
+    for seed in range(3):
+        times = [f"{ms}ms" for ms in random.Random(seed).sample(range(1, 1500), 6)]
+        faults = [{"at": at, "for": "250ms", "pause": "n1"} for at in times[:3]]
+        faults += [{"at": at, "for": "60ms", "crash": "n1"} for at in times[3:]]
+        traced, untraced = (
+            sb.run(scenario, seed, faults=faults, trace=trace) for trace in (True, False)
+        )
+        traced.cluster.recorder.write(tmp_path / "trace.jsonl", traced.end_us)
+        kernel_steps += sum("kernel" in one for one in read_trace(tmp_path / "trace.jsonl").events)
+        assert untraced.cluster.network.sent == traced.cluster.network.sent
+    assert kernel_steps
