@@ -1,0 +1,89 @@
+"""Exit statuses, restart policies, and nodes that never start."""
+
+import sys
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.sim.programs.lifecycle import CannotRun
+
+SEND = """
+import os, socket, sys, threading, time
+socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", ("n2", 1))
+print("up")
+"""
+
+
+def run_script(project, script, **parameters):
+    project.write({"server.py": script})
+    return project.run(parameters=parameters, nodes=2, duration="5s", checks=[CHECK])
+
+
+def holds(state):
+    return len(state.processes) <= 2
+
+
+CHECK = {"always": {"that": holds}}
+
+
+@pytest.mark.parametrize(
+    ("restart", "status", "boots"),
+    [("never", 0, 1), ("on-failure", 0, 1), ("on-failure", 1, 3), ("always", 0, 3)],
+)
+def test_restart_policy(project, restart, status, boots):
+    script = f"{SEND}time.sleep(1.5)\nsys.exit({status})"
+    run = run_script(project, script, restart=restart, restart_delay="500ms")
+    assert project.output(run) == ["up"] * boots  # at 0 s, 2 s and 4 s
+    assert run.passed
+
+
+def test_nonzero_exit_is_an_error_with_the_last_output(project):
+    with pytest.raises(sb.RunError, match="status 2; its last output was: up / bad"):
+        run_script(project, f"{SEND}print('bad', file=sys.stderr)\nsys.exit(2)")
+
+
+def test_exception_in_the_main_thread_names_its_line(project):
+    with pytest.raises(sb.RunError, match="ZeroDivisionError") as raised:
+        run_script(project, f"{SEND}1 / 0")
+    assert raised.value.place.endswith("server.py:4, in <module>")
+    assert "up" in str(raised.value.explanation)
+
+
+@pytest.mark.parametrize("unhandled", ["fail", "log"])
+def test_missing_dependency_says_where_to_install_it(project, unhandled):
+    with pytest.raises(CannotRun, match="no_such_library") as raised:
+        run_script(project, "import no_such_library.part", unhandled=unhandled)
+    assert f"{sys.executable} -m pip install" in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("script", "parameters", "why"),
+    [
+        ("print('usage: server.py ID')", {}, "usage: server.py ID"),
+        ("", {}, "without having used the network"),
+        ("import socket; socket.create_server(('', 1))", {}, "status 0"),
+        ("from os import nothing", {"unhandled": "log"}, "ImportError"),
+        ("def (", {"unhandled": "log"}, "SyntaxError"),
+        ("import time; time.sleep(2); 1 / 0", {"unhandled": "log"}, "ZeroDivisionError"),
+        (f"{SEND}os._exit(1)", {"restart": "always"}, "status 1"),
+        ("import time; time.sleep(3); exit(1)", {"restart": "on-failure"}, "status 1"),
+        ("input('Node id: ')", {}, "Node id:"),
+    ],
+)
+def test_node_that_never_started_cannot_pass(project, script, parameters, why):
+    verdict = run_script(project, script, **parameters).verdict
+    assert verdict.verdict == "unknown"
+    assert "never started" in verdict.why and why in verdict.why
+
+
+def test_client_script_may_finish_at_once(project):
+    assert run_script(project, f"{SEND}time.sleep(0.01)").passed
+
+
+def test_server_may_wait_at_a_prompt(project):
+    assert run_script(project, f"{SEND}time.sleep(0.01)\ninput('> ')").passed
+
+
+def test_first_boot_may_fail_if_a_later_one_works(project):
+    script = "import os\nif not os.path.exists('a'):\n    open('a', 'w')\n    exit(1)"
+    assert run_script(project, f"{script}{SEND}time.sleep(99)", restart="on-failure").passed
