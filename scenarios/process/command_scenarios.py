@@ -68,7 +68,17 @@ def with_directories(raw: Raw, convert: Callable[[str], str]) -> Raw:
 def with_absolute_directories(raw: Raw, source: Path | None) -> Raw:
     """Resolve directories against the scenario's file, which workers and stored runs lack."""
     folder = "" if source is None else source.parent
-    return with_directories(raw, lambda path: os.path.realpath(os.path.join(folder, path)))
+    return with_directories(raw, lambda path: os.path.realpath(os.path.join(folder, _moved(path))))
+
+
+def _moved(directory: str) -> str:
+    """Find the directory of a run that was stored in another checkout, by the end of its path."""
+    path = Path(directory)
+    if not path.is_absolute() or os.path.isdir(path):
+        return directory
+    ends = (path.parts[start:] for start in range(1, len(path.parts)))
+    options = (root.joinpath(*end) for end in ends for root in (Path.cwd(), Path.cwd().parent))
+    return str(next(filter(os.path.isdir, options), path))
 
 
 def command_digests(raw: Raw) -> Iterator[str]:

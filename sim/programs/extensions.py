@@ -10,6 +10,7 @@ EXTENSIONS: tuple[tuple[str, str], ...] = (
         "splitbrain.sim.programs.command.python.patches",
     ),
     ("multiprocessing.connection", "splitbrain.sim.programs.aio.multiprocessing_connections"),
+    ("werkzeug.serving", "splitbrain.sim.programs.aio.werkzeug_server"),
     ("grpc", "splitbrain.sim.programs.rpc.patches"),
 )
 """Pairs of a library and the module whose ``patches()`` apply once that library is imported."""

@@ -51,7 +51,7 @@ class Instances:
         live, created = self.live.setdefault(name, {}), self.created
 
         def init(self: Any, /, *args: Any, **kwargs: Any) -> None:
-            if id(self) not in live:
+            if id(self) not in live and type(self).__weakrefoffset__:
                 live[id(self)] = weakref.ref(self, partial(live.pop, id(self)))
                 created[name] = created.get(name, 0) + 1
             if own is not None:

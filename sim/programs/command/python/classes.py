@@ -21,6 +21,7 @@ from weakref import WeakKeyDictionary, WeakValueDictionary
 
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.aio.code_names import names_in_code
 from splitbrain.sim.programs.aio.environment import ENVIRONMENT
 from splitbrain.sim.programs.aio.running import outside_simulation
 from splitbrain.sim.programs.command.python.overlay import Overlay
@@ -34,10 +35,16 @@ _set_class = vars(object)["__class__"].__set__
 
 
 class Counterparts:
-    """The classes that a run's incarnations and its driver have in common."""
+    """The classes that a run's incarnations and its driver have in common.
+
+    Attributes:
+        names_in_enums: The names that the methods of shared enums use. A driver may call such a
+            method after the incarnation that defined it has ended.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
+        self.names_in_enums: set[str] = set()
         self._enums: dict[tuple[Key, str], type] = {}
         self._driver: Family = WeakValueDictionary()
         with outside_simulation():
@@ -71,6 +78,8 @@ class Counterparts:
             is_method = type(function) is FunctionType and function.__module__ == cls.__module__
             if (is_method or name == "__module__") and name not in cls.__members__:
                 overlay.set(shared, name, value)
+            if is_method:
+                self.names_in_enums.update(names_in_code(function.__code__).used)
             for cell in (is_method and function.__closure__) or ():
                 with suppress(ValueError):  # an empty cell
                     if cell.cell_contents is cls:  # super() reads this

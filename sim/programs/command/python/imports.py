@@ -58,7 +58,14 @@ class Importer:
     ) -> Any:
         if running.host is self._host and level == 0 and self.claim(name):
             self._wait_for_other_thread(name)
-        return self._real_import(name, globals, locals, fromlist, level)
+        try:
+            return self._real_import(name, globals, locals, fromlist, level)
+        except ModuleNotFoundError as error:
+            # Python removes importlib's frames. Flask takes any frame to mean that the module
+            # exists, and that one of its own imports has failed.
+            if f"{name}.".startswith(f"{error.name}."):
+                error.__traceback__ = None
+            raise
 
     def claim(self, name: str) -> bool:
         """Return whether a module is the incarnation's own, and if so, hide the real process's."""

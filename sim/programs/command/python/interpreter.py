@@ -13,7 +13,7 @@ from enum import Enum
 from functools import lru_cache
 from importlib import import_module
 from operator import attrgetter
-from types import ModuleType
+from types import ModuleType, TracebackType
 from typing import Any, NoReturn
 from weakref import WeakValueDictionary
 
@@ -89,6 +89,8 @@ class Interpreter:
         self.exit_handlers: list[tuple[Callable[..., object], tuple[Any, ...], Any]] = []
         self.signal_handlers: dict[int, Any] = {}
         self.files: WeakValueDictionary[int, Any] = WeakValueDictionary()
+        self.stdin = InputSource(host, self._supervisor, launch.stdin)
+        self._exit_call: TracebackType | None = None
         self.sinks = {
             1: OutputSink(host, self._supervisor, "stdout"),
             2: OutputSink(host, self._supervisor, "stderr"),
@@ -109,9 +111,8 @@ class Interpreter:
             "meta_path": list(sys.meta_path),
             "excepthook": sys.__excepthook__,
         }
-        stdin = InputSource(self._host, self._supervisor, self._launch.stdin)
         for name, buffer in (
-            ("stdin", stdin),
+            ("stdin", self.stdin),
             ("stdout", self.sinks[1]),
             ("stderr", self.sinks[2]),
         ):
@@ -176,6 +177,7 @@ class Interpreter:
         except (Halt, Overrun, NotSimulatedError):
             raise
         except SystemExit as exit:
+            self._exit_call = exit.__traceback__ if exit.code else None
             if exit.code is None or isinstance(exit.code, int):
                 return (exit.code or 0) & 0xFF
             print(exit.code, file=sys.stderr)
@@ -219,7 +221,7 @@ class Interpreter:
             sink.flush()
         host.write_trace_line("simulator", f"the command exited with status {status}")
         if status != 0 and process.restart == "never" and process.unhandled == "fail":
-            host.fail_run(self._supervisor.exit_error(status))
+            host.fail_run(self._supervisor.exit_error(status).with_traceback(self._exit_call))
             raise Halt
         host.crash_mid_step(self._supervisor.record_exit(status), exited=True)
 
@@ -247,7 +249,8 @@ class Interpreter:
             if type(module) is ModuleType and (name == "__main__" or name in self.overlay.hidden):
                 namespace = vars(module)
                 for key in [key for key in namespace if not key.startswith("__")]:
-                    namespace.pop(key, None)
+                    if key not in self._counterparts.names_in_enums:
+                        namespace.pop(key, None)
 
 
 class _Permanent:

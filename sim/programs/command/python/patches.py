@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import atexit
 import builtins
+import importlib.util
 import io
 import logging
 import os
@@ -23,7 +24,7 @@ _IMPORTLIB = sys.modules["importlib._bootstrap"]
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield from (_IMPORT, _FINDER, _OPEN, _patch(io, "open", _open))
+    yield from (_IMPORT, _FINDER, _SPEC, _OPEN, _patch(io, "open", _open))
     yield _patch(
         SourceFileLoader,
         "get_code",
@@ -31,6 +32,7 @@ def patches() -> Iterator[Patch]:
     )
     yield _patch(builtins, "input", _input)
     yield _patch(os, "write", lambda python, fd, data: python.sinks[fd].write(data), _is_output)
+    yield _patch(os, "read", lambda python, fd, size: python.stdin.read1(size), _is_input)
     yield _patch(os, "_exit", lambda python, status: python.exit(status & 0xFF))
     yield _patch(os, "abort", lambda python: python.exit(128 + signal.SIGABRT))
     # weakref.finalize registers one handler for the whole real process.
@@ -72,6 +74,11 @@ def _finder_for_folder(python: Interpreter, folder: Any) -> Any:
     return _FINDER.original_function(os.path.abspath(folder))
 
 
+def _spec_for_file(python: Interpreter, name: str, location: Any = None, **options: Any) -> Any:
+    return _SPEC.original_function(name, location and os.path.abspath(location), **options)
+
+
+_SPEC = _patch(importlib.util, "spec_from_file_location", _spec_for_file)
 _IMPORT = _patch(_IMPORTLIB, "_find_and_load", _import)
 _FINDER = _patch(PathFinder, "_path_importer_cache", _finder_for_folder)
 
@@ -87,9 +94,15 @@ def _is_output(fd: object = None, *args: object, **kwargs: object) -> bool:
     return type(fd) is int and fd in (1, 2)
 
 
+def _is_input(fd: object, size: int) -> bool:
+    return fd == 0
+
+
 def _open(python: Interpreter, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
     if _is_output(file):
         return python.sinks[file] if "b" in mode else text_stream(python.sinks[file])
+    if file == 0:
+        return python.stdin if "b" in mode else text_stream(python.stdin)
     opened = _OPEN.original_function(file, mode, *args, **kwargs)
     python.files[id(opened)] = opened
     return opened

@@ -114,6 +114,11 @@ def test_enum_imported_during_the_run_cannot_pass(project):
     assert run.verdict.verdict == "unknown"
 
 
+def test_enum_method_works_after_its_incarnation_has_ended(project):
+    faults = [{"at": "1s", "until": "2s", "crash": node} for node in ("n1", "n2", "n3")]
+    assert check(project, "a['Node'].role.owner()[0] == 'n'", "", "finally", faults=faults).passed
+
+
 def test_enum_of_objects_warns(project):
     project.write({"server.py": "import enum\nclass Kind(enum.Enum):\n    A = [1]"})
     with pytest.warns(UserWarning, match="compare their `name`"):
@@ -121,7 +126,10 @@ def test_enum_of_objects_warns(project):
 
 
 def test_starting_and_restarting_nodes_do_not_make_an_invariant_raise(project):
-    faults = [{"at": "1s", "until": "1.5s", "crash": "n1"}, {"at": "2s", "until": "2.9s", "crash": "n2"}]
+    faults = [
+        {"at": "1s", "until": "1.5s", "crash": "n1"},
+        {"at": "2s", "until": "2.9s", "crash": "n2"},
+    ]
     assert check(project, "len(a['Node'].log) == len(apps[1]['Node'].log)", faults=faults).passed
 
 
@@ -141,7 +149,7 @@ def test_misspelled_name_cannot_pass(project, kind, condition, why):
 
 
 def test_exception_after_the_start_is_an_error(project):
-    with pytest.raises(sb.RunError, match="IndexError"):
+    with pytest.raises(IndexError):
         check(project, "a['Node'].log[2 * (a['Node'].role is Role.LEADER)].term == 1")
 
 

@@ -62,6 +62,16 @@ def test_dict_is_trusted_only_if_it_holds_code(untrusted):
     sb.load(untrusted.scenario("python src/server.py", protocol=sb.Command))
 
 
+def test_directory_of_another_checkout_is_found_by_its_end(project, monkeypatch):
+    project.write(FILES)
+    monkeypatch.chdir(project.folder)
+    for stored, here in (("/ci/work/src", "src"), ("/ci/project", ".")):
+        scenario = sb.load(project.scenario("python -m server", {"directory": stored}))
+        assert scenario.parameters["directory"] == str(project.folder / here)
+    with pytest.raises(sb.ScenarioError, match="an existing folder"):
+        sb.load(project.scenario(parameters={"directory": "/ci/absent"}))
+
+
 def splitbrain(*words, cwd):
     command = [sys.executable, "-m", "splitbrain", *map(str, words)]
     return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=200)
@@ -74,7 +84,7 @@ def test_stored_run_replays_and_shrinks_from_another_folder(untrusted, tmp_path)
     refused = splitbrain("replay", ".", cwd=stored)
     assert refused.returncode == 2 and "--trust" in refused.stderr
     assert splitbrain("replay", ".", "--trust", cwd=stored).returncode == 0
-    splitbrain("shrink", ".", "--trust", "--out", small, cwd=stored)
+    splitbrain("shrink", ".", "--trust", "--out", small, "--workers", 1, cwd=stored)
     moved = untrusted.folder.rename(tmp_path / "moved")
     assert "nodes: 2" in (moved / "small" / "minimal.yaml").read_text()
     test = [sys.executable, "-c", "import test_minimal; test_minimal.test_minimal()"]

@@ -30,7 +30,9 @@ def random_template(rng, node, depth=0):
             name, separator = rng.choice(list(SCOPE.lists)), rng.choice(("", " ", ";", ", ", "|"))
             text, item = random_template(rng, node, depth + 1)
             texts.append(f"{{{name}:{text}|{separator}}}")
-            values.append(lambda n, a=(name, separator, item): a[1].join(map(a[2], SCOPE.lists[a[0]])))
+            values.append(
+                lambda n, a=(name, separator, item): a[1].join(map(a[2], SCOPE.lists[a[0]]))
+            )
         else:
             text = {"text": "a=:/ ,", "escape": "\\{name\\}", "json": '{"a|": {}}'}[kind]
             texts.append(text)
