@@ -86,7 +86,8 @@ WITH_IMPORT = (
 )
 ACROSS_NODES = (
     "a['Node'].role is b['Node'].role is a.Role.LEADER and a.phase is b.phase",
-    "a['Node'].log == b['Node'].log and a.batch == b.batch and a['Node'].log[0] != b['Node'].log[1]",
+    "a['Node'].log == b['Node'].log and a['Node'].log[0] != b['Node'].log[1]",
+    "a.batch == b.batch",
     "len({app.ballot for app in apps}) == len({tuple(app['Node'].log) for app in apps}) == 1",
     "isinstance(a.ballot, b.Ballot) and not isinstance(a.ballot, b.Entry)",
     "[p.read(lambda app: app['Node'].role.owner()) for p in state.processes] == ['n1', 'n2', 'n3']",

@@ -84,7 +84,7 @@ def test_stored_run_replays_and_shrinks_from_another_folder(untrusted, tmp_path)
     refused = splitbrain("replay", ".", cwd=stored)
     assert refused.returncode == 2 and "--trust" in refused.stderr
     assert splitbrain("replay", ".", "--trust", cwd=stored).returncode == 0
-    splitbrain("shrink", ".", "--trust", "--out", small, "--workers", 1, cwd=stored)
+    splitbrain("shrink", ".", "--trust", "--out", small, cwd=stored)
     moved = untrusted.folder.rename(tmp_path / "moved")
     assert "nodes: 2" in (moved / "small" / "minimal.yaml").read_text()
     test = [sys.executable, "-c", "import test_minimal; test_minimal.test_minimal()"]

@@ -99,7 +99,7 @@ def test_quoted_words_survive_splitting():
 )
 def test_invalid_command_is_rejected_with_advice(project, command, advice):
     project.write({"server.py": "", "notes.txt": "text"})
-    with pytest.raises(sb.ScenarioError, match="parameters.command") as raised:
+    with pytest.raises(sb.ScenarioError, match=r"parameters\.command") as raised:
         sb.load(project.scenario(command))
     assert advice in str(raised.value)
 

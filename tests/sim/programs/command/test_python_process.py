@@ -237,7 +237,7 @@ def fetch(node, server: str):
     time.sleep(0.5)
     for _ in range(2):
         with urlopen(f"http://{server}:8000/") as response:
-            print(response.read().decode().strip())
+            print(response.read().decode().strip('"'))
 
 
 WEB_APPS = {
@@ -262,7 +262,7 @@ app, hits = App(**({} if "FastAPI" in App.__name__ else {"import_name": __name__
 @app.get("/")
 def count():
     hits.append(1)
-    return [len(hits)]
+    return str(len(hits))
 if __name__ == "__main__":
     app.run("0.0.0.0", 8000, debug=True)
 """
@@ -274,5 +274,5 @@ if __name__ == "__main__":
         faults=[{"at": "1s", "until": "1.1s", "crash": ["n1", "n2"]}],
     )
     run = sb.run(scenario)
-    assert project.output(run, node="n2") == ["[1]", "[2]"] * 2
+    assert project.output(run, node="n2") == ["1", "2"] * 2
     assert sb.run(scenario).digest == run.digest
