@@ -55,6 +55,23 @@ def test_the_generated_tests_and_scenario_pass(
     assert splitbrain("run", f"sub/{name}.yaml", "--seeds", "all").exit_code == 0
 
 
+@pytest.mark.slow
+def test_the_threaded_starter_is_trusted_and_its_tests_pass(
+    splitbrain: Splitbrain, folder: Path, environment: dict[str, str], tmp_path_factory
+) -> None:
+    env = {**environment, "XDG_CACHE_HOME": str(tmp_path_factory.mktemp("cache"))}
+    env.pop("SPLITBRAIN_TRUST", None)
+    for command in (
+        "splitbrain new program tickets --threads --dir sub",
+        "splitbrain run sub/tickets.yaml",
+        "pytest -q -p no:cacheprovider -W error sub",
+    ):
+        arguments = [sys.executable, "-m", *command.split()]
+        done = subprocess.run(arguments, cwd=folder, env=env, capture_output=True, text=True)
+        assert done.returncode == 0, done.stdout + done.stderr
+    assert "2 passed" in done.stdout
+
+
 @pytest.mark.parametrize(
     "tool",
     [["ruff", "check", "--isolated"], pytest.param(["mypy", "--strict"], marks=pytest.mark.slow)],

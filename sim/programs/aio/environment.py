@@ -12,10 +12,9 @@ from functools import cache
 from importlib import import_module
 from typing import Any
 
-from splitbrain.sim.programs.aio import capture, guards, hashing, stdlib
+from splitbrain.sim.programs.aio import capture, guards, hashing, stdlib, thread_patches
 from splitbrain.sim.programs.aio.patching import Patch, Patcher
 from splitbrain.sim.programs.aio.running import outside_simulation
-from splitbrain.sim.programs.aio.threads import patches as threads
 from splitbrain.sim.programs.aio.threads.preemption import make_module_preemptible
 from splitbrain.sim.programs.extensions import EXTENSIONS
 
@@ -41,7 +40,7 @@ class Environment:
                 for _ in range(2):  # the second call finishes if Ctrl-C interrupts the first
                     self._undo.callback(self.patcher.revert)
                 self.patcher.apply(_core_patches())
-                threads.replace_classes(self.patcher)
+                thread_patches.replace_classes(self.patcher)
                 for cls in hashing.ASYNCIO_CLASSES:
                     hashing.install_instance_numbering(cls, self.patcher)
                 self._undo.enter_context(stdlib.patch_datetime_clock())
@@ -139,7 +138,7 @@ def _core_patches() -> list[Patch]:
     sys.addaudithook(
         guards.refuse_unsimulated_operation
     )  # it cannot be removed, and does nothing outside a host
-    modules = stdlib, capture, guards, threads
+    modules = stdlib, capture, guards, thread_patches
     return [_IMPORT, *(patch for module in modules for patch in module.patches())]
 
 

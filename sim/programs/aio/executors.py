@@ -17,9 +17,9 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from splitbrain.sim.programs.aio.running import Halt
+from splitbrain.sim.programs.aio.threads.fiber import Fiber
 
 _DEFAULT_WORKERS = 32
-Fiber = Any  # the threads build on the loop, which imports this module
 
 
 @dataclass(slots=True)

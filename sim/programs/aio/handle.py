@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from inspect import iscoroutine
+from inspect import isawaitable, iscoroutine
 from typing import Any, overload
 
 from splitbrain.protocols.api import Map, operation
@@ -162,7 +162,7 @@ class NodeHandle:
         Raises:
             TypeError: If ``call`` is of the wrong kind, or is a task and so has started already.
         """
-        if self._host.threads.current is None or hasattr(call, "__await__"):
+        if self._host.threads.current is None or isawaitable(call):
             return self._record_coroutine(op, key, value, call, timeout)
         if not callable(call):
             given = type(call).__name__

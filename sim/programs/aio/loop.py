@@ -55,6 +55,8 @@ def is_programming_error(error: BaseException) -> bool:
 class Loop(_Base):  # type: ignore[misc]
     """An event loop that is always running and never waits."""
 
+    _debug = False
+
     def __init__(self, host: Any, selector: Any = None) -> None:
         self.host, self.numbers = host, count(1)
         self.tasks: dict[int, Any] = {}  # strong references: the collector must not end a task
@@ -63,7 +65,6 @@ class Loop(_Base):  # type: ignore[misc]
         self._clock, self._tie_s, self._names = host.clock, 0.0, count(1)
         super().__init__(selector or Selector(host.net))
         self._clock_resolution, self._thread_id = 5e-7, threading.get_ident()
-        self._debug = False
 
     def _do_nothing(self, *args: object) -> None:
         """Do nothing: no other thread wakes this loop, and it receives no signals."""

@@ -31,10 +31,13 @@ _EXAMPLES = (
     "splitbrain new protocol lamport_mutex",
     "splitbrain new protocol lamport_mutex --dir src",
 )
-_PROGRAM_EXAMPLE = "splitbrain new program my_service"
+_PROGRAM_EXAMPLES = (
+    "splitbrain new program my_service",
+    "splitbrain new program my_service --threads",
+)
 
 
-@click.group(epilog=examples(*_EXAMPLES, _PROGRAM_EXAMPLE))
+@click.group(epilog=examples(*_EXAMPLES, *_PROGRAM_EXAMPLES))
 def command() -> None:
     """Generate starter files."""
 
@@ -65,24 +68,35 @@ def protocol(name: str, folder: Path, force: bool) -> None:
     _write_starter(name, skeleton(name), folder, force)
 
 
-@with_examples(_PROGRAM_EXAMPLE)
+@with_examples(*_PROGRAM_EXAMPLES)
 @click.argument("name")
+@click.option(
+    "--threads",
+    is_flag=True,
+    help="Write a threaded script that runs as a command line, and NAME_client.py to test it.",
+)
 @_folder_option
 @_force_option
-def program(name: str, folder: Path, force: bool) -> None:
+def program(name: str, folder: Path, force: bool, threads: bool = False) -> None:
     """Write an asyncio program: NAME.py, test_NAME.py and NAME.yaml.
 
-    NAME must be a Python module name: lower-case words joined by _. Either all three files are
-    written, or none.
+    NAME must be a Python module name: lower-case words joined by _. Either all files are written,
+    or none.
     """
     _check_name(name, "program")
     filled = {"name": name, "scenario": name.replace("_", "-")}
+    kind = "threads" if threads else "program"
     contents = {
-        f"{name}.py": _fill("program", filled),
-        f"test_{name}.py": _fill("program_check", filled),
-        f"{name}.yaml": _fill("program_scenario", filled),
+        f"{name}.py": _fill(kind, filled),
+        **({f"{name}_client.py": _fill("threads_client", filled)} if threads else {}),
+        f"test_{name}.py": _fill(f"{kind}_check", filled),
+        f"{name}.yaml": _fill(f"{kind}_scenario", filled),
     }
     _write_starter(name, contents, folder, force)
+    if threads:
+        from splitbrain.scenarios.loader import trust_commands  # slow to import
+
+        trust_commands(folder / f"{name}.yaml")
 
 
 def _write_starter(name: str, contents: Mapping[str, str], folder: Path, force: bool) -> None:

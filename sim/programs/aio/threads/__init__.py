@@ -3,5 +3,5 @@
 * `scheduler` runs one `fiber` at a time, in seeded order, and `preemption` interrupts them.
 * `locks` and `local` stand in for the parts of ``threading`` that are written in C. The standard
   library builds conditions, events, queues and futures from them. `deadlock` finds lock cycles.
-* `event_loop` is the loop of ``asyncio.run`` in a thread, and `patches` installs all of these.
+* `joining` connects a ``threading.Thread`` to its fiber, and `reports` helps to explain failures.
 """

@@ -16,7 +16,7 @@ from splitbrain.sim.programs.aio.executors import Executors
 from splitbrain.sim.programs.aio.hashing import install_instance_numbering
 from splitbrain.sim.programs.aio.patching import Patch, Patcher
 from splitbrain.sim.programs.aio.running import running
-from splitbrain.sim.programs.aio.threads.event_loop import ThreadLoop
+from splitbrain.sim.programs.aio.thread_loop import ThreadLoop
 from splitbrain.sim.programs.aio.threads.local import Local, SharedLocal
 from splitbrain.sim.programs.aio.threads.locks import Lock, RLock
 
