@@ -183,6 +183,7 @@ class RunResult:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""
         network = self.cluster.network
         findings = [finding.to_json() for finding in self.nondeterminism]
+        warned = [{"message": message} for message in self.cluster.warnings]
         return {
             "schema": SCHEMA,
             "version": __version__,
@@ -199,6 +200,7 @@ class RunResult:
             **({"skipped_metrics": self.skipped_metrics} if self.skipped_metrics else {}),
             **({"situations": self.situations} if self.situations else {}),
             **({"nondeterminism": findings} if findings else {}),
+            **({"warnings": warned} if warned else {}),
             "faults": [
                 {"fault": describe(u.fault), "touched": u.touched, "targets": list(u.targets)}
                 | ({"triggered_us": u.fired and u.start_time_us} if u.fault.after else {})

@@ -90,6 +90,7 @@ class Cluster:
         self.lifecycle_observers: list[LifecycleObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self.inconclusive: dict[str, str] = {}  # why the run cannot pass, by the id of a rule
+        self.warnings: list[str] = []  # what programs used that is not modelled; set by `close`
         self._shared: dict[object, object] = {}
         if limit := events_at_once():
             self.engine.look = LivelockDetector(self, limit).check

@@ -16,6 +16,7 @@ import sys
 import threading
 import weakref
 from ast import literal_eval
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, lru_cache
 from operator import is_not
@@ -168,6 +169,8 @@ class Copier:
             local = _thread._local.__new__(cls)
             vars(local).update(self._copy(vars(value)))
             return local
+        if issubclass(cls, ThreadPoolExecutor):  # it may have started real threads at import
+            self._copies[id(value._threads)] = set()
         if cls is weakref.ref:
             return weakref.ref(self._copy(value()))
         if cls in (weakref.WeakKeyDictionary, weakref.WeakValueDictionary, weakref.WeakSet):

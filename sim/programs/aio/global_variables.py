@@ -190,6 +190,10 @@ class GlobalVariables:
         if needs_copy(defaults):
             self._add_isolated_variable(label, function, "__defaults__")
             self._add_isolated_variable(label, function, "__kwdefaults__")
+        for name, value in vars(function).items():
+            is_state = needs_copy(value) or (function.__name__, name) in self._names.assigned
+            if is_state and name in self._names.used and not name.startswith("__"):
+                self._add_isolated_variable(f"{label}.{name}", function, name)
         if not self.is_module_isolated(author) and not self.values.is_library(author):
             return
         for cell in function.__closure__ or ():

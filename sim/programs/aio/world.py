@@ -92,7 +92,8 @@ class World:
             self.uncopied.report(self.cluster, self.unmodelled)
         finally:
             ENVIRONMENT.end_run()
-        for what in self.unmodelled:
-            warnings.warn(f"{what} is not modelled", stacklevel=1)
+        self.cluster.warnings += (f"{what} is not modelled" for what in self.unmodelled)
+        for message in self.cluster.warnings:
+            warnings.warn(message, stacklevel=1)
         if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
             warnings.warn(text, stacklevel=1)

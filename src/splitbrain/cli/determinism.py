@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import warnings
+
 from splitbrain.cli.common import note, print_result
 from splitbrain.cli.error_handling import CommandAborted, worst_exit_code
 from splitbrain.report.table import coloured
@@ -28,6 +30,8 @@ def compare_runs(scenario: Scenario, seed: int, *, as_json: bool, quiet: bool) -
     findings = dict.fromkeys((*a.findings, *b.findings))
     for finding in findings:
         finding.warn()
+    for message in a.warnings:
+        warnings.warn(message, stacklevel=1)
     identical = divergence is None and a.verdict == b.verdict
     data = {
         "schema": SCHEMA,

@@ -25,12 +25,13 @@ _TRACE, _OUTCOME = "trace.jsonl", "outcome.pickle"
 
 @dataclass(frozen=True, slots=True)
 class RunOutcome:
-    """A run's trace digest, verdict (``"error"`` if the protocol raised) and findings."""
+    """A run's trace digest, verdict (``"error"`` if the protocol raised), findings and warnings."""
 
     digest: str
     verdict: str
     why: str
     findings: tuple[Finding, ...]
+    warnings: tuple[str, ...] = ()
 
 
 def run_twice(scenario: Scenario, seed: int) -> tuple[RunOutcome, RunOutcome, Divergence | None]:
@@ -71,5 +72,6 @@ def _main() -> None:
     assert recorder is not None
     recorder.write(folder / _TRACE, run.end_us)
     verdict = run.verdict.verdict if run.error is None else "error"
-    outcome = RunOutcome(recorder.digest, verdict, run.verdict.why, run.nondeterminism)
+    warned = tuple(run.cluster.warnings)
+    outcome = RunOutcome(recorder.digest, verdict, run.verdict.why, run.nondeterminism, warned)
     (folder / _OUTCOME).write_bytes(pickle.dumps(outcome))

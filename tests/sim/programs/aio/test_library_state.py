@@ -2,6 +2,7 @@
 
 import importlib
 import os
+import subprocess
 import sys
 import urllib.request
 import warnings
@@ -124,13 +125,17 @@ CASES = {
     "closure": ("count = library.make_counter()", "count()"),
     "decorator": ("@library.counted\ndef count(): pass", "count()"),
     "factory": (FACTORY, "APP.handler()"),
+    "function attribute": (
+        "def count():\n    count.calls += 1\n    return count.calls\ncount.calls = 0",
+        "count()",
+    ),
     "waiting": (WAITING, "run()"),
     "cycle": ("TURNS = itertools.cycle([1, 2, 3, 4])", "next(TURNS)"),
     "built-in method": ("draw = itertools.count(1).__next__", "draw()"),
     "buffer": ("TEXT = io.StringIO()", "TEXT.write('x') and TEXT.tell()"),
     "local": ("L = threading.local(); L.seen = []", "L.seen.append(1) or len(L.seen)"),
     "pool": (
-        "POOL = concurrent.futures.ThreadPoolExecutor(1)",
+        "POOL = concurrent.futures.ThreadPoolExecutor(1); POOL.submit(int).result()",
         "[POOL.submit(int, 1).result(), POOL.shutdown()][0]",
     ),
 }
@@ -221,7 +226,9 @@ def test_uncopyable_global_warns_and_cannot_pass_once_it_changes(setup, use, ver
     module = load(setup, use)
     for _ in range(2):  # the second run may find the object as it leaves it
         with pytest.warns(UserWarning, match="a copy of stateful.SHARED"):
-            result = run_program(module).verdict
+            run = run_program(module)
+        result, (warning,) = run.verdict, run.to_json()["warnings"]
+        assert "stateful.SHARED" in warning["message"]
         assert result.verdict == verdict
         assert ("stateful.SHARED" in result.why and "`share`" in result.why) == (verdict != "ok")
     with warnings.catch_warnings(action="error"):
@@ -266,3 +273,22 @@ def test_file_that_a_library_reads_only_once_does_not_change_the_run(load):
     module = load(setup, "library.read_settings() and random.random()")
     first = apps_after_restart(module.main, crash="power")
     assert apps_after_restart(module.main, crash="power") == first
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["run --check-determinism", "shrink --seed 1", "campaign"])
+def test_commands_show_the_warning_once(command, load, tmp_path):
+    load("SHARED = (n for n in range(9))\ndef fails(state): return False", "bool(SHARED)")
+    (tmp_path / "s.yaml").write_text(
+        "{name: s, title: t, protocol: 'stateful:main', nodes: 2, duration: 1s, seeds: [1],"
+        " checks: [{finally: {that: 'stateful:fails'}}]}"
+    )
+    options = ["--num-seeds", "3", "--workers", "1"] if command == "campaign" else []
+    done = subprocess.run(
+        [sys.executable, "-m", "splitbrain", *command.split(), "s.yaml", *options],
+        cwd=tmp_path,
+        env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},
+        capture_output=True,
+        text=True,
+    )
+    assert (done.stdout + done.stderr).count("a copy of stateful.SHARED") == 1
