@@ -44,6 +44,7 @@ def _is_user_file(file: str) -> bool:
     return {"site-packages", "dist-packages"}.isdisjoint(Path(file).parts) and is_user_code(file)
 
 
+_SCALARS = (type(None), int, bool, float)  # of counters, flags and timestamps that get reassigned
 _UUID_STATE = ("_last_timestamp_v6", "_last_timestamp_v7", "_last_counter_v7")
 
 
@@ -181,7 +182,8 @@ class GlobalVariables:
     def scan_functions(self, label: str, value: object) -> None:
         """Include the defaults and closures of an isolated function, and of its decorators."""
         for function in iter_decorator_chain(value):
-            if self.is_module_isolated(function.__module__):
+            # Python 3.14 evaluates annotations in a closure of the class's namespace.
+            if self.is_module_isolated(function.__module__) and function.__name__ != "__annotate__":
                 self._scan_function(label, function)
 
     def _scan_function(self, label: str, function: FunctionType) -> None:
@@ -191,15 +193,15 @@ class GlobalVariables:
             self._add_isolated_variable(label, function, "__defaults__")
             self._add_isolated_variable(label, function, "__kwdefaults__")
         for name, value in vars(function).items():
-            is_state = needs_copy(value) or (function.__name__, name) in self._names.assigned
-            if is_state and name in self._names.used and not name.startswith("__"):
+            is_used = name in self._names.used and not name.startswith("__")
+            if is_used and (needs_copy(value) or type(value) in _SCALARS):
                 self._add_isolated_variable(f"{label}.{name}", function, name)
         if not self.is_module_isolated(author) and not self.values.is_library(author):
             return
         for cell in function.__closure__ or ():
             with suppress(ValueError):  # an empty cell
                 value = cell.cell_contents
-                if value is None or type(value) in (int, bool) or needs_copy(value):
+                if type(value) in _SCALARS or needs_copy(value):
                     self._add_isolated_variable(label, cell, "cell_contents")
 
     def _add_isolated_variable(self, label: str, owner: object, name: str) -> None:
