@@ -111,7 +111,8 @@ class Copier:
         return result
 
     def _copy_object(self, value: Any) -> Any:
-        cls, variables = type(value), self._variables
+        cls: Any = type(value)
+        variables = self._variables
         if cls in (_thread._local, SharedLocal):
             local = _thread._local()
             vars(local).update(self._copy(vars(value)))
@@ -179,7 +180,7 @@ class Copier:
             return result
         if cls is _SIMPLE_QUEUE and value.empty():
             return self._copy(queue._PySimpleQueue())  # type: ignore[attr-defined]
-        return cls() if cls is getattr(_thread, "_ThreadHandle", None) else None
+        return type(value)() if cls is getattr(_thread, "_ThreadHandle", None) else None
 
     def _copy_closure(self, function: Any) -> Any:
         cells = []
@@ -244,6 +245,6 @@ def _remove_environment_proxies(client: Any) -> None:
     """Undo what an httpx client has read from the developer's environment at import."""
     if any(base.__module__ == "httpx._client" for base in type(client).__mro__):
         read_proxies = getattr(sys.modules["httpx._client"], "get_environment_proxies", dict)
-        patterns = read_proxies() if getattr(client, "trust_env", False) else ()
+        patterns: Any = read_proxies() if getattr(client, "trust_env", False) else ()
         for mount in [one for one in getattr(client, "_mounts", ()) if one.pattern in patterns]:
             del client._mounts[mount]

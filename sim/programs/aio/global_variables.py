@@ -173,7 +173,7 @@ class GlobalVariables:
 
         The library may still refer to the original, as Prometheus's registry does to a counter.
         """
-        cls = type(value)
+        cls: Any = type(value)
         is_plain = cls.__dictoffset__ and slots_of_python_class(cls) is not None
         if is_plain and self.values.is_library(cls.__module__) and self.values.needs_copy(value):
             store = partial(object.__setattr__, value, "__dict__")
@@ -214,8 +214,8 @@ class GlobalVariables:
             self.found.append(variable)
 
 
-def _subclasses(cls: type) -> Iterator[type]:
-    for subclass in type.__subclasses__(cls):
+def _subclasses(cls: Any) -> Iterator[type]:
+    for subclass in cls.__subclasses__():
         yield subclass
         yield from _subclasses(subclass)
 

@@ -44,13 +44,14 @@ class _Snapshot:
                 self._look_at(value, pending)
 
     def _look_at(self, value: Any, pending: list[object]) -> None:
-        if type(value) is dict:
+        cls: Any = type(value)
+        if cls is dict:
             if "__builtins__" not in value:  # a module's namespace
                 pending += (*value, *value.values())
             return
         with suppress(AttributeError):
             instance_dict(value)  # once it exists, it replaces the attributes among the referents
-        if type(value) not in (list, tuple) and slots_of_python_class(type(value)) is None:
+        if cls not in (list, tuple) and slots_of_python_class(cls) is None:
             for probe in _PROBES:
                 with suppress(Exception):  # it does not apply to this type
                     self.state.append(probe(value))

@@ -259,8 +259,9 @@ def test_httpx_client_created_at_import_ignores_the_developers_proxy(load, monke
     import asyncio, httpx
     CLIENT = httpx.AsyncClient(verify=False)
     async def answer(reader, writer):
-        await reader.readline()
+        await reader.read(4096)
         writer.write(b"HTTP/1.1 204 No Content\\r\\n\\r\\n")
+        writer.close()
     async def ask():
         await asyncio.start_server(answer, port=80)
         return (await CLIENT.get("http://localhost/")).status_code
