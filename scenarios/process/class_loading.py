@@ -21,6 +21,7 @@ from splitbrain._runtime.import_path import extend_import_path
 from splitbrain._runtime.limits import handler_s
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.programs.monkey_patching import refuse_monkey_patching
 from splitbrain.sim.validation import FieldError, did_you_mean
 
 _IMPORT_TIMEOUT_FACTOR = 6
@@ -128,7 +129,7 @@ def module_of(path: str, what: str) -> tuple[ModuleType, str]:
     try:
         if "" not in sys.path:
             extend_import_path([getcwd()])
-        return call_with_timeout(limit_s, lambda: import_named(module_name)), name
+        return call_with_timeout(limit_s, lambda: _import_user_module(module_name)), name
     except (Exception, SystemExit, TimeUp) as error:  # a user's module may fail in any way
         why = f"{type(error).__name__}: {error}"
         if isinstance(error, TimeUp):
@@ -141,6 +142,11 @@ def module_of(path: str, what: str) -> tuple[ModuleType, str]:
             why += f" ({place})"
         allowed = f"package.module:{what} that can be imported from the current folder"
         raise FieldError(path, allowed, hint=why) from error
+
+
+def _import_user_module(name: str) -> ModuleType:
+    with refuse_monkey_patching():
+        return import_named(name)
 
 
 def import_object(path: str) -> Any:

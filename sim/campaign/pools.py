@@ -17,6 +17,8 @@ from concurrent.futures import BrokenExecutor, Future, ProcessPoolExecutor
 from multiprocessing.process import BaseProcess
 from typing import Any, Protocol, TypeAlias
 
+from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
+
 __all__ = [
     "ChunkFuture",
     "ChunkResult",
@@ -80,7 +82,7 @@ def run_chunk(job: Job, keys: Sequence[int]) -> ChunkResult:
     In a worker process, stdout is redirected to stderr.
     """
     if multiprocessing.parent_process() is not None:
-        sys.stdout = sys.stderr
+        sys.stdout = STDOUT_TO_STDERR
     began = time.perf_counter()
     return [job(key) for key in keys], time.perf_counter() - began
 

@@ -78,7 +78,8 @@ def test_trust_is_in_force_when_the_scenario_is_loaded(splitbrain, monkeypatch, 
 
 @pytest.mark.slow
 def test_campaign_workers_inherit_trust(splitbrain):
-    result = splitbrain("fuzz", "echo.yaml", "--num-seeds=1", "--workers=1", "--trust")
+    # With only one worker, the fixture would run the seed in this process.
+    result = splitbrain("fuzz", "echo.yaml", "--num-seeds=1", "--workers=2", "--trust")
     assert result.exit_code == 0, result.output
 
 

@@ -7,12 +7,15 @@ import logging
 import sys
 from asyncio import sslproto
 from collections.abc import Iterator
+from functools import partial
 from importlib import import_module
 from typing import Any
 
+from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.sim.programs.aio.host import MAX_LINE, Host, describe_exception
 from splitbrain.sim.programs.aio.packets import summarize_payload
 from splitbrain.sim.programs.aio.patching import Patch
+from splitbrain.sim.programs.output import strip_ansi_colours
 
 _LEVELS = {"debug": 10, "info": 20, "warning": 30, "error": 40, "none": 1000}
 
@@ -31,6 +34,28 @@ def patches() -> Iterator[Patch]:
     for name in ("dictConfig", "fileConfig"):
         yield Patch(import_module("logging.config"), name, _do_nothing)
     yield from (_TLS_START, _TLS_WRITE)
+
+
+def stream_patches() -> Iterator[Patch]:
+    """Yield the patches for the current standard streams, which a handler may have captured."""
+    streams = {
+        **dict.fromkeys((sys.stdout, sys.__stdout__, STDOUT_TO_STDERR), "stdout"),
+        **dict.fromkeys((sys.stderr, sys.__stderr__), "stderr"),
+    }
+    for stream, name in streams.items():
+        if hasattr(stream, "__dict__"):
+            yield Patch(stream, "write", partial(_capture_write, name))
+            yield Patch(stream, "flush", partial(_write_lines, name, flush=True))
+            yield Patch(stream, "isatty", lambda host: False)
+
+
+def loguru_patches() -> Iterator[Patch]:
+    """Yield the patches that treat loguru like ``logging``."""
+    yield Patch(sys.modules["loguru._handler"].Handler, "emit", _capture_loguru_record)
+    logger = sys.modules["loguru._logger"].Logger
+    yield Patch(logger, "add", lambda host, /, *args, **kwargs: 0)
+    for name in ("remove", "configure"):
+        yield Patch(logger, name, _do_nothing)
 
 
 def _do_nothing(*args: object, **kwargs: object) -> None:
@@ -52,11 +77,19 @@ def _new_partial_line_buffers(host: Host) -> dict[str, str]:
 def _capture_print(
     host: Host, *values: object, sep: Any = None, end: Any = None, file: Any = None, flush: Any = 0
 ) -> None:
-    stream, unfinished = (
-        "stderr" if file is sys.stderr else "stdout",
-        host.get_or_create_component(_new_partial_line_buffers),
-    )
     text = (" " if sep is None else sep).join(map(str, values)) + ("\n" if end is None else end)
+    _write_lines("stderr" if file is sys.stderr else "stdout", host, text, flush)
+
+
+def _capture_write(stream: str, host: Host, text: str) -> int:
+    if not isinstance(text, str):  # this is how click recognizes a text stream
+        raise TypeError(f"write() argument must be str, not {type(text).__name__}")
+    _write_lines(stream, host, strip_ansi_colours(text))  # they depend on the real terminal
+    return len(text)
+
+
+def _write_lines(stream: str, host: Host, text: str = "", flush: object = False) -> None:
+    unfinished = host.get_or_create_component(_new_partial_line_buffers)
     *lines, rest = (unfinished.pop(stream, "") + text).split("\n")
     if rest and (flush or len(rest) >= MAX_LINE):
         lines.append(rest)
@@ -74,6 +107,14 @@ def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) 
     if record.exc_info and record.exc_info[1] is not None:
         text += f": {describe_exception(record.exc_info[1])}"
     host.write_trace_line("log", f"{record.levelname} {record.name}: {text}")
+
+
+def _capture_loguru_record(host: Host, handler: object, record: Any, *args: object) -> None:
+    if record["level"].no >= _LEVELS[host.process.log] and "is_traced" not in record:
+        record["is_traced"] = True  # every handler receives it
+        error = record["exception"] and record["exception"].value
+        text = record["message"] + (f": {describe_exception(error)}" if error else "")
+        host.write_trace_line("log", f"{record['level'].name} {record['name']}: {text}")
 
 
 def _mark_socket_encrypted(host: Any, protocol: Any, transport: Any) -> None:

@@ -6,17 +6,26 @@ import gc
 import sys
 import threading
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack
-from functools import cache
+from functools import cache, partial
 from importlib import import_module
 from typing import Any
 
-from splitbrain.sim.programs.aio import capture, guards, hashing, stdlib, thread_patches
+from splitbrain.sim.programs.aio import (
+    capture,
+    guards,
+    hashing,
+    process_settings,
+    stdlib,
+    thread_patches,
+)
+from splitbrain.sim.programs.aio.libraries import LIBRARY_PATCHES
 from splitbrain.sim.programs.aio.patching import Patch, Patcher
 from splitbrain.sim.programs.aio.running import outside_simulation
 from splitbrain.sim.programs.aio.threads.preemption import make_module_preemptible
 from splitbrain.sim.programs.extensions import EXTENSIONS
+from splitbrain.sim.programs.monkey_patching import refuse_monkey_patching
 
 _HEAP_GROWTH = 1.1
 
@@ -29,17 +38,23 @@ class Environment:
         self._runs = self._heap_blocks = 0
         self._lock = threading.RLock()
         self._undo = ExitStack()
-        self._pending: list[tuple[str, str]] = []
+        self._pending: list[tuple[str, Callable[[], Iterable[Patch]]]] = []
 
     def begin_run(self) -> None:
         """Begin a run."""
         with self._lock:
             self._runs += 1
             if self._runs == 1:
-                self._pending = list(EXTENSIONS)
+                self._pending = [
+                    *((name, partial(_load_patches_from_module, one)) for name, one in EXTENSIONS),
+                    *LIBRARY_PATCHES,
+                ]
+                self._undo.enter_context(process_settings.preserve_settings())
                 for _ in range(2):  # the second call finishes if Ctrl-C interrupts the first
                     self._undo.callback(self.patcher.revert)
                 self.patcher.apply(_core_patches())
+                self.patcher.apply(capture.stream_patches())
+                self.patcher.apply(process_settings.diagnostic_patches())
                 thread_patches.replace_classes(self.patcher)
                 for cls in hashing.ASYNCIO_CLASSES:
                     hashing.install_instance_numbering(cls, self.patcher)
@@ -58,10 +73,10 @@ class Environment:
     def patch_new_modules(self) -> None:
         """Extend the patches to the modules that have been imported since the last call."""
         with self._lock:
-            for library, module in list(self._pending):
+            for library, patches in list(self._pending):
                 if library in sys.modules:
-                    self._pending.remove((library, module))
-                    self.patcher.apply(_load_patches_from_module(module))
+                    self._pending.remove((library, patches))
+                    self.patcher.apply(patches())
             self.patcher.redirect_aliases()
 
     def _suspend_gc(self) -> None:
@@ -119,7 +134,8 @@ def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
         host.globals.restore_originals()
         try:
             known = name in sys.modules
-            module = _IMPORT.original_function(name, *args)
+            with refuse_monkey_patching(host.raise_not_simulated):
+                module = _IMPORT.original_function(name, *args)
             if not known:
                 ENVIRONMENT.patch_new_modules()
             host.machine.variables.add_modules(name)
@@ -138,7 +154,7 @@ def _core_patches() -> list[Patch]:
     sys.addaudithook(
         guards.refuse_unsimulated_operation
     )  # it cannot be removed, and does nothing outside a host
-    modules = stdlib, capture, guards, thread_patches
+    modules = stdlib, process_settings, capture, guards, thread_patches
     return [_IMPORT, *(patch for module in modules for patch in module.patches())]
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
+import threading
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -44,6 +45,7 @@ def _is_user_file(file: str) -> bool:
     return {"site-packages", "dist-packages"}.isdisjoint(Path(file).parts) and is_user_code(file)
 
 
+HOOKS = {f"{module.__name__}.excepthook": (module, "excepthook") for module in (sys, threading)}
 _SCALARS = (type(None), int, bool, float)  # of counters, flags and timestamps that get reassigned
 _UUID_STATE = ("_last_timestamp_v6", "_last_timestamp_v7", "_last_counter_v7")
 
@@ -84,6 +86,7 @@ class GlobalVariables:
     ) -> None:
         self.patcher = patcher
         self.found = [_make_variable_accessor("os.environ", os.environ, "_data")]
+        self.found += [_make_variable_accessor(label, *hook) for label, hook in HOOKS.items()]
         self.found += [
             _make_variable_accessor(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)
         ]

@@ -5,30 +5,33 @@ from __future__ import annotations
 import asyncio
 import builtins
 import os
+import signal
 import socket
 import subprocess
 import sys
 from collections.abc import Iterator
 from importlib import import_module
-from multiprocessing.process import BaseProcess
 from typing import Any
 
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import outside_simulation, running
 
-_PROCESS = "a subprocess", "run it as another node, or replace it with a fake"
-_SOCKET = "a real socket", "create the socket inside the node's function"
+_PROCESS = "a subprocess", "remove the call, replace it with a fake, or run it as another node"
+_FORK = "forking", "use a thread, or make each process a node"
+_SIGNAL = "a signal", "use a crash or pause fault"
+_SOCKET = "a real socket", "create the socket in the node's function, and not at import"
 _FILE = "this way of changing a file", "use open(), os or pathlib"
 _SOCKET_CALLS = "bind connect sendmsg sendto getaddrinfo gethostbyaddr gethostbyname getnameinfo"
 _FILE_CALLS = (
     "chmod chown link mkdir remove removexattr rename rmdir setxattr symlink truncate utime"
 )
-_PROCESS_CALLS = "exec fork forkpty posix_spawn spawn startfile system"
+_PROCESS_CALLS = "exec posix_spawn spawn startfile system"
 _EVENTS = {
     **{f"socket.{name}": _SOCKET for name in _SOCKET_CALLS.split()},
     **{f"os.{name}": _FILE for name in _FILE_CALLS.split()},
     **{f"os.{name}": _PROCESS for name in _PROCESS_CALLS.split()},
-    **dict.fromkeys(("os.kill", "os.killpg"), ("a signal", "use a crash or pause fault")),
+    **dict.fromkeys(("os.kill", "os.killpg"), _SIGNAL),
+    **dict.fromkeys(("os.fork", "os.forkpty"), _FORK),
     "open": _FILE,
     "os.chdir": ("changing the directory", "use absolute paths"),
     "sqlite3.connect": ("an sqlite3 database file", 'use ":memory:", or ordinary files'),
@@ -53,7 +56,8 @@ def refuse_unsimulated_operation(
         running.host.raise_not_simulated(f"{what} ({event})", instead)
 
 
-def _make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
+def make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
+    """Build a patch that ends the run with "``what`` is not simulated; ``instead``"."""
     return Patch(
         owner, name, lambda host, /, *args, **kwargs: host.raise_not_simulated(what, instead)
     )
@@ -72,31 +76,37 @@ def make_passthrough_patch(owner: Any, name: str) -> Patch:
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield _make_refusal_patch(subprocess.Popen, "__init__", *_PROCESS)
-    yield _make_refusal_patch(BaseProcess, "start", *_PROCESS)
+    yield make_refusal_patch(subprocess.Popen, "__init__", *_PROCESS)
+    for name in ("raise_signal", "pthread_kill"):
+        yield make_refusal_patch(signal, name, *_SIGNAL)
     for name in ("subprocess_exec", "subprocess_shell"):
-        yield _make_refusal_patch(asyncio.BaseEventLoop, name, *_PROCESS)
+        yield make_refusal_patch(asyncio.BaseEventLoop, name, *_PROCESS)
     second_loop = (
         "running another event loop in an `async def` node",
         "await the program's main coroutine, or make the node a plain `def`",
     )
     for owner, name in ((asyncio, "run"), (asyncio.BaseEventLoop, "_check_running")):
-        patch = _make_refusal_patch(owner, name, *second_loop)
+        patch = make_refusal_patch(owner, name, *second_loop)
         patch.when = lambda host, /, *args, **kwargs: host.threads.current is None
         yield patch
     for name in ("create_unix_connection", "create_unix_server"):
-        yield _make_refusal_patch(
+        yield make_refusal_patch(
             asyncio.AbstractEventLoop, name, "a Unix socket", "use TCP on localhost"
         )
     for name in ("connect_read_pipe", "connect_write_pipe"):
-        yield _make_refusal_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
+        yield make_refusal_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
     for name in ("send", "sendall", "sendfile", "recv", "recv_into", "recvfrom", "accept"):
-        yield _make_refusal_patch(socket.socket, name, *_SOCKET)
+        yield make_refusal_patch(socket.socket, name, *_SOCKET)
     for name in ("_exit", "abort"):
-        yield _make_refusal_patch(
+        yield make_refusal_patch(
             os, name, f"os.{name}()", "raise an exception, or use a crash fault"
         )
-    yield _make_refusal_patch(builtins, "input", "input()", "pass the value as a parameter")
+    yield make_refusal_patch(
+        builtins,
+        "input",
+        "input()",
+        "pass the value as a parameter, or use `protocol: command` with `stdin`",
+    )
     # A debugger stops inside a host, and needs the real terminal, clock and sockets.
     for name in ("__init__", "interaction"):
         yield make_passthrough_patch(import_module("pdb").Pdb, name)

@@ -11,7 +11,7 @@ from itertools import count
 from types import TracebackType
 from typing import Any, NoReturn, TypeVar, cast
 
-from splitbrain._runtime.error_attribution import error_location
+from splitbrain._runtime.error_attribution import error_location, library_lines
 from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context, timer
 from splitbrain.sim.programs.aio.acting_lines import ActingLines
@@ -258,12 +258,19 @@ class Host:
             self.write_trace_line("simulator", f"{what} is not modelled")
 
     def raise_not_simulated(self, what: str, instead: str) -> NoReturn:
-        """Raise NotSimulatedError, and end the run even if the program catches it."""
+        """Raise NotSimulatedError, and end the run even if the program catches it.
+
+        If an installed library has made the call, the message names it and its line.
+        """
         text, stack = f"{what} is not simulated; {instead}", None
         for frame, line in traceback.walk_stack(sys._getframe(1)):
             if frame.f_code is Host.call_in_context.__code__:
                 break
             stack = TracebackType(stack, frame, frame.f_lasti, line)
+        if lines := library_lines(stack):
+            called, (file, line, _) = lines[0].package, lines[-1]
+            text += f". The call is in the library {lines[-1].package}, at {file}:{line}"
+            text += f", which {called} uses" if called != lines[-1].package else ""
         self.fail_run(NotSimulatedError(text).with_traceback(stack))
         raise NotSimulatedError(text)
 

@@ -7,7 +7,7 @@ import sys
 from typing import Any
 
 from splitbrain.sim.programs.aio.copying import Copier
-from splitbrain.sim.programs.aio.global_variables import GlobalVariables, Variable
+from splitbrain.sim.programs.aio.global_variables import HOOKS, GlobalVariables, Variable
 
 _PROXIES = ("http", "https", "all", "no", "ftp", "ws", "wss", "socks", "grpc", "no_grpc")
 _HIDDEN = {
@@ -62,4 +62,6 @@ class ModuleState:
     def _copy_variable(self, variable: Variable) -> Any:
         if variable.name == "os.environ":
             return _copy_environment(variable.get())
+        if variable.name in HOOKS:  # that of pytest or IPython is not the program's to copy
+            return variable.get()
         return self._copier.copy_variable(variable.name, variable.get())

@@ -1,4 +1,4 @@
-"""Patches that give a host its own time, randomness, identity and network."""
+"""Patches that give a host its own time, randomness and network."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ import datetime
 import gc
 import os
 import random
-import signal
 import socket
 import tempfile
 import time
@@ -22,7 +21,6 @@ from splitbrain.sim.programs.aio import net, polling, resolver
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.aio.running import running
 
-_FIRST_PID = 1 << 23  # above any real one
 _UUID_EPOCH = 0x01B21DD213814000  # 100 ns intervals from 1582 to 1970
 _seed = Random.seed
 
@@ -32,10 +30,6 @@ def patches() -> Iterator[Patch]:
     yield from _time_patches()
     yield from _random_patches()
     yield from _network_patches()
-    yield Patch(os, "getpid", lambda host: _FIRST_PID + host.number)
-    for name in ("putenv", "unsetenv"):  # os.environ itself is a variable of the host
-        yield Patch(os, name, lambda host, *args: None)
-    yield Patch(signal, "signal", lambda host, *args: signal.SIG_DFL)  # Ctrl-C still ends the run
     yield Patch(vars(asyncio.tasks)["_GatheringFuture"], "set_exception", _track_gather_exception)
 
 

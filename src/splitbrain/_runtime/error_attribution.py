@@ -14,7 +14,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from pathlib import Path
-from types import CodeType, FrameType, FunctionType
+from types import CodeType, FrameType, FunctionType, TracebackType
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.watchdog import Overrun, TimeUp
@@ -83,6 +83,11 @@ class SourceLine(NamedTuple):
             name = (cell(code.co_filename) or [name])[-1]  # In[3], instead of a temporary file
         return cls(f"{package}/{name}" if package else name, line, code.co_name)
 
+    @property
+    def package(self) -> str:
+        """The name of the top-level package or module."""
+        return self.file.partition("/")[0].removesuffix(".py")
+
 
 def is_external_stop(error: BaseException) -> bool:
     """Return whether Ctrl-C, a time limit, a debugger or pytest raised ``error`` to end the run."""
@@ -115,6 +120,18 @@ def is_user_code(filename: str) -> bool:
     parts = (path.relative_to(_ROOT) if path.is_relative_to(_ROOT) else path).parts
     installed = "site-packages" in parts or "dist-packages" in parts
     return not (installed or filename.startswith("<") or any(map(path.is_relative_to, _OURS)))
+
+
+def library_lines(stack: TracebackType | None) -> list[SourceLine]:
+    """Return the lines of third-party libraries after the last user frame, outermost first."""
+    lines: list[SourceLine] = []
+    for frame, line in traceback.walk_tb(stack):
+        file, package = frame.f_code.co_filename, str(frame.f_globals.get("__name__")).split(".")[0]
+        if is_user_code(file):
+            lines.clear()
+        elif package not in sys.stdlib_module_names and package != "splitbrain" and file[0] != "<":
+            lines.append(SourceLine.of(frame, line))
+    return lines
 
 
 def describe_error(error: BaseException) -> str:

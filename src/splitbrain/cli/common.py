@@ -14,6 +14,7 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.report.sanitize import echo, printable_json
 
 if TYPE_CHECKING:
@@ -168,7 +169,7 @@ def _reserve_stdout() -> Iterator[None]:
     global _stdout
     before, _stdout = _stdout, _stdout or sys.stdout
     try:
-        with redirect_stdout(sys.stderr):
+        with redirect_stdout(STDOUT_TO_STDERR):
             yield
     finally:
         sys.stderr.flush()

@@ -6,7 +6,6 @@ import builtins
 import os
 import runpy
 import sys
-import threading
 from collections.abc import Callable
 from contextlib import suppress
 from enum import Enum
@@ -71,7 +70,6 @@ class Interpreter:
 
     Attributes:
         exit_handlers: The calls that the program has registered with ``atexit``.
-        signal_handlers: Its handlers, by signal number.
         files: The files that it has opened, which Python flushes when it exits.
         sinks: Its stdout and stderr, by file descriptor.
     """
@@ -87,7 +85,6 @@ class Interpreter:
         self.importer = Importer(host, self.overlay)
         self.app = App(self.overlay, self._instances, shared_state(Lookups))
         self.exit_handlers: list[tuple[Callable[..., object], tuple[Any, ...], Any]] = []
-        self.signal_handlers: dict[int, Any] = {}
         self.files: WeakValueDictionary[int, Any] = WeakValueDictionary()
         self.stdin = InputSource(host, self._supervisor, launch.stdin)
         self._exit_call: TracebackType | None = None
@@ -119,7 +116,6 @@ class Interpreter:
             values[name] = values[f"__{name}__"] = text_stream(buffer)
         for name, value in values.items():
             self.overlay.set(sys, name, value)
-        self.overlay.set(threading, "excepthook", threading.excepthook)
         self.importer.optimize = entry.optimize
         package = entry.target.partition(":")[0].partition(".")[0]
         if entry.kind != "script" and package not in (*_LAUNCHERS, *sys.stdlib_module_names):

@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterator
 from importlib.machinery import PathFinder, SourceFileLoader
 from typing import Any
 
-from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.command.python.interpreter import Interpreter, interpreter_of
 from splitbrain.sim.programs.command.python.streams import text_stream
@@ -38,11 +37,8 @@ def patches() -> Iterator[Patch]:
     # weakref.finalize registers one handler for the whole real process.
     yield _patch(atexit, "register", _register, when=lambda f, *_, **__: not _is_weakrefs(f))
     yield _patch(atexit, "unregister", _unregister)
-    yield _patch(signal, "signal", _set_handler)
-    yield _patch(signal, "getsignal", _get_handler)
     yield _patch(signal, "raise_signal", _deliver)
     yield _patch(os, "kill", lambda p, _, n: _deliver(p, n), lambda pid, _: pid == os.getpid())
-    yield Patch(signal, "pause", _pause, when=interpreter_of)
     yield _patch(logging.Logger, "addFilter", lambda *_: None)  # loggers outlive the incarnation
 
 
@@ -124,26 +120,12 @@ def _unregister(python: Interpreter, function: object) -> None:
     python.exit_handlers[:] = [call for call in python.exit_handlers if call[0] != function]
 
 
-def _get_handler(python: Interpreter, number: int) -> Any:
-    default = signal.default_int_handler if number == signal.SIGINT else signal.SIG_DFL
-    return python.signal_handlers.get(number, default)
-
-
-def _set_handler(python: Interpreter, number: int, handler: Any) -> Any:
-    previous, python.signal_handlers[number] = _get_handler(python, number), handler
-    return previous
-
-
 def _deliver(python: Interpreter, number: int) -> None:
     """Handle a signal that the process sends to itself, in the sending thread."""
-    handler = _get_handler(python, number)
+    handler = signal.getsignal(number)
     if number == 0 or handler == signal.SIG_IGN:
         return
     # A KeyboardInterrupt would be taken for the user's Ctrl-C.
     if not callable(handler) or handler is signal.default_int_handler:
         python.exit(128 + number)
     handler(number, sys._getframe())
-
-
-def _pause(host: Host) -> None:
-    host.threads.wait_until(bool, (), what="signal.pause()")

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
@@ -107,7 +108,7 @@ def _recorded(run: RunResult, kind: str) -> RunResult:
         with (
             warnings.catch_warnings(action="ignore"),
             open(os.devnull, "w", encoding="utf-8", errors="replace") as nowhere,
-            redirect_stdout(nowhere),
+            redirect_stdout(STDOUT_TO_STDERR),
             redirect_stderr(nowhere),
             suppress(Exception),
         ):
