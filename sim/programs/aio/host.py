@@ -189,7 +189,9 @@ class Host:
     def release_program_objects(self) -> None:
         """Release the program's objects. Call this on a dead host, through `call_in_context`."""
         self.threads.discard()
-        self.loop.discard_tasks()
+        for loop in (*self.threads.event_loops, self.loop):
+            loop.discard_tasks()
+        self.threads.event_loops.clear()
         self.app = self._failure = None
         self.net.connections.clear()
         self.net.accepted.clear()

@@ -52,6 +52,17 @@ def is_programming_error(error: BaseException) -> bool:
     return type(error).__module__ == "builtins" and not isinstance(error, OSError | EOFError)
 
 
+def _remove_from_weak_containers(key: object) -> None:
+    """Call the weak references' callbacks for a loop or task of a dead host, as if it were freed.
+
+    anyio keeps state in a ``WeakKeyDictionary`` whose values refer to their keys. Its own cleanup
+    never runs after a crash, so one entry would keep the whole run in memory.
+    """
+    for reference in weakref.getweakrefs(key):
+        if type(reference) is weakref.ref and reference.__callback__ is not None:
+            reference.__callback__(reference)
+
+
 class Loop(_Base):  # type: ignore[misc]
     """An event loop that is always running and never waits."""
 
@@ -207,6 +218,7 @@ class Loop(_Base):  # type: ignore[misc]
             self._ready.clear()
             self._scheduled.clear()
             asyncio._leave_task(self, task)
+            _remove_from_weak_containers(task)
 
     def discard_tasks(self) -> None:
         """Free the tasks of a dead host. Python runs their ``finally`` blocks; let it be now."""
@@ -218,8 +230,10 @@ class Loop(_Base):  # type: ignore[misc]
                     with suppress(Exception, asyncio.CancelledError, SystemExit):
                         task.get_coro().close()
                         break
+                _remove_from_weak_containers(task)
         for transport in list(self._transports.values()):  # a traceback may keep it past the run
             transport._sock, transport._closing = None, True
         self._watched.clear()
         self._selector._fd_to_key.clear()
         self._exception_handler = None
+        _remove_from_weak_containers(self)

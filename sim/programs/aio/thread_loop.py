@@ -21,6 +21,12 @@ class ThreadLoop(Loop):
     def __init__(self, host: Any) -> None:
         super().__init__(host, selectors.SelectSelector())
         self.numbers, self._thread_id, self._busy_turns = host.loop.numbers, None, 0
+        host.threads.event_loops[self] = None
+
+    def close(self) -> None:
+        if self.host.alive:  # after a crash, the host calls `discard_tasks` instead
+            super().close()
+            self.host.threads.event_loops.pop(self, None)
 
     def _run_once(self) -> None:
         if not self.host.alive:

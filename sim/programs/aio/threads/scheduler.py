@@ -75,6 +75,7 @@ class Scheduler:
         self.fibers: Waiters = {}
         self.budget = _UNLIMITED
         self.is_observing = False
+        self.event_loops: dict[Any, None] = {}  # those of the threads, until they are closed
         self.shared_locks: dict[object, Any] = {}
         self.token = object()  # identifies the host without keeping it alive
         self.thread_numbers, self.pool_numbers, self._idents = count(1), count(), count(1)
