@@ -65,7 +65,8 @@ def _do_nothing(*args: object, **kwargs: object) -> None:
 def _is_print_to_stdout_or_stderr(
     host: Host, *values: object, file: Any = None, **options: object
 ) -> bool:
-    if host.process._has_own_streams:
+    # The host in which garbage is collected has the real streams, also for a command.
+    if host.process._has_own_streams and host is not host.machine.world.collector:
         return False
     return file is None or file is sys.stdout or file is sys.stderr
 

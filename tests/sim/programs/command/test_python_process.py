@@ -255,6 +255,7 @@ WEB_APPS = {
         ("fastapi", "uvicorn app:app --host 0.0.0.0"),
     ],
 )
+@pytest.mark.filterwarnings("ignore:Werkzeug.s .* is not modelled")
 def test_web_server_loses_its_state_in_a_crash(project, library, command):
     pytest.importorskip(library)
     routes = """
@@ -276,3 +277,21 @@ if __name__ == "__main__":
     run = sb.run(scenario)
     assert project.output(run, node="n2") == ["1", "2"] * 2
     assert sb.run(scenario).digest == run.digest
+
+
+def test_garbage_of_a_command_does_not_print_to_the_terminal(project, capsys):
+    source = """
+def noisy(say=print):
+    try:
+        yield
+    finally:
+        say("finalized")
+cycle = [noisy()]
+next(cycle[0])
+cycle.append(cycle)
+import time
+time.sleep(99)
+"""
+    project.write({"server.py": source})
+    sb.run(project.scenario("python server.py"))
+    assert capsys.readouterr().out == ""
