@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import date
 from functools import cached_property, update_wrapper
+from inspect import signature
 from operator import is_
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType, ModuleType
 from typing import Any
@@ -73,6 +74,21 @@ class Patch:
         if isinstance(real, FunctionType) or isinstance(self.owner, type):
             return call_simulated_or_real
         return _Builtin(call_simulated_or_real)
+
+
+def make_patch_without_options(owner: Any, name: str, **descriptions: str) -> Patch:
+    """Build a patch that turns off some Boolean arguments, and reports those that were on."""
+
+    def call_without_options(host: Any, /, *args: Any, **kwargs: Any) -> Any:
+        call = signature(patch.original_function).bind(*args, **kwargs)
+        for option, description in descriptions.items():
+            if call.arguments.get(option):
+                call.arguments[option] = False
+                host.report_unmodelled_option(description)
+        return patch.original_function(*call.args, **call.kwargs)
+
+    patch = Patch(owner, name, call_without_options)
+    return patch
 
 
 class _Builtin(staticmethod):  # type: ignore[type-arg]

@@ -52,6 +52,7 @@ def new_subclass_instance(host: Any, cls: type) -> Any:
         classes = host.get_or_create_component(_new_class_cache)
         if cls not in classes:
             names = {"__module__": cls.__module__, "__qualname__": cls.__qualname__}
-            classes[cls] = type(cls)(cls.__name__, (cls, DelegatingSocket), names)
+            metaclass: Any = type(cls)
+            classes[cls] = metaclass(cls.__name__, (cls, DelegatingSocket), names)
         cls = classes[cls]
     return _socket.socket.__new__(cls)

@@ -8,17 +8,15 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from typing import Any
 
-from splitbrain.sim.programs.aio.patching import Patch
+from splitbrain.sim.programs.aio.patching import Patch, make_patch_without_options
 
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-
-    def run_simple(host: Any, /, *args: Any, **options: Any) -> None:
-        options.update(use_reloader=False, use_debugger=False)
-        patch.original_function(*args[:3], **options)
-
-    patch = Patch(sys.modules["werkzeug.serving"], "run_simple", run_simple)
-    yield patch
+    yield make_patch_without_options(
+        sys.modules["werkzeug.serving"],
+        "run_simple",
+        use_reloader="Werkzeug's reloader",
+        use_debugger="Werkzeug's interactive debugger",
+    )
