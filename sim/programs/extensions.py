@@ -4,6 +4,7 @@ from __future__ import annotations
 
 EXTENSIONS: tuple[tuple[str, str], ...] = (
     ("os", "splitbrain.sim.programs.files.patches"),
+    ("os", "splitbrain.sim.programs.aio.socket_descriptors"),
     ("ssl", "splitbrain.sim.programs.aio.tls"),
     (
         "splitbrain.sim.programs.command.python.interpreter",

@@ -2,6 +2,7 @@
 
 import asyncio
 import errno
+import os
 import select
 import selectors
 import socket
@@ -53,6 +54,24 @@ def poll_flags(sock, mask, timeout_ms=LONG_S * 1000):
     poll = select.poll()
     poll.register(sock, mask)
     return [flags for _, flags in poll.poll(timeout_ms)]
+
+
+@case
+def descriptor_flags_of_a_socket():
+    import fcntl
+
+    with tcp_pair() as (a, _):
+        fd = a.fileno()
+        seen = [fcntl.fcntl(fd, fcntl.F_GETFD), fcntl.fcntl(a, fcntl.F_SETFD, fcntl.FD_CLOEXEC)]
+        os.set_inheritable(fd, False)
+        seen += [os.get_inheritable(fd), os.get_blocking(fd)]
+        fcntl.fcntl(a, fcntl.F_SETFL, fcntl.fcntl(a, fcntl.F_GETFL) | os.O_NONBLOCK)
+        seen += [attempt(a.recv, 1), os.get_blocking(fd)]
+        os.set_blocking(fd, True)
+        seen.append(fcntl.fcntl(a, fcntl.F_GETFL) & os.O_NONBLOCK)
+        a.settimeout(1)
+        seen.append(fcntl.fcntl(a, fcntl.F_GETFL) & os.O_NONBLOCK)
+    return seen, attempt(fcntl.fcntl, fd, fcntl.F_GETFD)
 
 
 @case
