@@ -32,11 +32,12 @@ class Fiber:
         waits: How often `wanted` has been set.
         event_loop: The loop of ``asyncio.set_event_loop``.
         iterations: Those of ``while`` loops since it last blocked.
+        is_poller: Whether it has ever spun for long, unlike a computation.
     """
 
     def __init__(self, thread: Any, ident: int) -> None:
         self.thread, self.ident = thread, ident
-        self.is_alive = self.timed_out = False
+        self.is_alive = self.timed_out = self.is_poller = False
         self.waits_for = ""
         self.wanted: Any = None
         self.event_loop: Any = None

@@ -26,6 +26,8 @@ _UNLIMITED = 1 << 29
 _MAX_STALL_S = 0.005  # CPython's switch interval
 _FREE_ITERATIONS = 2000  # a thread whose `while` loops iterate more often without blocking spins,
 _SLICE_ITERATIONS, _SLICE_S = 50, 0.002  # and from then on this many iterations take this long
+_POLLING_ITERATIONS = 25_000  # a thread that has once spun for these, a second, is taken to poll
+_POLLING_ERROR, _MAX_POLLING_S = 0.05, 0.1  # its slices last this share of the node's quiet time
 _BATCH = 8  # threads to run before the loop may decide that time must pass
 _MAX_KILLS = 50
 _abandoned: list[Fiber] = []  # threads that caught every `Killed`; freeing one would resume it
@@ -87,6 +89,8 @@ class Scheduler:
         self._runnable: list[Fiber] = []
         self._first: Fiber | None = None
         self._is_scheduled = False
+        self._active_us = 0
+        self._slowed_pollers: Waiters = {}
         self._context = Context()
 
     @cached_property
@@ -182,6 +186,8 @@ class Scheduler:
     def _resume(self, fiber: Fiber) -> None:
         self.current, was_alive = fiber, self.host.alive
         self._draw_budget()
+        if fiber.iterations < _FREE_ITERATIONS:
+            self.note_activity()
         try:
             fiber.resume()
         finally:
@@ -369,9 +375,26 @@ class Scheduler:
         """Let time pass in a busy loop, since computation is otherwise free."""
         if (fiber := self.current) is not None:
             fiber.iterations += 1
-            if fiber.iterations >= _FREE_ITERATIONS + _SLICE_ITERATIONS:
-                fiber.iterations = _FREE_ITERATIONS
-                self._block(fiber, SPINNING, _SLICE_S)
+            if fiber.iterations > _FREE_ITERATIONS and fiber.iterations % _SLICE_ITERATIONS == 0:
+                self._end_slice(fiber)
+
+    def _end_slice(self, fiber: Fiber) -> None:
+        # While nothing happens on the node, only the clock can end a polling loop. Longer slices
+        # then save most of the work, and make a deadline late by a small share of its length.
+        fiber.is_poller |= fiber.iterations >= _FREE_ITERATIONS + _POLLING_ITERATIONS
+        quiet_s = (self.host.clock.now_us - self._active_us) / 1e6 if fiber.is_poller else 0
+        if quiet_s * _POLLING_ERROR <= _SLICE_S:
+            self._block(fiber, SPINNING, _SLICE_S)
+            return
+        self._slowed_pollers[fiber] = None
+        self._block(fiber, SPINNING, min(quiet_s * _POLLING_ERROR, _MAX_POLLING_S))
+        self._slowed_pollers.pop(fiber, None)
+
+    def note_activity(self) -> None:
+        """Let polling threads look at once, because a packet or a thread may change their state."""
+        self._active_us = self.host.clock.now_us
+        while self._slowed_pollers:
+            self.wake(self._slowed_pollers.popitem()[0])
 
     # -- the end --------------------------------------------------------------------------
 

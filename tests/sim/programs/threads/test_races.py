@@ -1,5 +1,7 @@
 """Preemption finds races and deadlocks, explains them, and reports none that do not exist."""
 
+import select
+import socket
 import threading
 import time
 from pathlib import Path
@@ -7,6 +9,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain as sb
+from splitbrain.sim.programs.output import Output
 from tests.sim.programs.aio.harness import simulate
 from tests.sim.programs.threads import races
 
@@ -167,6 +170,41 @@ def test_busy_loop_lets_time_pass():
         }
     )
     assert run.passed
+
+
+def poll_for_events(node, event: str):
+    """Spin until an event that comes after five quiet seconds, and note how late it is seen."""
+    sock = socket.socket(type=socket.SOCK_DGRAM)
+    sock.bind(("", 7000))
+    flag, due = [], time.monotonic() + 5
+    if node.name == "n2":
+        time.sleep(5)
+        sock.sendto(repr(time.time()).encode(), ("n1", 7000))
+        return
+    if event == "thread":
+        threading.Timer(5, flag.append, [True]).start()
+    has_happened = {
+        "thread": lambda: flag,
+        "packet": lambda: select.select([sock], [], [], 0)[0],
+        "clock": lambda: time.monotonic() > due,
+    }[event]
+    iterations = 0
+    while not has_happened():
+        iterations += 1
+    late_s = time.time() - float(sock.recv(99)) if event == "packet" else time.monotonic() - due
+    node.observe(Output("result", f"{iterations} {late_s}"))
+
+
+@pytest.mark.parametrize(
+    ("event", "limit_s"), [("thread", 0.01), ("packet", 0.01), ("clock", 0.11)]
+)
+def test_polling_loop_slows_down_on_a_quiet_node_but_sees_events_in_time(event, limit_s):
+    parameters = {"preemption": 0.01, "event": event}
+    scenario = {"protocol": poll_for_events, "nodes": 2, "parameters": parameters, "link": "1ms"}
+    (result,) = (one for _, _, one, _ in sb.run(scenario, duration="6s").observations)
+    iterations, late_s = map(float, result.text.split())
+    assert iterations < 35_000  # 100,000 at the full rate
+    assert 0 <= late_s < limit_s
 
 
 def has_ended(state):
