@@ -68,6 +68,7 @@ class Command(CommandKeys, Program):
         """Run the command. An override can prepare its files first, and must then await this."""
         interpreter, machine = interpreter_of(self._host), self._host.machine
         assert interpreter is not None
+        interpreter.stay_down_until_start()
         node.app = interpreter.app
         machine.app_usage.commands[machine.node.id] = True
         machine.app_usage.command_starts += 1

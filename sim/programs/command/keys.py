@@ -24,6 +24,7 @@ from splitbrain.sim.programs.program_files import (
     is_command_trusted,
     mark_command_trusted,
 )
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
 
 T = TypeVar("T")
@@ -33,12 +34,16 @@ _is_remembering = ContextVar("is_remembering", default=False)
 
 @dataclass(frozen=True, slots=True)
 class Launch:
-    """What one node starts, with all placeholders expanded."""
+    """What one node starts, with all placeholders expanded.
+
+    Attributes:
+        stdin: The parts of its input in order, each with its time in µs after the start.
+    """
 
     words: tuple[str, ...]
     directory: str
     env: Mapping[str, str]
-    stdin: str
+    stdin: tuple[tuple[int, str], ...]
 
 
 class CommandKeys:
@@ -50,8 +55,9 @@ class CommandKeys:
     command: str | tuple[str | int | float, ...]
     directory: str = "."
     env: Map[str, str | int | float] = Map()
-    stdin: str = ""
+    stdin: str | Map[str, str] = ""
     port: int | str | None = None
+    start_delay_us: int = 0
     restart: Literal["never", "on-failure", "always"] = "never"
     restart_delay_us: int = 1 * SECOND
     localhost: Literal["node", "cluster"] = "node"
@@ -79,7 +85,15 @@ def launch_of(
     if not (words := _read(words_of, keys.command, "command")):
         raise FieldError(keys.command, "a command such as python server.py", path=("command",))
     env = {name: _read(expand, value, "env", name) for name, value in sorted(keys.env.items())}
-    return Launch(words, os.path.abspath(keys.directory), env, _read(expand, keys.stdin, "stdin"))
+    stdin = sorted(
+        (_read(parse_duration, time, "stdin"), _read(expand, text, "stdin"))
+        for time, text in _timed_input(keys).items()
+    )
+    return Launch(words, os.path.abspath(keys.directory), env, tuple(stdin))
+
+
+def _timed_input(keys: CommandKeys) -> dict[str, str]:
+    return {"0s": keys.stdin} if isinstance(keys.stdin, str) else dict(keys.stdin.items())
 
 
 def _read(parse: Callable[..., T], value: object, *path: str) -> T:
@@ -132,13 +146,13 @@ class _Cluster:
 def listed_nodes(keys: CommandKeys) -> set[str]:
     """Return the names of the lists of nodes in a command's placeholders, such as ``peers``."""
     words = (keys.command,) if isinstance(keys.command, str) else keys.command
-    texts = map(str, (*words, *keys.env.values(), keys.stdin))
+    texts = map(str, (*words, *keys.env.values(), *_timed_input(keys).values()))
     return {name for text in texts for name in names_in_template(parse_template(text))} - {*FIELDS}
 
 
 def _identity(keys: CommandKeys) -> tuple[str, str]:
     # The environment and the input can also decide which code runs.
-    rest = json.dumps([keys.command, sorted(keys.env.items()), keys.stdin])
+    rest = json.dumps([keys.command, sorted(keys.env.items()), sorted(_timed_input(keys).items())])
     return os.path.realpath(keys.directory), rest
 
 

@@ -28,12 +28,17 @@ class Supervisor:
 
     def __init__(self, node: Node) -> None:
         self._node = node
+        self._start_delay_us: int = node.process.start_delay_us
         self.has_sent = self.is_idle = False
         self.output: deque[str] = deque(maxlen=_LAST_LINES)
         self._booted_us: int | None = None
         self._has_started = False
         self._failed_start = ""
         node.cluster.cleanup.callback(self._report_failed_start)
+
+    def remaining_start_delay(self) -> int:
+        """Return the time in µs for which ``start_delay`` still keeps the node down."""
+        return max(0, self._start_delay_us - self._node.cluster.now)
 
     def record_boot(self) -> None:
         """Begin an incarnation."""
@@ -76,6 +81,8 @@ class Supervisor:
 
     def _report_failed_start(self) -> None:
         self.record_kill()
+        if self._start_delay_us >= max(1, self._node.cluster.now):
+            self._failed_start = f"its `start_delay` is {format_duration(self._start_delay_us)}"
         if self._failed_start and not self._has_started:
             why = f"{self._node.id} never started: {self._failed_start}"
             self._node.cluster.inconclusive.setdefault("never-started", why)

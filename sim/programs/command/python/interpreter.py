@@ -136,6 +136,12 @@ class Interpreter:
 
     # -- running --------------------------------------------------------------------------
 
+    def stay_down_until_start(self) -> None:
+        """End this incarnation if ``start_delay`` has not passed, and boot again when it has."""
+        if delay_us := self._supervisor.remaining_start_delay():
+            self._host.write_trace_line("simulator", "the node is down until its start_delay")
+            self._host.crash_mid_step(delay_us, exited=True)
+
     async def run(self) -> NoReturn:
         """Run the program until its main thread and all its non-daemon threads have ended."""
         host = self._host

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import io
 import sys
+from collections import deque
+from collections.abc import Iterable
 from typing import Any
 
 from splitbrain.sim.programs.aio.host import MAX_LINE, Host
@@ -63,9 +65,16 @@ class InputSource(io.BufferedIOBase):
 
     mode, name = "rb", "<stdin>"
 
-    def __init__(self, host: Host, supervisor: Supervisor, text: str) -> None:
+    def __init__(
+        self, host: Host, supervisor: Supervisor, parts: Iterable[tuple[int, str]]
+    ) -> None:
         self._host, self._supervisor, self._real = host, supervisor, sys.stdin
-        self._data = io.BytesIO(text.encode() + (b"\n" if text[-1:] not in ("", "\n") else b""))
+        self._data, now_us = io.BytesIO(), host.machine.node.cluster.now
+        self._parts = deque(
+            (now_us + delay_us, text.removesuffix("\n").encode() + b"\n")
+            for delay_us, text in parts
+            if text
+        )
 
     def readable(self) -> bool:
         return True
@@ -76,11 +85,20 @@ class InputSource(io.BufferedIOBase):
     def read1(self, size: int | None = -1) -> bytes:
         if running.host is None:
             return str(self._real.readline()).encode()
-        if (data := self._data.read(size)) or size == 0:
-            return data
-        self._supervisor.is_idle = not self._host.net.sockets
-        while True:
-            self._host.threads.wait_until(bool, (), what="reading stdin")
+        while not (data := self._data.read(size)) and size != 0:
+            self._wait_for_next_part()
+        return data
+
+    def _wait_for_next_part(self) -> None:
+        host, wait_s = self._host, None
+        if self._parts:
+            wait_s = (self._parts[0][0] - host.machine.node.cluster.now) / 1e6
+            if wait_s <= 0:
+                self._data = io.BytesIO(self._parts.popleft()[1])
+                return
+        self._supervisor.is_idle = not host.net.sockets
+        host.threads.wait_until(bool, (), wait_s, "reading stdin")
+        self._supervisor.is_idle = False
 
     def read(self, size: int | None = -1) -> bytes:
         data = b""

@@ -88,3 +88,30 @@ def test_server_may_wait_at_a_prompt(project):
 def test_first_boot_may_fail_if_a_later_one_works(project):
     script = "import os\nif not os.path.exists('a'):\n    open('a', 'w')\n    exit(1)"
     assert run_script(project, f"{script}{SEND}time.sleep(99)", restart="on-failure").passed
+
+
+def test_node_is_down_until_its_start_delay_has_passed(project):
+    project.write({"server.py": f"{SEND}print(int(time.time()) % 60)\ntime.sleep(9)"})
+    only_n1 = {"always": {"that": n2_is_down_at_first}}
+    delayed = {"n2": {"start_delay": "2s"}}
+    run = project.run(nodes=2, node_parameters=delayed, duration="4s", checks=[only_n1])
+    assert [project.output(run, node=n) for n in ("n1", "n2")] == [["up", "0"], ["up", "2"]]
+    assert run.passed
+    run = project.run(nodes=2, node_parameters=delayed, duration="1500ms", checks=[only_n1])
+    assert run.verdict.why == "n2 never started: its `start_delay` is 2s"
+
+
+def n2_is_down_at_first(state):
+    return state["n2"] is None or not 100_000 < state.local_time("n1") < 2_000_000
+
+
+def test_timed_input_arrives_in_order_and_counts_from_each_start(project):
+    script = f"{SEND}for _ in range(3): print(input(), int(time.time()) % 60)"
+    stdin = {"2s": "late", "1100ms": "a\n{name}"}
+    run = run_script(project, script, stdin=stdin, restart="always", restart_delay="1s")
+    assert project.output(run)[:7] == ["up", "a 1", "n1 1", "late 2", "up", "a 4", "n1 4"]
+
+
+def test_input_time_needs_a_unit(project):
+    with pytest.raises(sb.ScenarioError, match="stdin"):
+        run_script(project, SEND, stdin={"soon": "x"})
