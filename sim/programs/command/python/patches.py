@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from importlib.machinery import PathFinder, SourceFileLoader
 from typing import Any
 
+from splitbrain.sim.programs.aio.loop import Loop
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.command.python.interpreter import Interpreter, interpreter_of
 from splitbrain.sim.programs.command.python.streams import text_stream
@@ -38,6 +39,8 @@ def patches() -> Iterator[Patch]:
     yield _patch(atexit, "register", _register, when=lambda f, *_, **__: not _is_weakrefs(f))
     yield _patch(atexit, "unregister", _unregister)
     yield _patch(signal, "raise_signal", _deliver)
+    yield _patch(Loop, "add_signal_handler", _add_loop_handler)
+    yield _patch(Loop, "remove_signal_handler", _remove_loop_handler)
     yield _patch(os, "kill", lambda p, _, n: _deliver(p, n), lambda pid, _: pid == os.getpid())
     yield _patch(logging.Logger, "addFilter", lambda *_: None)  # loggers outlive the incarnation
 
@@ -118,6 +121,15 @@ def _register(python: Interpreter, function: Any, /, *args: Any, **kwargs: Any) 
 
 def _unregister(python: Interpreter, function: object) -> None:
     python.exit_handlers[:] = [call for call in python.exit_handlers if call[0] != function]
+
+
+def _add_loop_handler(python: Interpreter, loop: Loop, sig: int, callback: Any, *args: Any) -> None:
+    signal.signal(sig, lambda *_: loop.call_soon_threadsafe(callback, *args))
+
+
+def _remove_loop_handler(python: Interpreter, loop: Loop, sig: int) -> bool:
+    default = signal.default_int_handler if sig == signal.SIGINT else signal.SIG_DFL
+    return signal.signal(sig, default) != default
 
 
 def _deliver(python: Interpreter, number: int) -> None:

@@ -121,6 +121,16 @@ FILES = {
         os.kill(os.getpid(), signal.SIGTERM)
         time.sleep(100)
     """,
+    "loop_signals.py": """
+        import asyncio, os, signal
+        async def main():
+            loop, reloaded = asyncio.get_running_loop(), asyncio.Event()
+            loop.add_signal_handler(signal.SIGHUP, reloaded.set)
+            os.kill(os.getpid(), signal.SIGHUP)
+            print(reloaded.is_set(), await reloaded.wait())
+            print([loop.remove_signal_handler(signal.SIGHUP) for _ in range(2)])
+        asyncio.run(main())
+    """,
     "optimized.py": "assert False\nprint(__debug__)",
     "raising.py": "import sys\nsys.excepthook = lambda *a: print(a[1])\nraise KeyError(1)",
     "slow_import.py": "import time\ntime.sleep(0.03)\nVALUE = 1",
@@ -138,7 +148,7 @@ FILES = {
 ARGUMENTS = (
     *("imports.py 'a b' c", "-m pack x", "-u sub/parent.py", "streams.py", "objects.py"),
     *("ending.py", "abrupt.py", "signals.py", "-O optimized.py", "raising.py"),
-    *("racing_imports.py", "with_loop.py"),
+    *("racing_imports.py", "with_loop.py", "loop_signals.py"),
 )
 
 
