@@ -47,7 +47,7 @@ class CoverageMonitor:
     def is_next_predicate_true(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
         evaluate = partial(evaluate_predicate, self._steps[self.reached], self._present)
-        return self._startup_errors.evaluate(evaluate, "a command is starting") is None
+        return self._startup_errors.evaluate(lambda: evaluate() is None, False)
 
     def _after_step(self, node: Node) -> None:
         if self.waits and self.unsatisfied_count and self.is_next_predicate_true():

@@ -40,10 +40,10 @@ def _before_iteration() -> None:
         host.threads.count_iteration()
 
 
-def compile_preemptible(source: str | bytes, filename: str) -> CodeType:
+def compile_preemptible(source: str | bytes | ast.Module, filename: str) -> CodeType:
     """Compile a module with preemption points. They do nothing outside a simulated thread."""
     vars(builtins).update({_STATEMENT: _before_statement, _ITERATION: _before_iteration})
-    tree = ast.parse(source, filename)
+    tree = source if isinstance(source, ast.Module) else ast.parse(source, filename)
     for node in list(ast.walk(tree)):
         if isinstance(node, ast.Module | ast.ClassDef):  # they only define names, as a rule
             continue

@@ -59,7 +59,8 @@ class Instances:
             inherited = super(cls, self).__init__
             # object.__init__ ignores the arguments of __new__ only if it is not overridden.
             is_of_object = getattr(inherited, "__objclass__", None) is object
-            if not is_of_object or type(self).__new__ is object.__new__:
+            new: object = type(self).__new__
+            if not is_of_object or new is object.__new__:
                 inherited(*args, **kwargs)
             return None
 
@@ -130,7 +131,7 @@ class App(Variables):
     def _variables(self) -> dict[str, Any]:
         """Return the attributes of the objects that hold the node's state, and then the globals."""
         variables: dict[str, Any] = {}
-        holders = []
+        holders: list[object] = []
         for name in self.__instances.live:
             holder = self.__instances.newest(name)
             is_read = f"app[{name!r}]" in self.__lookups.found

@@ -22,6 +22,7 @@ from splitbrain.sim.programs.aio import hashing
 from splitbrain.sim.programs.aio.host import Host, describe_exception
 from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.aio.packets import Tcp, TcpControl, Udp
+from splitbrain.sim.programs.aio.patching import Patcher
 from splitbrain.sim.programs.aio.running import (
     Halt,
     NotSimulatedError,
@@ -231,11 +232,12 @@ class Interpreter:
 
     def adopt_class(self, cls: type, file: str) -> type:
         """Register a class that the program has defined, and return the one that it must use."""
+        adopted: type
         with outside_simulation():
             adopted = self._counterparts.adopt(cls, _real_path(file), self._classes, self.overlay)
         if not issubclass(cls, Enum | type):
             self._instances.track(cls)
-            hashing.install_instance_numbering(cls, _Permanent)
+            hashing.install_instance_numbering(cls, _PermanentPatcher())
         return adopted
 
     def isolate_registries(self) -> None:
@@ -255,10 +257,11 @@ class Interpreter:
                         namespace.pop(key, None)
 
 
-class _Permanent:
-    """Stands in for the patcher, which would keep each incarnation's classes until the run ends."""
+class _PermanentPatcher(Patcher):
+    """Keeps no undo log, which would hold each incarnation's classes until the run ends."""
 
-    override_attribute = staticmethod(type.__setattr__)
+    def override_attribute(self, owner: Any, name: str, new: Any) -> None:
+        type.__setattr__(owner, name, new)
 
 
 _real_path = lru_cache(maxsize=1024)(os.path.realpath)

@@ -7,6 +7,7 @@ import sys
 from collections import deque
 from collections.abc import Iterable
 from typing import Any
+from weakref import proxy, ref
 
 from splitbrain.sim.programs.aio.host import MAX_LINE, Host
 from splitbrain.sim.programs.aio.running import running
@@ -19,7 +20,8 @@ class OutputSink(io.BufferedIOBase):
     mode = "wb"
 
     def __init__(self, host: Host, supervisor: Supervisor, stream: str) -> None:
-        self._host, self._supervisor, self._stream = host, supervisor, stream
+        # click caches every stream for the life of the real process, which must not keep the run.
+        self._host, self._supervisor, self._stream = ref(host), proxy(supervisor), stream
         self._real, self._unfinished, self.name = getattr(sys, stream), b"", f"<{stream}>"
 
     def writable(self) -> bool:
@@ -42,7 +44,7 @@ class OutputSink(io.BufferedIOBase):
         return len(data)
 
     def flush(self) -> None:
-        if self._unfinished and running.host is self._host:
+        if self._unfinished and running.host is not None and running.host is self._host():
             line, self._unfinished = self._unfinished, b""
             self._emit(line)
 
@@ -50,11 +52,11 @@ class OutputSink(io.BufferedIOBase):
         self.flush()
 
     def _emit(self, line: bytes) -> None:
-        if self._host.alive:
+        if (host := self._host()) is not None and host.alive:
             text = line.decode(errors="backslashreplace").removesuffix("\r")
             if text.strip():
                 self._supervisor.output.append(text)
-            self._host.write_trace_line(self._stream, text)
+            host.write_trace_line(self._stream, text)
 
 
 class InputSource(io.BufferedIOBase):
@@ -68,7 +70,7 @@ class InputSource(io.BufferedIOBase):
     def __init__(
         self, host: Host, supervisor: Supervisor, parts: Iterable[tuple[int, str]]
     ) -> None:
-        self._host, self._supervisor, self._real = host, supervisor, sys.stdin
+        self._host, self._supervisor, self._real = proxy(host), proxy(supervisor), sys.stdin
         self._data, now_us = io.BytesIO(), host.machine.node.cluster.now
         self._parts = deque(
             (now_us + delay_us, text.removesuffix("\n").encode() + b"\n")

@@ -87,7 +87,7 @@ def render_minimal(case: Case, kind: str, folder: Path | None = None) -> Minimal
     summary = f"Property: {why.property}. Violated: {why.happened}." if why else NOT_REPEATED
     raw, story = minimal_raw(case, kind, one_line(summary)), str(why or NOT_REPEATED)
     from_value(raw)  # validate before writing
-    written = with_directories(raw, partial(_relative_path, folder)) if folder else raw
+    written = dict(with_directories(raw, partial(_relative_path, folder))) if folder else raw
     texts = {
         MINIMAL: yaml_text(written),
         TEST: _test_source(written, case.seed, story, _import_paths(raw, folder) if folder else ()),

@@ -1,6 +1,8 @@
 """What invariants and probes can read from a command, and how its objects compare."""
 
 import gc
+import sys
+import weakref
 from textwrap import dedent
 
 import pytest
@@ -195,3 +197,12 @@ def test_incarnations_are_freed_although_a_cache_holds_their_classes(project):
     project.run(parameters={"restart": "always"})
     gc.collect()
     assert not [one for one in gc.get_objects() if type(one).__name__ == "Ballast"]
+
+
+def test_cached_standard_streams_do_not_keep_a_run_alive(project):
+    project.write({"site-packages/stream_cache.py": "all = []"})
+    project.write({"server.py": "import sys, stream_cache as c; c.all += sys.stdin, sys.stdout"})
+    sys.path.append(str(project.folder / "site-packages"))
+    cluster = weakref.ref(project.run().cluster)
+    gc.collect()
+    assert len(sys.modules["stream_cache"].all) == 2 and cluster() is None

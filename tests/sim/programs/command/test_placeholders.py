@@ -85,7 +85,7 @@ def test_quoted_words_survive_splitting():
         ("python server.py ${HOME}", "`env`"),
         ("cd src && python server.py", "`directory`"),
         ("python server.py 'a", "closing quotation"),
-        ("python server.py {indx}", "did you mean 'index'"),
+        ("python server.py {indexx}", "did you mean 'index'"),
         ("python server.py {peers:{name}", "closing brace"),
         ("python server.py {name+1}", "no number"),
         ("python server.py {name:x}", "no list"),
