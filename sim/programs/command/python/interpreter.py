@@ -21,6 +21,7 @@ from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.aio import hashing
 from splitbrain.sim.programs.aio.host import Host, describe_exception
 from splitbrain.sim.programs.aio.machine import Machine
+from splitbrain.sim.programs.aio.members import CACHED_FUNCTION
 from splitbrain.sim.programs.aio.packets import Tcp, TcpControl, Udp
 from splitbrain.sim.programs.aio.patching import Patcher
 from splitbrain.sim.programs.aio.running import (
@@ -255,6 +256,11 @@ class Interpreter:
                 for key in [key for key in namespace if not key.startswith("__")]:
                     if key not in self._counterparts.names_in_enums:
                         namespace.pop(key, None)
+        # FastAPI caches facts about thousands of endpoints, and each keeps its models alive.
+        fastapi = sys.modules.get("fastapi.dependencies.models")
+        for value in vars(fastapi).values() if fastapi else ():
+            if type(value) is CACHED_FUNCTION:
+                value.cache_clear()
 
 
 class _PermanentPatcher(Patcher):

@@ -1,10 +1,12 @@
 """A simulated command prints what the real one does, and exits with the same status."""
 
 import builtins
+import gc
 import os
 import shlex
 import subprocess
 import sys
+from types import FunctionType
 
 import pytest
 
@@ -287,6 +289,9 @@ if __name__ == "__main__":
     run = sb.run(scenario)
     assert project.output(run, node="n2") == ["1", "2"] * 2
     assert sb.run(scenario).digest == run.digest
+    gc.collect()
+    files = [one.__code__.co_filename for one in gc.get_objects() if type(one) is FunctionType]
+    assert str(project.folder / "app.py") not in files  # no cache keeps an endpoint
 
 
 def test_garbage_of_a_command_does_not_print_to_the_terminal(project, capsys):
