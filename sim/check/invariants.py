@@ -24,6 +24,7 @@ from splitbrain._runtime.error_attribution import definition, describe_error, er
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.half_updates import HalfUpdates
 from splitbrain.sim.check.predicates import Pairs, evaluate_predicate
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -50,7 +51,6 @@ ACTIVITY = Obligation(
     "client operations",
 )
 OBLIGATIONS = (ACTIVITY, INVARIANT)
-_MAX_UPDATE_US = 50_000  # ten times the longest preemption
 
 
 class ClusterState:
@@ -125,7 +125,7 @@ class _PredicateCheck:
         self._steps_after_boot = 0
         self._has_read = False
         self._apps = cluster.get_or_create_shared_state(AppUsage)
-        self._excused: list[_ViolationPeriod] = []
+        self._half_updates = HalfUpdates(self._apps.preempted)
         self._startup_errors = InvariantErrors(cluster, "an invariant")
         self._last_answer: str | None = None
         for node in nodes.values():
@@ -170,35 +170,23 @@ class _PredicateCheck:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
         state = self.present
         state._missed = state._received = False
-        if self._apps.preempted and any(self._apps.preempted.values()):
+        if not self._apps.preempted:
+            why = self._call_predicate()
+        else:
             try:
                 why = self._call_predicate()
             except Exception as error:
-                why = f"it raised {describe_error(error)}"
-            if why is not None:
-                self._excuse(why)
+                if not self._half_updates.excuses(describe_error(error), self.cluster.now):
+                    raise
                 return None
-        else:
-            why = self._call_predicate()
-        if self._excused and (last := self._excused[-1]).until_us is None:
-            last.until_us = self.cluster.engine.now
-            if last.until_us - last.from_us <= _MAX_UPDATE_US:
-                self._excused.pop()
+            if self._half_updates.excuses(why, self.cluster.now):
+                return None
         self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)
         elif why is not None and not any(node.up for node in state._nodes.values()):
             why += " (no node is up; if that is allowed, return True for an empty state)"
         return why
-
-    def _excuse(self, why: str) -> None:
-        """Disregard a failure, because a preempted thread may be between two assignments.
-
-        A real violation outlasts the preemption, and is found then. If the failure lasts longer
-        than an update can, as when the node is paused, the verdict is ``unknown``.
-        """
-        if not self._excused or self._excused[-1].until_us is not None:
-            self._excused.append(_ViolationPeriod(why, (), self.cluster.engine.now, ()))
 
     def _call_predicate(self) -> str | None:
         """Call the predicate. If it cannot read a starting command, its last answer stands."""
@@ -221,13 +209,8 @@ class _PredicateCheck:
         if apps.read and not apps.assigned:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
             evidence.undecided(rule, why)
-        for excused in self._excused:
-            if excused.until_us is not None and excused.until_us <= from_us:
-                continue
-            why = (
-                f"the invariant failed at {shown(excused.from_us)} ({excused.why}), but only while "
-                "a thread was preempted, perhaps halfway through an update"
-            )
+        has_held = bool(evidence[rule])
+        for why in self._half_updates.unresolved(from_us, self.cluster.now, has_held=has_held):
             evidence.undecided(rule, why)
         code = getattr(self.predicate, "__code__", None)
         if self._evaluations and not self._has_read and code and code.co_names:  # not a constant

@@ -7,7 +7,7 @@ loop or a child process. The cluster owns the guest, which outlives crashes as a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sized
+from collections.abc import Callable, Mapping
 from typing import TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError
@@ -63,7 +63,7 @@ class AppUsage:
         self.booted: set[str] = set()
         self.read: set[str] = set()
         self.delayed_boots = 0
-        self.preempted: dict[str, Sized] = {}
+        self.preempted: dict[str, Mapping[object, object]] = {}
         self.commands: dict[str, bool] = {}
         self.command_starts = 0
 

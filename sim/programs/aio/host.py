@@ -22,6 +22,7 @@ from splitbrain.sim.programs.aio.module_state import ModuleState
 from splitbrain.sim.programs.aio.net import Net
 from splitbrain.sim.programs.aio.polling import SOCKET_FDS
 from splitbrain.sim.programs.aio.running import Halt, NotSimulatedError, outside_simulation, running
+from splitbrain.sim.programs.aio.threads.deadlock import note_possible_deadlock
 from splitbrain.sim.programs.aio.threads.scheduler import Scheduler
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.output import Output
@@ -188,6 +189,8 @@ class Host:
 
     def release_program_objects(self) -> None:
         """Release the program's objects. Call this on a dead host, through `call_in_context`."""
+        if self._failure is None:
+            note_possible_deadlock(self)
         self.threads.discard()
         for loop in (*self.threads.event_loops, self.loop):
             loop.discard_tasks()

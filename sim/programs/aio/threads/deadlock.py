@@ -22,8 +22,8 @@ def wait_for_owner(
     """Wait for a lock or a thread, and end the run if that closes a cycle.
 
     ``resource.owner`` is the thread that holds it. If ``resource.is_scoped``, no other thread will
-    release it. Otherwise one might, so the cycle must last for a while, and a thread that waits for
-    itself counts only if ``resource.is_mutex``: the lock might be a signal from another thread.
+    release it. Otherwise one might, so the cycle must last for a while. A thread that waits for
+    itself may then be waiting for a signal, and is left to `note_possible_deadlock`.
     """
     host = running.host
     fiber = host.threads.current
@@ -34,7 +34,7 @@ def wait_for_owner(
     def check() -> bool:  # again after every wake-up, because the owner may have changed
         if is_free():
             return True
-        if cycle := _cycle_through(fiber):
+        if (cycle := _cycle_through(fiber)) and (len(cycle) > 1 or resource.is_scoped):
             delay_s = 0 if all(one.wanted.is_scoped for one in cycle) else _GRACE_S
             waits = [one.waits for one in cycle if one is not fiber]
             host.loop.call_later(delay_s, _report, host, cycle, [fiber.waits, *waits])
@@ -45,6 +45,17 @@ def wait_for_owner(
         return bool(host.threads.wait_until(check, [waiters], None, what))
     finally:
         fiber.wanted = None
+
+
+def note_possible_deadlock(host: Any) -> None:
+    """Make the run inconclusive if an incarnation ends with a cycle that has not been reported."""
+    if cycle := next(filter(None, map(_cycle_through, host.threads.fibers)), None):
+        waits = "; ".join(_describe(host, one) for one in cycle)
+        host.machine.node.cluster.inconclusive.setdefault(
+            "possible-deadlock",
+            f"{host.name} seems to be deadlocked: {waits}. Another thread could still release a "
+            "lock that was taken with acquire(); use `with lock:` for a definite verdict",
+        )
 
 
 def _cycle_through(start: Fiber) -> list[Fiber]:

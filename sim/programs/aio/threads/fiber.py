@@ -44,6 +44,7 @@ class Fiber:
         self.joiners: Waiters = {}
         self.waits = self.iterations = self.kills = 0
         self._body: Callable[[], None] | None = None
+        self._context = Context()
         self._greenlet: Any = None
         self._base: FrameType | None = None
 
@@ -53,12 +54,14 @@ class Fiber:
     def begin(self, body: Callable[[], None]) -> None:
         """Give the thread a function, which the next `resume` calls."""
         self._body, self.is_alive = body, True
-        self._greenlet = greenlet and greenlet.greenlet(self._run)
+        if greenlet is not None:
+            self._greenlet = greenlet.greenlet(self._run)
+            self._greenlet.gr_context = self._context
 
     def resume(self) -> None:
         """Run the thread until it is suspended or its function has returned."""
         if self._greenlet is None:
-            _switch(lambda: Context().run(self._run))
+            _switch(lambda: self._context.run(self._run))
             return
         if self._base is not None:
             self._base.f_trace_lines = True  # tells the watchdog that this is a new step

@@ -7,12 +7,14 @@ import math
 import threading
 from asyncio import _get_running_loop, _set_running_loop
 from collections.abc import Callable, Coroutine, Iterable
+from contextlib import suppress
 from contextvars import Context
 from functools import cached_property, partial
 from itertools import count
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
+from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.programs.aio.running import Halt, running
 from splitbrain.sim.programs.aio.threads import fiber as fibers
 from splitbrain.sim.programs.aio.threads.fiber import Fiber, Waiters
@@ -56,6 +58,14 @@ def _retrieve_and_wake(waiters: Waiters, task: asyncio.Task[Any]) -> None:
     if not task.cancelled():
         task.exception()  # the waiting thread raises it, so the loop must not report it
     wake_all(waiters)
+
+
+def _call_own_excepthook(thread: threading.Thread, error: BaseException) -> None:
+    """Call ``threading.excepthook`` if the program has set it, rather than Python or pytest."""
+    code = getattr(threading.excepthook, "__code__", None)
+    if code is not None and is_user_code(code.co_filename):
+        arguments = type(error), error, error.__traceback__, thread
+        threading.excepthook(threading.ExceptHookArgs(arguments))
 
 
 class Scheduler:
@@ -153,6 +163,8 @@ class Scheduler:
             pass
         except (Exception, asyncio.CancelledError) as error:
             self.host.report_thread_error(fiber.thread.name, error)
+            with suppress(Exception, SystemExit):
+                _call_own_excepthook(fiber.thread, error)
         finally:
             self.fibers.pop(fiber, None)
 

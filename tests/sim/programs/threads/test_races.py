@@ -84,13 +84,31 @@ def join_while_holding_a_lock():
     ("program", "words"),
     [
         (take_a_lock_twice, "for a lock that it holds"),
-        (forget_to_release, "for a lock that it holds"),
         (join_while_holding_a_lock, "for child to end"),
     ],
 )
 def test_other_cycles_are_deadlocks(program, words):
     with pytest.raises(sb.RunError, match=f"deadlock: .*{words}"):
         simulate(program, blocking=True)
+
+
+def acquire_in_opposite_orders():
+    def work(outer, inner):
+        outer.acquire()
+        time.sleep(0.01)
+        inner.acquire()
+
+    locks = threading.Lock(), threading.Lock()
+    threading.Thread(target=work, args=locks).start()
+    work(*reversed(locks))
+
+
+def test_cycle_that_another_thread_could_end_is_inconclusive_at_first():
+    for program in (forget_to_release, acquire_in_opposite_orders):
+        verdict = sb.run({"protocol": program, "nodes": 1, "duration": "1s"}).verdict
+        assert isinstance(verdict, sb.Unknown) and "seems to be deadlocked" in verdict.why
+    with pytest.raises(sb.RunError, match="deadlock"):
+        sb.run({"protocol": acquire_in_opposite_orders, "nodes": 1, "duration": "6s"})
 
 
 def test_long_wait_for_a_signal_or_with_a_timeout_is_no_deadlock():
@@ -149,6 +167,33 @@ def test_failure_that_a_pause_hides_is_inconclusive():
     runs = (sb.run(MONEY, faults=pause, duration="1500ms", trace=False) for pause in pauses)
     run = next(run for run in runs if not run.passed)
     assert isinstance(run.verdict, sb.Unknown) and "preempted" in run.verdict.why
+
+
+def fail_briefly_beside_busy_nodes(node):
+    node.app = state = {"sound": True}
+    if node.name == "n1":
+        time.sleep(0.03)
+        state["sound"] = False
+        time.sleep(0.002)
+        state["sound"] = True
+        return
+    threading.Timer(60, int).start()
+    while True:
+        time.sleep(0.001)
+
+
+def is_sound(state):
+    return all(p.app["sound"] for p in state.processes if p.app)
+
+
+def test_preemption_on_other_nodes_does_not_hide_a_short_violation():
+    scenario = {**MONEY, "protocol": fail_briefly_beside_busy_nodes, "nodes": 5, "duration": "80ms"}
+    runs = [sb.run({**scenario, "checks": [{"always": {"that": is_sound}}]}, s) for s in SEEDS]
+    assert {run.verdict.verdict for run in runs} == {"violated", "unknown"}
+
+
+def test_run_that_ends_during_an_update_passes():
+    assert all(sb.run(MONEY, duration=f"{ms}ms", trace=False).passed for ms in range(40, 60))
 
 
 def spin(node):

@@ -207,6 +207,27 @@ def pool_queues_jobs_and_reuses_its_worker():
 
 
 @case
+def worker_keeps_its_context_variables():
+    variable = contextvars.ContextVar("v", default=0)
+    with futures.ThreadPoolExecutor(1, initializer=variable.set, initargs=(1,)) as pool:
+        return [pool.submit(variable.get).result() for _ in range(2)]
+
+
+@case
+def excepthook_sees_the_exception_of_a_thread():
+    def work():
+        raise ConnectionError
+
+    seen, hook = [], threading.excepthook
+    threading.excepthook = lambda given: seen.append((given.exc_type.__name__, given.thread.name))
+    thread = Thread(target=work, name="worker")
+    thread.start()
+    thread.join()
+    threading.excepthook = hook
+    return seen
+
+
+@case
 def futures_complete_in_order():
     events = [threading.Event() for _ in range(3)]
     with futures.ThreadPoolExecutor(3) as pool:
