@@ -238,6 +238,14 @@ class Network:
         else:
             self.deliver_to_node(node, whole)
 
+    def _rules_for(self, envelope: Envelope) -> Iterable[Rule]:
+        """Return the fault rules for a message. A program's loopback traffic stays on its host."""
+        if envelope.src == envelope.dst and not self.cluster.twins.copies:
+            node = self.cluster.nodes.get(envelope.dst)
+            if node is not None and hasattr(node.process, "__guest__"):
+                return ()
+        return self.rules
+
     def _apply_send_rules(self, envelope: Envelope) -> tuple[int, list[int]]:
         """Apply the network fault rules to a message that is being sent.
 
@@ -246,7 +254,7 @@ class Network:
         """
         delay = 0
         copies: list[int] = []
-        for rule in self.rules:
+        for rule in self._rules_for(envelope):
             verdict = rule.decide_message_action(envelope, "sent")
             if verdict is PASS:
                 continue
@@ -342,7 +350,7 @@ class Network:
 
     def apply_arrival_rules(self, envelope: Envelope) -> bool:
         """Apply the network fault rules to an arriving message; return whether to deliver it."""
-        for rule in self.rules:
+        for rule in self._rules_for(envelope):
             verdict = rule.decide_message_action(envelope, "due")
             if verdict is PASS:
                 continue
