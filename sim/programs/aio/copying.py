@@ -21,7 +21,7 @@ from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, lru_cache
 from operator import is_not
 from random import Random
-from types import CellType, FunctionType, MemberDescriptorType, MethodType
+from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType
 from typing import Any
 
 from splitbrain.sim.programs.aio.global_variables import GlobalVariables
@@ -69,6 +69,10 @@ class Copier:
         """Return the host's copy of a variable's value. Report the parts that remain shared."""
         self._name = name
         return self._copy(value)
+
+    def watch(self, name: str, value: object) -> None:
+        """Leave an object shared, and report it only if it changes."""
+        self._host.machine.world.uncopied.add(name, value, self._variables.values, warn=False)
 
     def forget_copies(self) -> None:
         """Drop all references to the copies."""
@@ -128,6 +132,9 @@ class Copier:
             variables.scan_functions(self._name, value.__func__)
         if not variables.values.needs_copy(value):
             return value
+        if variables.values.held_state(value) is not None:
+            self.watch(self._name, value)
+            return value
         if is_real_writable_file(value):
             is_refused = not self._is_in_library  # a library may need it, and only rarely write
             return (
@@ -156,6 +163,9 @@ class Copier:
             return getattr(self._copy(value.__self__), value.__name__)
         if cls is CACHED_FUNCTION:
             return lru_cache(**value.cache_parameters())(value.__wrapped__)
+        if cls is MappingProxyType:
+            (mapping,) = gc.get_referents(value)
+            return MappingProxyType(self._copy(mapping))
         if cls is itertools.count:
             return itertools.count(*literal_eval(f"[{repr(value)[6:-1]}]"))
         if cls is itertools.cycle:

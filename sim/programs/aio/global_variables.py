@@ -14,6 +14,7 @@ import threading
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from enum import EnumType
 from functools import cache, partial
 from importlib.util import resolve_name
 from pathlib import Path
@@ -37,12 +38,27 @@ from splitbrain.sim.programs.aio.members import (
     slots_of_python_class,
 )
 from splitbrain.sim.programs.aio.patching import ABSENT, Patcher
+from splitbrain.sim.programs.aio.running import outside_simulation
 from splitbrain.sim.programs.aio.stateful_values import StatefulValues
 
 
 @cache
 def _is_user_file(file: str) -> bool:
-    return {"site-packages", "dist-packages"}.isdisjoint(Path(file).parts) and is_user_code(file)
+    path = Path(file)
+    if not {"site-packages", "dist-packages"}.isdisjoint(path.parts) or not is_user_code(file):
+        return False
+    return not any(path.relative_to(one).as_posix() in _installed_in(one) for one in path.parents)
+
+
+@cache
+def _installed_in(folder: Path) -> frozenset[str]:
+    """Return the relative paths of the files that ``pip install --target`` has put in a folder."""
+    files: set[str] = set()
+    with outside_simulation(), suppress(OSError):
+        for record in folder.glob("*.dist-info/RECORD"):
+            lines = record.read_text(encoding="utf-8", errors="replace").splitlines()
+            files.update(line.partition(",")[0] for line in lines)
+    return frozenset(files)
 
 
 HOOKS = {f"{module.__name__}.excepthook": (module, "excepthook") for module in (sys, threading)}
@@ -78,7 +94,7 @@ class GlobalVariables:
     """The variables of a module and of the isolated modules that it imports, transitively.
 
     User code is isolated, and so are the packages in ``isolate``, except for those in ``share``.
-    ``found`` only grows.
+    ``found`` only grows, and so does ``enums``, which lists their enum classes with their names.
     """
 
     def __init__(
@@ -99,6 +115,7 @@ class GlobalVariables:
         for name in share:
             module, _, variable = name.rpartition(".")
             self.values.share(getattr(sys.modules.get(module), variable, None))
+        self.enums: list[tuple[str, type]] = []
         self._names = Names()
         self._modules: dict[str, Names] = {}
         self._known: dict[tuple[int, str], None] = {}
@@ -156,6 +173,8 @@ class GlobalVariables:
                 self.scan_functions(f"{label}.{name}", value)
                 if isinstance(owner, ModuleType) and self._is_library_class(value):
                     install_library_numbering(value, self.patcher)
+                if issubclass(type(value), EnumType):
+                    self._add_enum(value)
                 if name == "_fields_" or (name.startswith("__") and name.endswith("__")):
                     continue  # ctypes forbids assigning _fields_ again
                 rebound = name in assigned and not hasattr(type(value), "__get__")
@@ -167,6 +186,12 @@ class GlobalVariables:
                     self._forward_original_to_copy(f"{label}.{name}", value)
             if owner is not module:
                 install_instance_numbering(owner, self.patcher)
+
+    def _add_enum(self, cls: type) -> None:
+        label = f"{cls.__module__}.{cls.__qualname__}"
+        is_own = self.is_module_isolated(cls.__module__) and not f"{label}.".startswith(self._share)
+        if is_own and (label, cls) not in self.enums:
+            self.enums.append((label, cls))
 
     def _is_library_class(self, value: Any) -> bool:
         return issubclass(type(value), type) and self.values.is_library(value.__module__)

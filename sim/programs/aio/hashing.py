@@ -58,6 +58,8 @@ def install_instance_numbering(
     init = vars(cls).get("__init__")
     if cls.__hash__ is not object.__hash__ or not isinstance(init, FunctionType):
         return
+    if vars(cls).get("_is_protocol"):  # isinstance() would require __hash__ of its implementations
+        return
 
     @wraps(init)
     def init_with_creation_number(self: object, /, *args: Any, **kwargs: Any) -> None:

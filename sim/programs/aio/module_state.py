@@ -29,6 +29,7 @@ class ModuleState:
 
     def __init__(self, host: Any, variables: GlobalVariables) -> None:
         self._variables, self._copier = variables, Copier(host, variables)
+        self._watched_enums = 0
         self._values: list[Any] = []  # the host's while it is not running
         self.originals: list[Any] = []  # of the variables that hold the host's values right now
 
@@ -37,6 +38,9 @@ class ModuleState:
         values, originals, found = self._values, self.originals, self._variables.found
         while len(values) < len(found):  # copying may find more variables
             values.append(self._copy_variable(found[len(values)]))
+        while self._watched_enums < len(self._variables.enums):
+            self._copier.watch(*self._variables.enums[self._watched_enums])
+            self._watched_enums += 1
         for index in range(len(originals), len(values)):
             _, get, store = found[index]
             originals.append(current := get())

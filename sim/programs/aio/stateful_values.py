@@ -6,14 +6,16 @@ import asyncio
 import collections
 import gc
 import io
+import logging
 import os
 import socket
 import sys
 import weakref
 from collections.abc import Callable
 from contextlib import suppress
-from enum import Enum
-from functools import cache, partial
+from contextvars import Context, ContextVar
+from enum import Enum, EnumType
+from functools import cache, cached_property, partial
 from types import (
     BuiltinMethodType,
     EllipsisType,
@@ -28,7 +30,11 @@ from types import (
 from typing import Any
 
 from splitbrain.sim.programs.aio.hashing import is_hashed_by_identity
-from splitbrain.sim.programs.aio.members import CACHED_FUNCTION, slots_of_python_class
+from splitbrain.sim.programs.aio.members import (
+    CACHED_FUNCTION,
+    instance_dict,
+    slots_of_python_class,
+)
 from splitbrain.sim.programs.aio.threads.local import SharedLocal
 
 BOUND_METHODS = (MethodType, BuiltinMethodType, MethodWrapperType)
@@ -36,10 +42,11 @@ _MUTABLE = (
     *(dict, list, set, bytearray, collections.deque, collections.UserDict, collections.UserList),
     *(weakref.WeakSet, weakref.WeakKeyDictionary, weakref.WeakValueDictionary, SimpleNamespace),
     *(asyncio.Event, asyncio.Lock, asyncio.Queue, asyncio.Semaphore, asyncio.Condition),
-    *(asyncio.AbstractEventLoop, SharedLocal, memoryview),
+    *(asyncio.AbstractEventLoop, SharedLocal, memoryview, MappingProxyType, logging.LoggerAdapter),
 )
-_CONSTANT = (type, Enum, ModuleType, str, int, bytes, float, BaseException)
-_STATELESS = (EllipsisType, NotImplementedType, MappingProxyType, *weakref.ProxyTypes)
+_SCALARS = (str, int, bytes, float)
+_CONSTANT = (type, Enum, ModuleType, *_SCALARS, BaseException)
+_STATELESS = (EllipsisType, NotImplementedType, *weakref.ProxyTypes)
 _SHARED_PACKAGES = (
     # Types and schemas, which libraries compare by identity.
     "typing typing_extensions types abc dataclasses inspect importlib __future__ _frozen_importlib",
@@ -86,6 +93,21 @@ def _is_open_for_reading_only(file: Any) -> bool:
     return False
 
 
+def _default_of(variable: ContextVar[Any]) -> object:
+    with suppress(LookupError):
+        return Context().run(variable.get)
+    return None
+
+
+def _is_enum_bookkeeping(name: str) -> bool:
+    """Recognize the names that ``enum`` reserves, where it caches combinations of flags."""
+    return name.startswith("_") and name.endswith("_") and name != "_value_"
+
+
+def _is_cached_property(cls: type, name: str) -> bool:
+    return any(type(vars(base).get(name)) is cached_property for base in cls.__mro__)
+
+
 def is_standard_module(module: object) -> bool:
     """Return whether the module with this name belongs to the standard library."""
     return str(module).partition(".")[0] in sys.stdlib_module_names
@@ -116,6 +138,10 @@ class StatefulValues:
     def needs_copy(self, value: Any) -> bool:
         """Return whether hosts must not share this value."""
         cls: Any = type(value)
+        if cls is ContextVar:
+            return self.needs_copy(_default_of(value))
+        if issubclass(cls, _SCALARS) and not issubclass(cls, Enum):
+            return bool(self.held_state(value))
         if value is None or cls is object or issubclass(cls, _CONSTANT):
             return issubclass(cls, BaseException) and self._is_isolated(cls.__module__)
         if is_real_writable_file(value):
@@ -138,6 +164,29 @@ class StatefulValues:
         if issubclass(cls, _MUTABLE) or self._is_isolated(cls.__module__):
             return True
         return self._is_stateful_class(cls) and not self._belongs_to_shared_module(value)
+
+    def held_state(self, value: Any) -> list[object] | None:
+        """Return what an object holds if a copy cannot replace it, and None for other objects.
+
+        Enum members are compared by identity, and a log filter may read a context variable that
+        it captured at import. Hosts share such objects, so their contents must not change.
+        """
+        cls: Any = type(value)
+        if cls is ContextVar:
+            return [_default_of(value)]
+        if issubclass(cls, EnumType) and self._is_isolated(value.__module__):
+            attributes = vars(value).items()
+            own = [item for name, item in attributes if not _is_enum_bookkeeping(name)]
+            return [*value.__members__.values(), *own]
+        is_constant = issubclass(cls, (Enum, *_SCALARS))
+        if not (is_constant and cls.__dictoffset__ and self._is_isolated(cls.__module__)):
+            return None
+        return [
+            item
+            for name, item in instance_dict(value).items()
+            if not _is_enum_bookkeeping(name)
+            and (not _is_cached_property(cls, name) or self.needs_copy(item))
+        ]
 
     def _is_stateful_class(self, cls: Any) -> bool:
         is_shared = f"{cls.__module__}.{cls.__name__}.".startswith(self._shared_packages)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 from contextlib import suppress
+from enum import EnumType
 from operator import length_hint
 from typing import Any
 
@@ -40,7 +41,9 @@ class _Snapshot:
             if id(value) in self._parts:
                 continue
             self._parts[id(value)] = value
-            if value is root or values.needs_copy(value):
+            if (held := values.held_state(value)) is not None:
+                pending += held
+            elif value is root or values.needs_copy(value):
                 self._look_at(value, pending)
 
     def _look_at(self, value: Any, pending: list[object]) -> None:
@@ -63,21 +66,33 @@ class UncopiedValues:
 
     def __init__(self) -> None:
         self._watched: dict[int, tuple[str, object, StatefulValues, _Snapshot]] = {}
+        self._opaque: set[int] = set()
 
-    def add(self, name: str, value: object, values: StatefulValues) -> None:
-        """Start to watch an object that was found in the variable ``name``."""
+    def add(self, name: str, value: object, values: StatefulValues, *, warn: bool = True) -> None:
+        """Start to watch an object that was found in the variable ``name``.
+
+        With ``warn``, it is reported even if it seems unchanged, as it may hide its state.
+        """
+        if warn:
+            self._opaque.add(id(value))
         if id(value) not in self._watched:
             self._watched[id(value)] = name, value, values, _Snapshot(value, values)
 
     def report(self, cluster: Cluster, unmodelled: dict[str, None]) -> None:
         """Warn of each variable, and make the run inconclusive if one is seen to have changed."""
         for key, (name, value, values, before) in self._watched.items():
-            unmodelled[f"a copy of {name} for each node ({_REMEDY})"] = None
-            if key in _changed or _Snapshot(value, values).state != before.state:
+            has_changed = key in _changed or _Snapshot(value, values).state != before.state
+            if has_changed or key in self._opaque:
+                unmodelled[f"a copy of {name} for each node ({_REMEDY})"] = None
+            if has_changed:
+                kind = (
+                    "an enum" if isinstance(value, EnumType) else f"a {type(value).__name__} object"
+                )
                 _changed[key] = value
                 why = (
                     f"the program changed {name}, which all nodes and incarnations share because "
-                    f"a {type(value).__name__} object cannot be copied; {_REMEDY}"
+                    f"{kind} cannot be copied; {_REMEDY}"
                 )
                 cluster.inconclusive.setdefault("isolated-module-state", why)
         self._watched.clear()
+        self._opaque.clear()

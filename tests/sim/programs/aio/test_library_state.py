@@ -69,6 +69,7 @@ def counted(function):
 """
 PROGRAM = """
 import collections, concurrent.futures, io, itertools, queue, threading, types, unittest.mock
+import contextvars, enum, functools, logging, typing
 import installed_library as library
 {setup}
 def main(node):
@@ -134,6 +135,12 @@ CASES = {
     "built-in method": ("draw = itertools.count(1).__next__", "draw()"),
     "buffer": ("TEXT = io.StringIO()", "TEXT.write('x') and TEXT.tell()"),
     "local": ("L = threading.local(); L.seen = []", "L.seen.append(1) or len(L.seen)"),
+    "mapping proxy": ("P = types.MappingProxyType({1: []})", "P[1].append(1) or len(P[1])"),
+    "view": ("D = {}; P = types.MappingProxyType(D)", "D.setdefault(len(D), 1) and len(P)"),
+    "logger adapter": (
+        "LOG = logging.LoggerAdapter(logging.getLogger('x'), {})",
+        "LOG.extra.setdefault(len(LOG.extra), 1) and len(LOG.extra)",
+    ),
     "pool": (
         "POOL = concurrent.futures.ThreadPoolExecutor(1); POOL.submit(int).result()",
         "[POOL.submit(int, 1).result(), POOL.shutdown()][0]",
@@ -233,6 +240,72 @@ def test_uncopyable_global_warns_and_cannot_pass_once_it_changes(setup, use, ver
         assert ("stateful.SHARED" in result.why and "`share`" in result.why) == (verdict != "ok")
     with warnings.catch_warnings(action="error"):
         assert run_program(module, share=["stateful.SHARED"]).passed
+
+
+ENUM = """
+class SHARED(enum.Enum):
+    A = []
+    def visit(self):
+        self.visited = True
+    @functools.cached_property
+    def title(self):
+        return self.name.title()
+"""
+VARIABLE = "SHARED = contextvars.ContextVar('v', default=[])"
+STRING = "class Name(str): pass\nSHARED = Name('x'); SHARED.seen = []"
+
+
+@pytest.mark.parametrize(
+    ("setup", "use"),
+    [
+        (ENUM, "SHARED.A.value.append(1)"),
+        (ENUM, "SHARED.A.visit()"),
+        (ENUM + "ALIAS = SHARED.A", "ALIAS.value.append(1)"),
+        (ENUM + "SHARED.seen = []", "SHARED.seen.append(1)"),
+        (VARIABLE, "SHARED.get().append(1)"),
+        (STRING, "SHARED.seen.append(1)"),
+    ],
+)
+def test_constant_whose_contents_change_cannot_pass(setup, use, load):
+    module = load(setup, f"{use} or 1")
+    with pytest.warns(UserWarning, match="a copy of stateful.SHARED"):
+        result = run_program(module).verdict
+    assert result.verdict == "unknown" and "stateful.SHARED" in result.why
+    assert run_program(module, share=["stateful.SHARED"]).passed
+
+
+@pytest.mark.parametrize(
+    ("setup", "use"),
+    [
+        (ENUM, "SHARED([]).title"),
+        ("class F(enum.IntFlag):\n    A = 1\n    B = 2", "int(~F.A | F.A)"),
+        ("T = types.MappingProxyType({1: [2]})", "T[1]"),
+        (VARIABLE, "SHARED.set([1]) and SHARED.get()"),
+        (STRING, "len(SHARED.seen)"),
+    ],
+)
+@pytest.mark.filterwarnings("error")
+def test_unchanged_constant_passes_without_a_warning(setup, use, load):
+    assert run_program(load(setup, use)).passed
+
+
+def test_runtime_protocol_still_matches_an_unhashable_object(load):
+    setup = "@typing.runtime_checkable\nclass Items(typing.Protocol):\n    def items(self): ..."
+    module = load(setup, "isinstance({}, Items)")
+    assert apps_after_restart(module.main) == [True, True]
+
+
+@pytest.mark.parametrize(("listed", "calls"), [("vendored.py", 3), ("other.py", 0)])
+def test_module_in_a_record_file_is_an_installed_package(listed, calls, load, tmp_path):
+    (tmp_path / "vendored.py").write_text("CALLS = []")
+    (tmp_path / "vendored-1.0.dist-info").mkdir()
+    (tmp_path / "vendored-1.0.dist-info" / "RECORD").write_text(f"{listed},,\n")
+    module = load("import vendored", "vendored.CALLS.append(1) or 1")
+    try:
+        apps_after_restart(module.main)
+        assert len(module.vendored.CALLS) == calls
+    finally:
+        del sys.modules["vendored"]
 
 
 def test_sets_of_a_librarys_objects_iterate_in_creation_order(load):
