@@ -45,6 +45,14 @@ def test_a_renamed_module_can_be_imported_from_its_moved_package():
     assert python("-c", program) == "splitbrain.views.viewer.in_flight_messages\n"
 
 
+@pytest.mark.parametrize("first", ["sockets", "tcp_sockets", "udp_sockets"])
+def test_a_name_may_move_to_a_module_that_imports_its_former_one(first):
+    package = "splitbrain.sim.programs.aio"
+    program = f"import {package}.{first}; from {package}.sockets import TcpSocket, UdpSocket; "
+    program += "print(TcpSocket.expect.__name__, UdpSocket.accepts.__name__)"
+    assert python("-c", program) == "enqueue_when_established accepts_sender\n"
+
+
 def test_a_former_path_runs_as_a_script():
     program = "import runpy; print(runpy.run_module('splitbrain.scenarios._version').keys())"
     assert "__version__" in python("-c", program)

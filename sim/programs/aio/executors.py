@@ -63,8 +63,8 @@ class Executors:
             is_idle = lambda: executor not in self.active  # noqa: E731
             threads.wait_until(is_idle, [threads.exit_waiters], None, "Executor.shutdown()")
 
-    def sleep(self, seconds: float) -> None:
-        """Sleep in the running job. Release 0.3 offered this; ``time.sleep`` does the same."""
+    def simulate_sleep_in_job(self, seconds: float) -> None:
+        """Sleep in the running job, as ``time.sleep`` does."""
         self._host.threads.sleep(seconds)
 
     def _after_delay(self, worker: Fiber, body: Callable[[], None]) -> None:

@@ -134,6 +134,10 @@ class GlobalVariables:
         exempt = dotted.startswith("splitbrain.") or dotted.endswith("_pb2.")
         return not exempt and file.endswith(".py") and _is_user_file(file)
 
+    def needs_copy(self, value: Any) -> bool:
+        """Return whether hosts must not share this value."""
+        return self.values.needs_copy(value)
+
     def isolated_modules(self) -> list[str]:
         """Return the names of the isolated modules that the program has imported so far."""
         return list(filter(self.is_module_isolated, self._modules))

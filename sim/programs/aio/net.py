@@ -133,13 +133,23 @@ class Net:
         confined = is_loopback(source_ip) and not self.world.shares_localhost
         return [self.host.name] if confined else list(self.world.program_node_ids())
 
-    def route(self, kind: int, source: Address, destination: Address) -> str:
+    def reserve_port(self, sock: Socket, port: int) -> int:
+        """Reserve a port, or any free one for 0, and return it."""
+        self.bound.add(sock, sock.ip, port)
+        return sock.port
+
+    def node_for_ip(self, ip: str) -> str:
+        """Return the node that has this address, or raise OSError."""
+        node = self.host.name if self.is_local_ip(ip) else self.world.program_node_at_ip(ip)
+        if node is None:
+            raise os_error(errno.ENETUNREACH)
+        return str(node)
+
+    def select_node(self, kind: int, source: Address, destination: Address) -> str:
         """Return the node to which a datagram or a SYN goes, or raise OSError."""
         (ip, port), world = destination, self.world
         if not self.is_on_machine(ip):
-            if (node := world.program_node_at_ip(ip)) is None:
-                raise os_error(errno.ENETUNREACH)
-            return str(node)
+            return self.node_for_ip(ip)
         if receivers := select_receivers(self.bound.sockets_on_machine_at(kind, port), source, ip):
             return str(receivers[0].net.host.name)
         if not world.shares_localhost:

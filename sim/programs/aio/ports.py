@@ -35,7 +35,7 @@ def select_receivers(sockets: list[Any], sender: Address, ip: str) -> list[Any]:
         sock
         for sock in sockets
         if sock.ip in (ip, ANY)
-        and (sock.listening if sock.type == socket.SOCK_STREAM else sock.peer in (None, sender))
+        and (sock.listening if sock.type == socket.SOCK_STREAM else sock.accepts_sender(sender))
     ]
     if len(eligible) <= 1 or ip in BROADCASTS:
         return eligible

@@ -108,7 +108,7 @@ class TcpSocket(Socket):
 
     def _start_connecting(self, ip: str, port: int) -> None:
         source = self._autobind_source_address(ip)
-        node = self.net.route(self.type, source, (ip, port))
+        node = self.net.select_node(self.type, source, (ip, port))
         self._bound_ip, self.ip, self.peer, self._connecting = self.ip, source[0], (ip, port), True
         self._attach_connection(Connection(self.net, self.port, node, port, ips=(self.ip, ip)))
 

@@ -66,7 +66,7 @@ class UdpSocket(Socket):
         if ip in BROADCASTS:
             nodes = net.nodes_in_broadcast(sender[0])
         else:
-            nodes = [net.route(self.type, sender, (ip, port))]
+            nodes = [net.select_node(self.type, sender, (ip, port))]
         packet, self.label = Udp(port, self.label or summarize_payload(data)), ""
         attach_body(packet, (sender, ip, data, self.peer is not None and ip not in BROADCASTS))
         for node in nodes:
@@ -91,6 +91,10 @@ class UdpSocket(Socket):
         self._mark_possibly_ready()
         if self.peer is None:  # Linux reports this, but wakes the readers all the same
             raise os_error(errno.ENOTCONN)
+
+    def accepts_sender(self, sender: Address) -> bool:
+        """Return whether the socket is unconnected, or connected to this address."""
+        return self.peer in (None, sender)
 
     def enqueue_datagram(self, sender: Address, data: bytes | None) -> None:
         """Queue a datagram. None stands for an ICMP "port unreachable"."""

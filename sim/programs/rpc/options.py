@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from random import Random
@@ -55,6 +56,11 @@ class Environment:
         return seconds * (0.8 + 0.4 * self.rng.random())
 
 
+def parse_duration(text: str) -> float:
+    """Convert a protobuf JSON duration such as "0.5s" to seconds."""
+    return float(text.removesuffix("s"))
+
+
 class Options:
     """The options of one channel or server."""
 
@@ -90,6 +96,17 @@ class Options:
 
     def __getitem__(self, name: str) -> Any:
         return self._values[f"grpc.{name}"]
+
+    def method_config(self, method: str) -> dict[str, Any]:
+        """Return the most specific service config entry for ``/service/method``, as JSON data."""
+        entries = {
+            (name.get("service", ""), name.get("method", "")): entry
+            for entry in json.loads(self["service_config"]).get("methodConfig", ())
+            for name in entry.get("name", ())
+        }
+        service, _, name = method.lstrip("/").partition("/")
+        find = entries.get
+        return find((service, name)) or find((service, "")) or find(("", "")) or {}
 
     def get_seconds(self, name: str) -> float:
         """Convert an option in milliseconds to seconds."""

@@ -69,6 +69,14 @@ def _former_submodule(package: str, name: str) -> ModuleType:
     return import_module(f"{package}.{name}")
 
 
+def _moved_name(module: str, old: str) -> object:
+    """Resolve the attribute ``module.old`` if it has moved to another module."""
+    home, _, name = renamed_names()[module].get(old, "").rpartition(":")
+    if not home:
+        raise AttributeError(f"module {module!r} has no attribute {old!r}")
+    return getattr(import_module(home), name)
+
+
 def _protect_exports(path: str, package: ModuleType) -> None:
     """Mark former submodules as imported if the package has an attribute of the same name.
 
@@ -129,7 +137,11 @@ def _bind_former_names(module: ModuleType, renamed: dict[str, str]) -> None:
     exported = vars(module).get("__all__", ())
     for old, new in members.pop("", {}).items():
         home, _, name = new.rpartition(":")
-        setattr(module, old, getattr(import_module(home) if home else module, name))
+        source = import_module(home) if home else module
+        if home and not hasattr(source, name):  # it is still importing this module
+            vars(module)["__getattr__"] = partial(_moved_name, module.__name__)
+            continue
+        setattr(module, old, getattr(source, name))
         if new in exported:
             exported.append(old)
     for owner in members | keywords:
