@@ -1,7 +1,8 @@
 """Excuses the exceptions of an invariant or a probe that reads a command which is still starting.
 
 A script defines its state bit by bit, and nothing says when it has finished. The reader itself
-does: once it has run without an exception, the state that it needs exists.
+does: once it has run without an exception, the state that it needs exists. Nothing is checked until
+then, so a start that takes too long makes the run inconclusive.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
+    from splitbrain.sim.cluster.node import Node
 
 T = TypeVar("T")
 _MISSING_STATE = (AttributeError, LookupError, NameError, TypeError, ValueError)
@@ -33,7 +35,8 @@ class StartupErrors:
         self._cluster, self._reader = cluster, reader
         self._proven_boot: int | None = None
         self._failing_since_us: int | None = None
-        self._longest_start_us = 0
+        self._longest_start_us = self._skipped_us = 0
+        self._suspect: tuple[int, int] | None = None  # a boot, and since when an error has lasted
         self._error = ""
         cluster.cleanup.callback(self._report_lasting_error)
 
@@ -44,6 +47,7 @@ class StartupErrors:
 
     def call(self, reader: Callable[[], T], boot: int | None, otherwise: T) -> T:
         """Return the reader's result, or ``otherwise`` if a start explains its exception."""
+        self._report_suspect_error()
         try:
             result = reader()
         except _MISSING_STATE as error:
@@ -60,23 +64,45 @@ class StartupErrors:
         if self._failing_since_us is None:
             self._failing_since_us = self._cluster.now
         self._error = f"{describe_error(error)} ({PurePath(error_location(error)).name})"
+        if boot is None or isinstance(error, NotDefinedYet):
+            self._suspect = None
+        elif self._suspect is None or self._suspect[0] != boot:
+            self._suspect = boot, self._cluster.now
         return True
 
+    def _report_suspect_error(self) -> None:
+        """An error such as a missing key may be the very bug, so it is excused only briefly."""
+        if self._suspect is not None and self._cluster.now - self._suspect[1] > SECOND:
+            self._make_inconclusive(f"for over 1s from {format_duration(self._suspect[1])}")
+
+    def _make_inconclusive(self, when: str) -> None:
+        why = f"{self._reader} raised {when}: {self._error}"
+        self._cluster.inconclusive.setdefault("unreadable-state", why)
+
     def _record_success(self, boot: int | None) -> None:
+        self._suspect = None
         self._proven_boot = boot if boot is not None else self._proven_boot
         if self._failing_since_us is not None:
             start_us, self._failing_since_us = self._cluster.now - self._failing_since_us, None
             self._longest_start_us = max(self._longest_start_us, start_us)
+            self._skipped_us += start_us
 
     def _report_lasting_error(self) -> None:
+        self._report_suspect_error()
+        if self._skipped_us > max(SECOND, self._cluster.now // 2):
+            self._make_inconclusive(f"during {format_duration(self._skipped_us)} of the run")
         if self._failing_since_us is None:
             return
         # A node may have restarted just before the end, and need about as long as it did earlier.
         lasted_us = self._cluster.now - self._failing_since_us
         if self._proven_boot is None or lasted_us > 2 * self._longest_start_us + SECOND:
-            since = format_duration(self._failing_since_us)
-            why = f"{self._reader} raised from {since} until the end: {self._error}"
-            self._cluster.inconclusive.setdefault("unreadable-state", why)
+            self._cluster.inconclusive.pop("unreadable-state", None)
+            self._make_inconclusive(f"from {format_duration(self._failing_since_us)} until the end")
+
+
+def _is_about_to_crash(node: Node) -> bool:
+    host = getattr(node.guest, "host", None)
+    return node.up and host is not None and not host.alive
 
 
 class InvariantErrors(StartupErrors):
@@ -87,5 +113,7 @@ class InvariantErrors(StartupErrors):
         usage, nodes = self._cluster.get_or_create_shared_state(AppUsage), self._cluster.nodes
         if not usage.commands:
             return evaluate()
+        if any(_is_about_to_crash(nodes[node]) for node in usage.commands):
+            return otherwise  # the crash follows at once, and the predicate is evaluated after it
         have_begun = all(begun or not nodes[node].up for node, begun in usage.commands.items())
         return self.call(evaluate, usage.command_starts if have_begun else None, otherwise)

@@ -21,8 +21,8 @@ class Supervisor:
     """Follows the incarnations of one node, and makes the run inconclusive if none has started.
 
     Attributes:
-        has_sent: Whether the current incarnation has sent data or tried to connect.
-        is_idle: Whether it has not opened a socket either, and waits for input.
+        has_sent: Whether the current incarnation has sent data.
+        is_idle: Whether it has not bound a socket either, and waits for input.
         output: Its last lines.
     """
 

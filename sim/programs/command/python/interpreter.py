@@ -22,7 +22,7 @@ from splitbrain.sim.programs.aio import hashing
 from splitbrain.sim.programs.aio.host import Host, describe_exception
 from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.aio.members import CACHED_FUNCTION
-from splitbrain.sim.programs.aio.packets import Tcp, TcpControl, Udp
+from splitbrain.sim.programs.aio.packets import Tcp, Udp
 from splitbrain.sim.programs.aio.patching import Patcher
 from splitbrain.sim.programs.aio.running import (
     Halt,
@@ -127,10 +127,7 @@ class Interpreter:
         send, supervisor = self._host.send, self._supervisor
 
         def send_and_note(dst: str, message: Any) -> None:
-            # The kernel sends the other control segments, whatever the program does.
-            if type(message) in (Tcp, Udp) or (
-                type(message) is TcpControl and message.kind == "syn"
-            ):
+            if type(message) in (Tcp, Udp):  # a refused attempt to connect is no work
                 supervisor.has_sent = True
             send(dst, message)
 

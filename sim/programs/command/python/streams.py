@@ -98,7 +98,7 @@ class InputSource(io.BufferedIOBase):
             if wait_s <= 0:
                 self._data = io.BytesIO(self._parts.popleft()[1])
                 return
-        self._supervisor.is_idle = not host.net.sockets
+        self._supervisor.is_idle = not host.net.bound
         host.threads.wait_until(bool, (), wait_s, "reading stdin")
         self._supervisor.is_idle = False
 
