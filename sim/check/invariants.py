@@ -16,8 +16,10 @@ import warnings
 from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from splitbrain._runtime.error_attribution import definition, describe_error, error_location
@@ -124,6 +126,7 @@ class _PredicateCheck:
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
         self._steps_after_boot = 0
         self._has_read = False
+        self._restarting: set[NodeId] = set()  # commands that the predicate has not read again
         self._apps = cluster.get_or_create_shared_state(AppUsage)
         self._half_updates = HalfUpdates(self._apps.preempted)
         self._startup_errors = InvariantErrors(cluster, "an invariant")
@@ -146,6 +149,8 @@ class _PredicateCheck:
         if node not in self.present._nodes:
             return
         self._steps_after_boot -= kind == "recover"  # its next step is another boot
+        if kind == "recover" and node in self._apps.commands:
+            self._restarting.add(node)
         if kind not in ("crash", "leave"):
             return
         self._unstarted.pop(node, None)
@@ -195,8 +200,21 @@ class _PredicateCheck:
             return evaluate_predicate(self.predicate, state)
         call = partial(evaluate_predicate, self.predicate, state)
         self._last_answer = self._startup_errors.evaluate(call, self._last_answer)
-        if self._startup_errors.is_failing:  # so this evaluation does not count
-            state._missed, state._received = True, False
+        if not self._startup_errors.is_failing:
+            self._restarting.clear()
+            return self._last_answer
+        state._missed, state._received = True, False  # so this evaluation does not count
+        if self._restarting:  # they were down a moment ago, and the others must still be checked
+            nodes: Any = [
+                SimpleNamespace(id=name, up=False, local_time=node.local_time)
+                if name in self._restarting
+                else node
+                for name, node in state._nodes.items()
+            ]
+            others = ClusterState(tuple(nodes), state._operations)
+            with suppress(Exception):
+                self._last_answer = evaluate_predicate(self.predicate, others)
+                state._missed, state._received = others._missed, others._received
         return self._last_answer
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:

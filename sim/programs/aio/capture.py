@@ -9,10 +9,13 @@ from asyncio import sslproto
 from collections.abc import Iterator
 from functools import partial
 from importlib import import_module
+from pathlib import PurePath
 from typing import Any
 
+from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.sim.programs.aio.host import MAX_LINE, Host, describe_exception
+from splitbrain.sim.programs.aio.loop import is_programming_error
 from splitbrain.sim.programs.aio.packets import summarize_payload
 from splitbrain.sim.programs.aio.patching import Patch
 from splitbrain.sim.programs.output import strip_ansi_colours
@@ -107,7 +110,27 @@ def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) 
         text = f"{record.msg!r} cannot be formatted: {error}"
     if record.exc_info and record.exc_info[1] is not None:
         text += f": {describe_exception(record.exc_info[1])}"
+        _warn_of_swallowed_bug(host, record)
     host.write_trace_line("log", f"{record.levelname} {record.name}: {text}")
+
+
+def _warn_of_swallowed_bug(host: Host, record: Any) -> None:
+    """A server whose every handler fails does nothing, and so would satisfy most invariants."""
+    machine, error = host.machine, record.exc_info[1]
+    is_watched = machine.node.id in machine.app_usage.commands and host.process.unhandled == "fail"
+    if (
+        host.alive
+        and is_watched
+        and record.levelno >= logging.ERROR
+        and is_programming_error(error)
+    ):
+        place = PurePath(error_location(error)).name or "a library"
+        text = (
+            f"a command logged a {type(error).__name__} from {place} and went on; if that is "
+            "expected, set the parameter `unhandled: log`"
+        )
+        if text not in (messages := machine.node.cluster.warnings):
+            messages.append(text)
 
 
 def _capture_loguru_record(host: Host, handler: object, record: Any, *args: object) -> None:

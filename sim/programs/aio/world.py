@@ -15,6 +15,7 @@ from splitbrain.sim.programs.aio.net import Net
 from splitbrain.sim.programs.aio.packets import Udp
 from splitbrain.sim.programs.aio.port_history import PortHistory
 from splitbrain.sim.programs.aio.uncopied_values import UncopiedValues
+from splitbrain.sim.programs.lifecycle import AppUsage
 
 _STEPS_PER_COLLECTION = 4000
 
@@ -93,7 +94,10 @@ class World:
         finally:
             ENVIRONMENT.end_run()
         self.cluster.warnings += (f"{what} is not modelled" for what in self.unmodelled)
+        if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
+            if self.cluster.get_or_create_shared_state(AppUsage).commands:
+                self.cluster.inconclusive.setdefault("isolated-nodes", text)
+            else:  # such a program could pass in release 0.3
+                self.cluster.warnings.append(text)
         for message in self.cluster.warnings:
             warnings.warn(message, stacklevel=1)
-        if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
-            warnings.warn(text, stacklevel=1)

@@ -28,7 +28,7 @@ class Lookups:
     def _report_missing(self) -> None:
         for name, known in self.missing.items():
             if name not in self.found:
-                why = f"the driver reads {name}, which no node ever had"
+                why = f"a check reads {name}, which no node ever had"
                 hint = did_you_mean(name, known) or f"there are {', '.join(known[:12]) or 'none'}"
                 self._cluster.inconclusive.setdefault("undefined-name", f"{why}; {hint}")
 
