@@ -254,6 +254,11 @@ def _has_location(text: str) -> bool:
     return len(parts) > 1 and parts[1].isdigit()
 
 
+def _last_program_line(error: BaseException) -> object:
+    steps = getattr(getattr(error, "explanation", None), "steps", ())
+    return steps[-1].location if steps and isinstance(error.__cause__, TypeError) else None
+
+
 def _report_run_error(error: RunStopped, *, show: bool) -> int:
     from splitbrain._runtime.error_attribution import error_location, innermost
     from splitbrain.protocols.api import ProtocolError
@@ -269,6 +274,8 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
         echo(f"  at {place}", err=True)
     if place or isinstance(innermost(cause), ProtocolError):
         echo("  This is a bug in the protocol or in a check.", err=True)
+    elif line := _last_program_line(cause):  # asyncio reports a transport's error without it
+        echo(f"  Check the call at {line}. If it is right, this is a bug in splitbrain.", err=True)
     else:
         echo(_REPORT, err=True)
     for note in getattr(cause, "__notes__", ()):
