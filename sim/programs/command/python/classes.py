@@ -65,6 +65,10 @@ class Counterparts:
         _register(cls, key, family, type.__setattr__)
         return cls
 
+    def is_shared_enum(self, cls: object) -> bool:
+        """Return whether a class is an enum that all incarnations use."""
+        return any(cls is shared for shared in self._enums.values())
+
     def _shared_enum(self, cls: Any, key: Key, drivers: Any, overlay: Overlay) -> type:
         members = _describe_members(cls)
         if members is None:

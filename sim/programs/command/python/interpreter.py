@@ -8,9 +8,10 @@ import runpy
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from enum import Enum
-from functools import lru_cache
+from enum import Enum, EnumType
+from functools import lru_cache, partial
 from importlib import import_module
+from logging import Logger
 from operator import attrgetter
 from types import ModuleType, TracebackType
 from typing import Any, NoReturn
@@ -36,13 +37,14 @@ from splitbrain.sim.programs.command.python.classes import Counterparts, Family
 from splitbrain.sim.programs.command.python.entry import Entry, install_advice
 from splitbrain.sim.programs.command.python.imports import Importer
 from splitbrain.sim.programs.command.python.overlay import OverlaidModuleState, Overlay
-from splitbrain.sim.programs.command.python.source import CLASS_HOOK
+from splitbrain.sim.programs.command.python.source import CLASS_HOOK, SETTER_HOOK, STORE_HOOK
 from splitbrain.sim.programs.command.python.streams import InputSource, OutputSink, text_stream
 from splitbrain.sim.programs.command.supervisor import Supervisor
 from splitbrain.sim.programs.files.paths import FileSystem
 
 _LAUNCHERS = ("aiohttp", "fastapi", "flask", "hypercorn", "quart", "uvicorn", "waitress")
 """Installed programs that only serve the user's modules, and so need not be imported afresh."""
+_NAMED_TYPES = (ModuleType, type, Logger)
 
 
 class CommandState(OverlaidModuleState):
@@ -238,6 +240,12 @@ class Interpreter:
             hashing.install_instance_numbering(cls, _PermanentPatcher())
         return adopted
 
+    def isolate_attribute(self, owner: object, name: str) -> None:
+        """Keep the program's next change of an attribute from reaching other incarnations."""
+        holder = type(owner) if isinstance(owner, Enum) else owner
+        if self._counterparts.is_shared_enum(holder) or self.overlay.is_shared(holder):
+            self.overlay.claim(owner, name)
+
     def isolate_registries(self) -> None:
         """Give the incarnation an empty Prometheus registry, which rejects a name's second use."""
         registry = getattr(sys.modules.get("prometheus_client"), "REGISTRY", None)
@@ -281,4 +289,27 @@ def _adopt_class(value: Any) -> Any:
     return interpreter.adopt_class(value, caller.f_code.co_filename)
 
 
+def _before_store(owner: Any, name: str) -> Any:
+    # Ordinary instances must pass quickly, and isinstance would run a proxy's __class__ property.
+    kind = type(owner)
+    may_be_shared = issubclass(kind, _NAMED_TYPES) or isinstance(kind, EnumType)
+    if may_be_shared and running.host is not None and (python := interpreter_of(running.host)):
+        python.isolate_attribute(owner, name)
+    return owner
+
+
+def _hook_setter(function: Any) -> Any:
+    return (
+        partial(_call_setter, function) if function is setattr or function is delattr else function
+    )
+
+
+def _call_setter(function: Any, /, *args: Any, **kwargs: Any) -> Any:
+    if len(args) >= 2 and isinstance(args[1], str):
+        _before_store(args[0], args[1])
+    return function(*args, **kwargs)
+
+
 setattr(builtins, CLASS_HOOK, _adopt_class)
+setattr(builtins, STORE_HOOK, _before_store)
+setattr(builtins, SETTER_HOOK, _hook_setter)

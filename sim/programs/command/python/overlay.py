@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import sys
 from types import ModuleType
 from typing import Any
@@ -34,6 +35,29 @@ class Overlay:
         self._attributes[id(owner), name] = [owner, name, value]
         if was_entered:
             self.enter()
+
+    def claim(self, owner: object, name: str) -> None:
+        """Make an attribute the incarnation's own, starting from its current value."""
+        if self._is_entered and (id(owner), name) not in self._attributes:
+            value = _own(owner, name)
+            self._attributes[id(owner), name] = [owner, name, value]
+            self._real_values.append(value)
+
+    def is_shared(self, owner: object) -> bool:
+        """Return whether other incarnations can find a module, class or logger by its name."""
+        if isinstance(owner, logging.Logger):
+            registered = owner.manager.loggerDict.get(vars(owner).get("name", ""))
+            return owner is registered or owner is logging.root
+        if isinstance(owner, type):
+            module, path = owner.__module__, owner.__qualname__.split(".")
+        else:
+            module, path = vars(owner).get("__name__", ""), []
+        if module in self.hidden or module in self.modules:
+            return False
+        found: object = sys.modules.get(module)
+        for name in path:
+            found = getattr(found, "__dict__", {}).get(name)
+        return found is owner and module not in self.current_modules()
 
     def has(self, owner: object) -> bool:
         """Return whether the incarnation has its own value of any attribute of ``owner``."""
@@ -107,10 +131,12 @@ def _own(owner: object, name: str) -> Any:
 
 
 def _assign(owner: object, name: str, value: object) -> None:
-    if value is not ABSENT:
-        setattr(owner, name, value)
-    elif name in vars(owner):
+    if value is _own(owner, name):  # also if the owner is immutable and has rejected a store
+        return
+    if value is ABSENT:
         delattr(owner, name)
+    else:
+        setattr(owner, name, value)
 
 
 class OverlaidModuleState(ModuleState):
