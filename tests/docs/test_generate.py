@@ -32,7 +32,7 @@ def test_reference_covers_context_methods_and_result_attributes() -> None:
 
 def test_reference_covers_coroutines_and_writable_properties() -> None:
     text = "\n".join(entry("splitbrain", "sb", "NodeHandle"))
-    assert "async record(" in text
+    assert "async main(" in "\n".join(entry("splitbrain", "sb", "Program"))
     assert "- `app` (`Any`): The live object" in text
 
 
