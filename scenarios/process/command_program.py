@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from contextlib import suppress
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,7 +15,8 @@ from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.command.keys import (
     CommandKeys,
     Launch,
-    check_directory_and_trust,
+    check_directory,
+    check_trust,
     launch_of,
 )
 from splitbrain.sim.programs.command.python.entry import Entry, find_entry
@@ -43,9 +46,19 @@ class Command(CommandKeys, Program):
         super().check_parameters()
         # The other nodes do not exist yet, so stand-ins give their ports and addresses.
         stand_in = SimpleNamespace(port=1)
-        launch = launch_of(self, lambda n: self if n in self.members else stand_in, str)
-        check_directory_and_trust(self)
-        self._find_entry(launch)
+
+        def launch_for(node: str) -> Launch:
+            return launch_of(self, lambda n: self if n in self.members else stand_in, str, node)
+
+        launch = launch_for(self.me)
+        check_directory(self)
+        programs = {self._find_entry(launch).target}
+        # One node is validated for all that have its parameters, but each may run another script.
+        for node in self.members:
+            with suppress(ValueError, FieldError):  # that node would fail to start
+                programs.add(find_entry(launch_for(node)).target)
+        for program in sorted(programs):
+            check_trust(self, program.removeprefix(launch.directory + os.sep))
 
     def _find_entry(self, launch: Launch) -> Entry:
         try:
@@ -57,7 +70,7 @@ class Command(CommandKeys, Program):
     def _attach_new_host(self, machine: Machine) -> Host:
         host, nodes = super()._attach_new_host(machine), machine.node.cluster.nodes
         try:
-            launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of)
+            launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of, self.me)
             Interpreter(host, launch, self._find_entry(launch))
         except FieldError as error:
             raise machine.node.build_run_error(CannotRun, str(error), None, "") from None

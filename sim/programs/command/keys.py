@@ -64,24 +64,24 @@ class CommandKeys:
 
 
 def launch_of(
-    keys: CommandKeys, process_of: Callable[[str], object], ip_of: Callable[[str], object]
+    keys: CommandKeys, process_of: Callable[[str], object], ip_of: Callable[[str], object], me: str
 ) -> Launch:
-    """Expand a node's parameters, given the process and the IP address of each node.
+    """Expand parameters for the node ``me``, given the process and the IP address of each node.
 
     Raises:
         FieldError: If a placeholder is invalid, or the command needs a shell.
     """
-    scope = _Cluster(keys, process_of, ip_of).scope
+    scope = _Cluster(keys, process_of, ip_of, me).scope
 
     def expand(value: object) -> str:
-        return scope.expand(str(value), keys.me)
+        return scope.expand(str(value), me)
 
     def words_of(command: str | tuple[object, ...]) -> tuple[str, ...]:
         words = split_command(expand(command)) if isinstance(command, str) else map(expand, command)
         return tuple(words)
 
     if keys.port is not None:
-        _read(lambda _: scope.field(keys.me, "port"), keys.port, "port")
+        _read(lambda _: scope.field(me, "port"), keys.port, "port")
     if not (words := _read(words_of, keys.command, "command")):
         raise FieldError(keys.command, "a command such as python server.py", path=("command",))
     env = {name: _read(expand, value, "env", name) for name, value in sorted(keys.env.items())}
@@ -107,12 +107,16 @@ class _Cluster:
     """The other nodes, as one node's placeholders describe them."""
 
     def __init__(
-        self, keys: CommandKeys, process_of: Callable[[str], object], ip_of: Callable[[str], object]
+        self,
+        keys: CommandKeys,
+        process_of: Callable[[str], object],
+        ip_of: Callable[[str], object],
+        me: str,
     ) -> None:
         self._keys, self._process_of, self._ip_of = keys, process_of, ip_of
         self._groups = (keys.members, *keys._kinds.values())
         lists = {node: (node,) for group in self._groups for node in group}
-        peers = tuple(node for node in keys.members if node != keys.me)
+        peers = tuple(node for node in keys.members if node != me)
         self.scope = Scope(
             {"peers": peers, "members": keys.members, **keys._kinds, **lists}, self._field
         )
@@ -150,10 +154,10 @@ def listed_nodes(keys: CommandKeys) -> set[str]:
     return {name for text in texts for name in names_in_template(parse_template(text))} - {*FIELDS}
 
 
-def _identity(keys: CommandKeys) -> tuple[str, str]:
+def _identity(keys: CommandKeys, program: str) -> tuple[str, str, str]:
     # The environment and the input can also decide which code runs.
     rest = json.dumps([keys.command, sorted(keys.env.items()), sorted(_timed_input(keys).items())])
-    return os.path.realpath(keys.directory), rest
+    return os.path.realpath(keys.directory), rest, program
 
 
 @contextmanager
@@ -166,14 +170,23 @@ def remembering_trust() -> Iterator[None]:
         _is_remembering.reset(before)
 
 
-def check_directory_and_trust(keys: CommandKeys) -> None:
-    """Raise FieldError if the working directory is missing, or the command may not be started."""
+def check_directory(keys: CommandKeys) -> None:
+    """Raise FieldError if the working directory is missing."""
     if not os.path.isdir(keys.directory):
         allowed = "an existing folder, relative to the scenario's file"
         raise FieldError(keys.directory, allowed, path=("directory",))
+
+
+def check_trust(keys: CommandKeys, program: str) -> None:
+    """Raise FieldError if the command may not be started.
+
+    Args:
+        keys: The node's parameters.
+        program: The script or module that this node runs, which a placeholder may select.
+    """
     if _is_remembering.get():
-        mark_command_trusted(_identity(keys))
-    elif not is_command_trusted(_identity(keys)):
+        mark_command_trusted(_identity(keys, program))
+    elif not is_command_trusted(_identity(keys, program)):
         text = keys.command if isinstance(keys.command, str) else shlex.join(map(str, keys.command))
         hint = f"review `{text}` in {keys.directory}, then pass --trust or set {TRUST_VARIABLE}=1"
         raise FieldError(keys.command, "a trusted command", path=("command",), hint=hint)

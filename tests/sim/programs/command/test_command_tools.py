@@ -56,6 +56,16 @@ def test_file_needs_trust_for_each_command_environment_and_input(untrusted):
                 sb.load(file, **{path: value})
 
 
+@pytest.mark.parametrize("command", ["python {name}.py", "python -m {name}"])
+def test_trust_covers_only_the_programs_that_placeholders_selected(untrusted, command):
+    untrusted.write({"good.py": "", "other.py": ""})
+    sb.load(untrusted.scenario(command, protocol=sb.Command, nodes=["good"]))
+    sb.load(untrusted.scenario(command, nodes=["good"]))
+    for nodes in (["other"], ["good", "other"]):
+        with pytest.raises(sb.ScenarioError, match="--trust"):
+            sb.load(untrusted.scenario(command, nodes=nodes))
+
+
 def test_dict_is_trusted_only_if_it_holds_code(untrusted):
     with pytest.raises(sb.ScenarioError, match="--trust"):
         sb.load(untrusted.scenario("python src/server.py"))
