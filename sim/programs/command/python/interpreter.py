@@ -13,7 +13,7 @@ from functools import lru_cache, partial
 from importlib import import_module
 from logging import Logger
 from operator import attrgetter
-from types import ModuleType, TracebackType
+from types import FrameType, FunctionType, ModuleType, TracebackType
 from typing import Any, NoReturn
 from weakref import WeakValueDictionary
 
@@ -24,7 +24,7 @@ from splitbrain.sim.programs.aio.host import Host, describe_exception
 from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.aio.members import CACHED_FUNCTION
 from splitbrain.sim.programs.aio.packets import Tcp, Udp
-from splitbrain.sim.programs.aio.patching import Patcher
+from splitbrain.sim.programs.aio.patching import ABSENT, Patcher
 from splitbrain.sim.programs.aio.running import (
     Halt,
     NotSimulatedError,
@@ -37,7 +37,12 @@ from splitbrain.sim.programs.command.python.classes import Counterparts, Family
 from splitbrain.sim.programs.command.python.entry import Entry, install_advice
 from splitbrain.sim.programs.command.python.imports import Importer
 from splitbrain.sim.programs.command.python.overlay import OverlaidModuleState, Overlay
-from splitbrain.sim.programs.command.python.source import CLASS_HOOK, SETTER_HOOK, STORE_HOOK
+from splitbrain.sim.programs.command.python.source import (
+    CLASS_HOOK,
+    RELEASE_HOOK,
+    SETTER_HOOK,
+    STORE_HOOK,
+)
 from splitbrain.sim.programs.command.python.streams import InputSource, OutputSink, text_stream
 from splitbrain.sim.programs.command.supervisor import Supervisor
 from splitbrain.sim.programs.files.paths import FileSystem
@@ -85,6 +90,7 @@ class Interpreter:
         self._supervisor = host.machine.get_or_create_component(_new_supervisor)
         self._classes: Family = WeakValueDictionary()
         self._instances = Instances()
+        self._hooks: dict[type, list[tuple[str, object, object]]] = {}  # name, original, hook
         self.overlay = Overlay()
         self.importer = Importer(host, self.overlay)
         self.app = App(self.overlay, self._instances, shared_state(Lookups))
@@ -233,11 +239,18 @@ class Interpreter:
     def adopt_class(self, cls: type, file: str) -> type:
         """Register a class that the program has defined, and return the one that it must use."""
         adopted: type
+        self.release_class(cls)
+        before = dict(vars(cls))
         with outside_simulation():
             adopted = self._counterparts.adopt(cls, _real_path(file), self._classes, self.overlay)
         if not issubclass(cls, Enum | type):
             self._instances.track(cls)
             hashing.install_instance_numbering(cls, _PermanentPatcher())
+            self._hooks[cls] = [
+                (name, before.get(name, ABSENT), value)
+                for name, value in vars(cls).items()
+                if type(value) is FunctionType and before.get(name) is not value
+            ]
         return adopted
 
     def isolate_attribute(self, owner: object, name: str) -> None:
@@ -245,6 +258,22 @@ class Interpreter:
         holder = type(owner) if isinstance(owner, Enum) else owner
         if self._counterparts.is_shared_enum(holder) or self.overlay.is_shared(holder):
             self.overlay.claim(owner, name)
+
+    def release_class(self, cls: type) -> bool:
+        """Remove our methods, which a decorator would take for the program's; return if adopted."""
+        hooks = self._hooks.pop(cls, None)
+        for name, original, hook in hooks or ():
+            if vars(cls).get(name) is hook:
+                if original is ABSENT:
+                    type.__delattr__(cls, name)
+                else:
+                    type.__setattr__(cls, name, original)
+        return hooks is not None
+
+    def is_own_code(self, frame: FrameType) -> bool:
+        """Return whether a frame runs one of the modules that this incarnation has imported."""
+        module = self.overlay.current_modules().get(frame.f_globals.get("__name__", ""))
+        return getattr(module, "__dict__", None) is frame.f_globals
 
     def isolate_registries(self) -> None:
         """Give the incarnation an empty Prometheus registry, which rejects a name's second use."""
@@ -255,6 +284,7 @@ class Interpreter:
 
     def clear_modules(self) -> None:
         """Free the program's objects, even if a library's cache still holds one of its classes."""
+        self._hooks.clear()
         for name, module in self.overlay.current_modules().items():
             if type(module) is ModuleType and (name == "__main__" or name in self.overlay.hidden):
                 namespace = vars(module)
@@ -278,9 +308,20 @@ class _PermanentPatcher(Patcher):
 _real_path = lru_cache(maxsize=1024)(os.path.realpath)
 
 
+def running_interpreter() -> Interpreter | None:
+    """Return the interpreter of the running host, if that runs a command."""
+    return None if running.host is None else interpreter_of(running.host)
+
+
+def _release_class(value: Any) -> Any:
+    if (interpreter := running_interpreter()) is not None and isinstance(value, type):
+        interpreter.release_class(value)
+    return value
+
+
 def _adopt_class(value: Any) -> Any:
     caller = sys._getframe(1)
-    interpreter = None if running.host is None else interpreter_of(running.host)
+    interpreter = running_interpreter()
     # A decorator or a call may also return a library's class, or no class at all.
     if interpreter is None or not isinstance(value, type):
         return value
@@ -313,3 +354,4 @@ def _call_setter(function: Any, /, *args: Any, **kwargs: Any) -> Any:
 setattr(builtins, CLASS_HOOK, _adopt_class)
 setattr(builtins, STORE_HOOK, _before_store)
 setattr(builtins, SETTER_HOOK, _hook_setter)
+setattr(builtins, RELEASE_HOOK, _release_class)

@@ -16,6 +16,7 @@ from typing import Any
 
 from splitbrain.sim.programs.aio.loop import Loop
 from splitbrain.sim.programs.aio.patching import Patch
+from splitbrain.sim.programs.command.python import class_factories
 from splitbrain.sim.programs.command.python.interpreter import Interpreter, interpreter_of
 from splitbrain.sim.programs.command.python.streams import text_stream
 
@@ -24,6 +25,7 @@ _IMPORTLIB = sys.modules["importlib._bootstrap"]
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
+    yield from class_factories.patches()
     yield from (_IMPORT, _FINDER, _SPEC, _OPEN, _patch(io, "open", _open))
     yield _patch(
         SourceFileLoader,

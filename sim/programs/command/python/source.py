@@ -16,6 +16,8 @@ STORE_HOOK = "__splitbrain_store__"
 """Receives an object and the name of the attribute that is about to change; returns the object."""
 SETTER_HOOK = "__splitbrain_setter__"
 """Receives the function that is called as ``setattr`` or ``delattr``; returns the one to call."""
+RELEASE_HOOK = "__splitbrain_release__"
+"""The built-in function that restores a class as it was written, before it is decorated."""
 
 
 @lru_cache(maxsize=1024)
@@ -32,16 +34,23 @@ def compile_module(source: bytes, path: str, optimize: bool) -> CodeType:
 
 
 def _add_class_hooks(tree: ast.Module) -> None:
-    def hook(place: ast.AST) -> ast.Name:
-        return ast.copy_location(ast.Name(CLASS_HOOK, ast.Load()), place)
+    def hook(place: ast.AST, name: str = CLASS_HOOK) -> ast.Name:
+        return ast.copy_location(ast.Name(name, ast.Load()), place)
 
+    classes = set()
     for node in list(ast.walk(tree)):
         if isinstance(node, ast.ClassDef):
+            classes.add(node.name)
             node.decorator_list.insert(0, hook([*node.decorator_list, node][0]))
     for node in tree.body:
         match node:
             case ast.Assign(value=ast.Call(args=[ast.Constant(str()), _, *_]) as call):
-                # This may be Role = Enum("Role", "FOLLOWER LEADER"). The hook ignores other values.
+                # This may be Entry = namedtuple("Entry", "term"). The hook ignores other values.
+                node.value = ast.copy_location(ast.Call(hook(call), [call], []), call)
+            case ast.Assign([ast.Name(name)], ast.Call(args=[ast.Name(given) as cls]) as call) if (
+                name == given and name in classes
+            ):  # Entry = decorator(Entry)
+                call.args[0] = ast.copy_location(ast.Call(hook(cls, RELEASE_HOOK), [cls], []), cls)
                 node.value = ast.copy_location(ast.Call(hook(call), [call], []), call)
 
 
