@@ -18,7 +18,7 @@ from pathlib import Path
 TRUST_VARIABLE = "SPLITBRAIN_TRUST"
 _scopes: list[str | None] = []  # for each open scope, the value from before the first
 _scopes_lock = threading.Lock()
-_marked: set[Path] = set()  # by this process, which trusts them even without a writable cache
+_marked: set[Path] = set()  # the markers that this process could not write
 
 
 @contextmanager
@@ -57,10 +57,12 @@ def _trust_marker_path(command: Sequence[str]) -> Path:
 
 def mark_command_trusted(command: Sequence[str]) -> None:
     """Remember that the user gave this command. Rebuilding the program keeps it trusted."""
-    with suppress(OSError):  # without a writable cache, later commands ask for --trust
-        _marked.add(marker := _trust_marker_path(command))
+    marker = _trust_marker_path(command)
+    try:
         marker.parent.mkdir(parents=True, exist_ok=True)
         marker.touch()
+    except OSError:  # without a writable cache, later processes ask for --trust
+        _marked.add(marker)
 
 
 def is_command_trusted(command: Sequence[str]) -> bool:
