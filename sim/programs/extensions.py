@@ -13,6 +13,7 @@ EXTENSIONS: tuple[tuple[str, str], ...] = (
     ("multiprocessing.connection", "splitbrain.sim.programs.aio.multiprocessing_connections"),
     ("werkzeug.serving", "splitbrain.sim.programs.aio.werkzeug_server"),
     ("uvicorn.config", "splitbrain.sim.programs.aio.uvicorn_server"),
+    ("hypothesis.internal.scrutineer", "splitbrain.sim.programs.aio.hypothesis_tracer"),
     ("grpc", "splitbrain.sim.programs.rpc.patches"),
 )
 """Pairs of a library and the module whose ``patches()`` apply once that library is imported."""
