@@ -69,7 +69,7 @@ def test_the_threaded_starter_is_trusted_and_its_tests_pass(
         arguments = [sys.executable, "-m", *command.split()]
         done = subprocess.run(arguments, cwd=folder, env=env, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
-    assert "2 passed" in done.stdout
+    assert "6 passed" in done.stdout
 
 
 @pytest.mark.parametrize(

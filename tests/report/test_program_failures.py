@@ -18,8 +18,8 @@ async def invented_read(node):
     await node.record("get", "x", call=asyncio.sleep(0, "invented"))
 
 
-async def ipv6_only():
-    socket.socket(socket.AF_INET6)
+async def unconnected():
+    socket.socket().getpeername()
 
 
 def failing_run():
@@ -36,8 +36,8 @@ def test_explanation_names_recorded_operations_and_drops_colours():
 
 @pytest.mark.slow
 def test_exception_under_pytest_is_stored_and_replays(request, tmp_path):
-    scenario = {"protocol": ipv6_only, "nodes": 1, "duration": "1s"}
-    with pytest.raises(RunError, match="the simulated host has no IPv6") as raised:
+    scenario = {"protocol": unconnected, "nodes": 1, "duration": "1s"}
+    with pytest.raises(RunError, match="not connected") as raised:
         ScenarioRunner(request.node, tmp_path).run(scenario, 1, True, {})
     assert "run_until" not in [entry.name for entry in raised.traceback]
     (folder,) = tmp_path.iterdir()
