@@ -249,7 +249,9 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic) -> list[FieldError]:
         allowed = "`protocol: maelstrom` together with `traffic: {maelstrom: WORKLOAD}`"
         return [FieldError("only one of them", allowed, path=("traffic",))]
     if not kinds.serving:
-        serving = [name for name, one in PROTOCOLS.items() if Kinds((Kind("", one),)).serving]
+        # A command needs a driver for that, and its class cannot be imported in the browser lab.
+        bundled = {name: one for name, one in PROTOCOLS.items() if name != "command"}
+        serving = [name for name, one in bundled.items() if Kinds((Kind("", one),)).serving]
         allowed = (
             f"a protocol that serves clients: {', '.join(serving)}, or one that handles Request"
         )

@@ -323,7 +323,8 @@ def import_all() -> None:
     from splitbrain.scenarios.loader import LIBRARY
     from splitbrain.scenarios.process.registry import PROTOCOLS
 
-    modules = [protocol.cls for protocol in PROTOCOLS.values()]
+    # Commands need a simulated host, whose modules do not import in a browser.
+    modules = [protocol.cls for name, protocol in PROTOCOLS.items() if name != "command"]
     lessons = [lesson(name) for name in NAMES]
     assert modules and lessons
     for module in ("live_mode", "variants"):
