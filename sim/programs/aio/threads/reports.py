@@ -1,4 +1,4 @@
-"""What a repeated run finds out about a program's threads, to explain its failure."""
+"""Thread stacks and possible races, recorded in a rerun to explain a program's failure."""
 
 from __future__ import annotations
 
