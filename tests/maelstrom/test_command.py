@@ -115,6 +115,14 @@ def test_files_and_logs_describe_the_run(virtual_time: None) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.filterwarnings("default::UserWarning")
+def test_nemesis_interval_gives_a_warning_only_with_auto(virtual_time: None) -> None:
+    line = "maelstrom test -w echo --bin echo.py --node-count 2 --time-limit 1 --nemesis-interval 1"
+    assert "--nemesis-interval is ignored" in cli(f"{line} --nemesis auto").output
+    assert "--nemesis-interval is ignored" not in cli(f"{line} --nemesis partition").output
+
+
+@pytest.mark.slow
 def test_fault_selects_messages_by_type_and_stricter_check_is_named(virtual_time: None) -> None:
     drop = "--set 'faults=[{at: 0s, message: {from: n0, to: n1}, does: drop, type: gossip}]'"
     notes = []

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, TextIO, get_args
 
 import click
+from click.core import ParameterSource
 
 from splitbrain.cli.common import examples, json_option, quiet_option
 from splitbrain.cli.error_handling import CommandError
@@ -224,6 +225,7 @@ def test_command(
     from splitbrain.cli.maelstrom_runs import Reporting, run_tests
     from splitbrain.cli.maelstrom_scenario import Options, scenario_data
     from splitbrain.scenarios.loader import scenario_of
+    from splitbrain.scenarios.model import AUTO
     from splitbrain.sim.programs.program_files import mark_command_trusted, trust_all_commands_scope
 
     logs = [name for name in ("stderr", "net_send", "net_recv") if given.pop(f"log_{name}")]
@@ -239,6 +241,10 @@ def test_command(
         if word.startswith(("\N{EN DASH}", "\N{EM DASH}", "\N{MINUS SIGN}")):
             text = f"{word} starts with a typographic dash, so it is passed to the program"
             warnings.warn(f"{text}; for the option, write --{word[1:].lstrip('-')}", stacklevel=1)
+    has_interval = ctx.get_parameter_source("nemesis_interval") is ParameterSource.COMMANDLINE
+    if has_interval and options.nemesis == (AUTO,):
+        text = "--nemesis-interval is ignored, because --nemesis auto measures the nodes' own pace"
+        warnings.warn(f"{text}; to choose the pace, use --set time_scale=1s", stacklevel=1)
     generated = scenario_data(options)["parameters"]
     with trust_all_commands_scope():
         scenario = scenario_of(scenario_data(options), parse_overrides(changes))
