@@ -77,14 +77,23 @@ def with_absolute_directories(raw: Raw, source: Path | None) -> Raw:
     return with_directories(raw, lambda path: os.path.realpath(os.path.join(folder, _moved(path))))
 
 
-def _moved(directory: str) -> str:
+def with_relocated_directories(raw: Raw, root: Path) -> Raw:
+    """Point the directories of a stored scenario at the checkout ``root``.
+
+    A directory inside the original checkout is found by the end of its path. That fails for the
+    checkout itself if the copy has another name, so a directory that is not found becomes ``root``.
+    """
+    return with_directories(raw, lambda path: _moved(path, default=root))
+
+
+def _moved(directory: str, default: Path | None = None) -> str:
     """Find the directory of a run that was stored in another checkout, by the end of its path."""
     path = Path(directory)
     if not path.is_absolute() or os.path.isdir(path):
         return directory
     ends = (path.parts[start:] for start in range(1, len(path.parts)))
     options = (root.joinpath(*end) for end in ends for root in (Path.cwd(), Path.cwd().parent))
-    return str(next(filter(os.path.isdir, options), path))
+    return str(next(filter(os.path.isdir, options), default or path))
 
 
 def command_digests(raw: Raw) -> Iterator[str]:

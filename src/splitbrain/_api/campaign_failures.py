@@ -16,6 +16,7 @@ from splitbrain._api.loading import load_with
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import warn_of_changed_executables
+from splitbrain.scenarios.process.command_scenarios import with_relocated_directories
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.search.campaign.stored_failures import (
     StoredCampaign,
@@ -88,8 +89,9 @@ def _load(stored: StoredCampaign, overrides: Mapping[str, Any]) -> Scenario:
     at_home = stored.home == Path.cwd()
     if at_home and (beside := str(Path(stored.scenario_file).parent.resolve())) not in sys.path:
         sys.path.append(beside)
+    raw = with_relocated_directories(stored.raw, Path.cwd()) if at_home else stored.raw
     try:
-        return load_with(stored.raw, overrides)
+        return load_with(raw, overrides)
     except ScenarioError as error:
         if at_home or stored.home is None:
             raise

@@ -102,6 +102,18 @@ def test_stored_run_replays_and_shrinks_from_another_folder(untrusted, tmp_path)
     assert "AssertionError" in result.stderr and "one_leader" in result.stderr
 
 
+@pytest.mark.slow
+def test_campaign_shrinks_in_a_checkout_with_another_name(project, tmp_path):
+    project.write({**FILES, "server.py": FILES["src/server.py"]})
+    project.write({"s.yaml": FILES["s.yaml"].replace(", directory: src", "")})
+    search = ("campaign", "s.yaml", "--num-seeds", 1, "--workers", 1, "--out", "found")
+    assert splitbrain(*search, cwd=project.folder).returncode == 1
+    moved = project.folder.rename(tmp_path / "laptop")
+    result = splitbrain("shrink", "found", cwd=moved)
+    assert result.returncode == 0, result.stderr
+    assert "nodes: 2" in next(moved.glob("found/minimal/*/minimal.yaml")).read_text()
+
+
 @pytest.mark.parametrize(
     ("command", "changed"),
     [
