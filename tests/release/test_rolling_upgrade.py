@@ -1,4 +1,4 @@
-"""Upgrade a real cluster of release 0.2 node by node under load, as docs/compatibility.md does.
+"""Upgrade a real cluster of an older release node by node under load, as the manual describes.
 
 Each release has its own environment. Every step waits for a condition, not for a time.
 """
@@ -31,7 +31,8 @@ from tests.release import kv_load
 
 pytestmark = [pytest.mark.slow, pytest.mark.long]
 
-OLD_COMMIT = "4b29ed2"
+OLD_VERSIONS = {"4b29ed2": None, "d67757be": "0.3.0"}
+"""The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20
 """Writes that the clients of each release must complete in every state of the cluster."""
 PATIENCE_S = 180
@@ -44,11 +45,16 @@ KeyValueStore.from_parts = staticmethod(lambda parts: from_parts(tuple(parts)[1:
 """A ``sitecustomize`` module that makes a node drop the first chunk of a received snapshot."""
 
 
+@pytest.fixture(scope="module", params=OLD_VERSIONS)
+def old_commit(request: pytest.FixtureRequest) -> str:
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def releases(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
+def releases(old_commit: str, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     """The ``bin`` folders of the old and the new release."""
     folder = tmp_path_factory.mktemp("releases")
-    must("git", "archive", "--prefix=source/", "-o", folder / "old.tar", OLD_COMMIT, cwd=ROOT)
+    must("git", "archive", "--prefix=source/", "-o", folder / "old.tar", old_commit, cwd=ROOT)
     must("tar", "xf", "old.tar", cwd=folder)
     source, wheel = folder / "source", built_wheel(tmp_path_factory)
     return {
@@ -67,8 +73,9 @@ def wait_for(goal: str, reached: Callable[[], bool]) -> None:
 class Deployment:
     """A cluster that is operated through the command line of either release."""
 
-    def __init__(self, releases: dict[str, Path], folder: Path) -> None:
+    def __init__(self, releases: dict[str, Path], old_commit: str, folder: Path) -> None:
         self.releases, self.folder = releases, folder
+        self.versions = {"old": OLD_VERSIONS[old_commit], "new": sb.__version__}
         self.audit_reads: list[dict] = []
 
     @cached_property
@@ -134,7 +141,7 @@ class Deployment:
         self.wait_for_writes()
 
     def start(self, node: str, release: str, **variables: str) -> None:
-        if release == "new":
+        if self.versions[release] is not None:
             self.command(release, "up --detach", **variables)
             return
         # Under load, the command of 0.2 may mistake the node for an old copy and replace it.
@@ -209,7 +216,7 @@ class Deployment:
             pid = str(self.cluster.process_of(node))
             command = must("ps", "-ww", "-o", "args=", "-p", pid, cwd=self.folder)
             assert command.startswith(str(self.releases[release]))
-            assert self.status(node)["version"] == {"old": None, "new": sb.__version__}[release]
+            assert self.status(node)["version"] == self.versions[release]
             self.while_leading(node, self.wait_for_writes, self.audit)
         print(f"{dict(sorted(expected.items()))}: each led; {len(self.writes('ok'))} writes so far")
 
@@ -221,8 +228,8 @@ class Deployment:
 
 
 @pytest.fixture
-def deployment(releases: dict[str, Path], tmp_path: Path) -> Iterator[Deployment]:
-    deployment = Deployment(releases, tmp_path)
+def deployment(releases: dict[str, Path], old_commit: str, tmp_path: Path) -> Iterator[Deployment]:
+    deployment = Deployment(releases, old_commit, tmp_path)
     try:
         deployment.command(
             "old", "up --detach --set trailing=5 --set chunk=2 --set snapshot_every=0"
