@@ -276,7 +276,7 @@ class Map(Mapping[K, V], Generic[K, V]):
         self._change = (object(), None, 0)
 
     def set(self, key: K, value: V) -> Map[K, V]:
-        """Return the map with ``key`` set to ``value``; TypeError if the value is mutable."""
+        """Return the map with ``key`` set to ``value``. Raise TypeError if the value is mutable."""
         if type(value) in _MUTABLE:
             _raise_mutable_value_error(value)
         new: Map[K, V] = _new_map(Map)
@@ -286,7 +286,7 @@ class Map(Mapping[K, V], Generic[K, V]):
         return new
 
     def delete(self, key: K) -> Map[K, V]:
-        """Return the map without ``key``; KeyError if it isn't there."""
+        """Return the map without ``key``. Raise KeyError if the key is absent."""
         new: Map[K, V] = _new_map(Map)
         new._map = self._map.delete(key)
         before = self._change

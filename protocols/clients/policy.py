@@ -52,7 +52,7 @@ class ClientOptions:
     Attributes:
         timeout_us: How long to wait for a response before trying another server.
         deadline_us: The time limit of an operation from its invocation, or None for no limit.
-        backoff: The delay after each round of as many attempts as there are servers.
+        backoff: The delay after each round of attempts. A round has one attempt per server.
         attempts_max: Maximum requests per operation, or None to retry until the deadline.
         hedge_us: The delay before a hedged request to a second server, or None for no hedging.
         queue_limit: Maximum operations queued behind the current one. Further ones fail at once.

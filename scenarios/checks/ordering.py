@@ -25,10 +25,10 @@ def check_snapshots(run: RunResult) -> Result:
 
 
 def clocks(run: RunResult) -> dict[str, Any]:
-    """Compute a run's logical clock metrics.
+    """Measure how many events are concurrent, and how far hybrid clocks run ahead.
 
-    They are the number of events, the fraction of event pairs that are concurrent, and how far
-    hybrid clocks ran ahead of physical time.
+    The results are the number of events, the fraction of event pairs that are concurrent, and the
+    lead of hybrid clocks over physical time.
     """
     return clock_metrics(run.honest(run.settled))
 

@@ -42,7 +42,7 @@ def _latest_requests(machine: Machine) -> dict[NodeId, tuple[int, int]]:
 
 @process(client=ProgramClient)
 class Program(AsyncioProcess):
-    """Base class of an asyncio program that serves ``traffic`` or shows state in declared fields.
+    """The base class of a Python program that serves ``traffic`` or exposes state in fields.
 
     Override `main`, and optionally `call` and `probe`. A program that needs neither of those can
     be a plain ``async def``. docs/programs.md describes the parameters.

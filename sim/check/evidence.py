@@ -43,7 +43,9 @@ _MAX_EVIDENCE_REASONS = 20  # distinct reasons that it keeps as facts
 
 
 class Evidence:
-    """What one check found out about its obligations. `verdict` turns it into a result.
+    """A check's record of the rule instances that it evaluated, and of those that failed.
+
+    Each rule is an `Obligation`. The method `verdict` turns the record into a result.
 
     Args:
         *obligations: The rules to evaluate. If several lack their minimum of activity, the first
@@ -135,7 +137,8 @@ class Evidence:
     def lacks(self, obligation: Obligation, why: str) -> Result:
         """Return the verdict for a run without the activity that ``obligation`` requires.
 
-        ``why`` replaces its ``if_none``, for a check that can say more exactly what was lacking.
+        Use this if the check can say more exactly what was lacking than the obligation's
+        ``if_none`` does. ``why`` then replaces that text.
         """
         self.count(obligation, 0)
         result = self.verdict()

@@ -28,10 +28,11 @@ class Obligation(NamedTuple):
         id: The rule's stable name, as in JSON, ``skipped`` and an assignment's ``may_skip``.
         unit: What one instance of the rule is, in the plural, such as ``"commits"``; empty if
             only its violations are counted.
-        if_none: If not empty, a pass requires an instance, and this explains the lack of one.
+        if_none: If set, the check cannot pass without evaluating an instance of this rule. The
+            verdict is then ``unknown``, with this text as the reason.
         title: What precedes the colon in the message of a violation; empty for no prefix.
-        kind: The name under which campaigns group this rule's violations apart from the check's
-            others; empty to group them together.
+        kind: If set, campaigns report this rule's violations as a separate kind of failure, under
+            this name. Otherwise they group them with the check's other violations.
         text: The property in one sentence, for reports. The default is the check's description.
         liveness: Whether the rule demands that something happen, by a deadline or by the end of the
             run. A correct protocol violates such a rule too if it gets no input or too little time.
@@ -250,6 +251,7 @@ class Unknown(_ResultBase):
 
 
 Result: TypeAlias = Ok | Violated | Unknown
+"""The verdict of a check or a run. Only `Ok` is a pass."""
 
 
 def _unpickle(result: Any, state: list[Any]) -> None:

@@ -48,7 +48,8 @@ class Model:
     """A system to model-check. Invalid settings raise FieldError.
 
     Attributes:
-        nodes: Node id → newly constructed process. In the initial state all have started, in order.
+        nodes: A newly constructed process for each node id. The search begins once all of them have
+            run ``on_start``, in this order.
         operations: Node → client operations. Each is invoked after the previous one completes or
             the node crashes.
         network: "multiset" delivers each message at most once, in any order; "set" any number of

@@ -51,8 +51,9 @@ def always(
 ) -> Property:
     """Require ``predicate(state)`` to hold in every reachable state.
 
-    Set ``stable`` if a violation is permanent, as partial-order reduction requires. With a history
-    variable as ``memory``, the predicate receives its entries instead of the state.
+    Set ``stable`` if the predicate stays false once it is false; partial-order reduction can verify
+    only such invariants. If you pass a history variable as ``memory``, the predicate receives that
+    variable's entries instead of the state.
     """
     return Property(name, "always", predicate, stable=stable, memory=memory)
 
@@ -87,7 +88,8 @@ def sometimes(name: str, predicate: Predicate) -> Property:
 def witness(name: str, predicate: Predicate) -> Property:
     """Guard against a vacuous pass: report Unknown unless some state satisfies ``predicate``.
 
-    This prevents bounds too tight for anything to happen from being mistaken for a proof.
+    If the bounds are so tight that nothing can happen, every invariant holds. A witness keeps
+    such a search from passing.
     """
     return Property(name, "witness", predicate)
 

@@ -123,8 +123,9 @@ class History:
         source: The file name, for messages.
         notes: One sentence for each thing that the parser ignored or assumed.
         unclear: The arguments of :func:`~splitbrain.read_history` that the source
-            leaves ambiguous. If another setting would avoid a violation, checkers return Unknown
-            and name the option. With "padded", they also do if ``untyped`` would cause one.
+            leaves ambiguous. If another value of one of them would avoid a violation, checkers
+            return Unknown and name it. "padded" stands for zero-padded numbers such as ``007``;
+            checkers then also return Unknown if reading them as numbers would cause a violation.
         missing: "invocations" or "processes" if the source omits them, as Elle's may. Checks that
             need real time or sessions are then inconclusive.
         event_times_ns: The time of each event, if the unit is "event" and the source has times.

@@ -148,11 +148,13 @@ def fixed(
 ) -> FixResult:
     """Test whether a failure that a campaign found has been fixed.
 
-    The seeds that failed are run first. Their passing proves little, since any edit can shift the
-    schedule, so at least 30 new seeds follow: enough that the old failure rate would show. The test
-    stops at the first failure. A new failure kind counts; the campaign's other known kinds do not.
-    A seed that could not have shown the failure, such as one that raised, is replaced by another.
-    A pass is evidence that the failure rate dropped, not a proof of correctness.
+    The seeds that failed are run first. It proves little if they pass, because any edit can change
+    what a seed does. So at least 30 new seeds follow, enough that a bug with the old failure rate
+    would very likely appear again. A seed that could not have shown the failure, such as one that
+    raised an exception, is replaced by another.
+
+    The test stops at the first seed that has this failure, or one of a kind that the campaign did
+    not have. A pass is evidence that the failure rate dropped, not a proof of correctness.
 
     Python does not notice edits to an imported module. Call ``importlib.reload`` first, or pass
     the corrected class as ``protocol=``, or pass the campaign's folder in a new process.

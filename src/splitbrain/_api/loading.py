@@ -25,9 +25,9 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario, /, **changes: Any)
 
     An invariant takes the global state, in which ``state.processes`` lists the live processes and
     ``state["n1"]`` is one of them (None while it is down). It returns True or None if it holds,
-    and False or an error message if it is violated. The check ``"linearizable"`` needs no code
-    for operations named ``Read`` and ``Write``, or ``Get`` and ``Put``. Safety checks accept
-    operations that never complete; the ``progress`` check detects those.
+    and False or an error message if it is violated. The check ``"linearizable"`` needs no model
+    of your own if the operations are named ``Read`` and ``Write``, or ``Get`` and ``Put``. An
+    operation that never completes violates no safety check, so add ``progress`` to detect one.
 
     Args:
         scenario: The name of a bundled scenario, the path of a YAML file, a dict or a `Scenario`.

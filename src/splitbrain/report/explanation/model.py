@@ -117,8 +117,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
         faults: The faults that affected those steps.
         state: The offending state at the violation, as (nodes, values) pairs.
         frames: For an exception, the stack from the user's code to the frame that raised it.
-        notes: Further sentences, such as that the cause is not known. One with line breaks quotes
-            a program's output.
+        notes: Further remarks, such as that the cause is not known. A note that contains line
+            breaks quotes a program's output.
     """
 
     check: str
