@@ -8,9 +8,10 @@ from typing import Any
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.checker_inputs import declared_detectors
+from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS
 from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_models
-from splitbrain.scenarios.checks.registry import CHECKS, Check
+from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.sim.check.commit import MAY_BLOCK

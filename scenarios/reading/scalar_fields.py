@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from inspect import isgeneratorfunction, signature
 from typing import Any, TypeVar
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
 from splitbrain.sim.links.latency_syntax import parse_latency
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
     FieldError,
     FieldErrors,
@@ -193,3 +198,43 @@ def parse_disk(value: object) -> Any:
     sync = fields.read_required("sync", parse_latency, 'a latency such as "2ms"')
     fields.raise_errors()
     return sync
+
+
+def parse_simpy_processes(value: object) -> tuple[str, ...]:
+    """Parse ``simpy``: the ``module:function`` of one SimPy process, or a list of them."""
+
+    def parse(path: object) -> str:
+        if isinstance(path, str) and isgeneratorfunction(function := import_object(path)):
+            with suppress(TypeError):
+                signature(function).bind("env", "cluster")
+                return path
+        raise FieldError(path, "module:function for a function of (env, cluster) that yields")
+
+    return parse_each(value, parse) if isinstance(value, list | tuple) else (parse(value),)
+
+
+def parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeId, tuple[int, int]]:
+    """Parse ``clocks`` into each node's offset in µs and drift in ppm."""
+    if not isinstance(value, Mapping):
+        raise FieldError(value, "a mapping such as {n1: {offset: 10ms, ppm: 50}}")
+    known = dict.fromkeys(value if nodes is None else nodes)
+    unknown_nodes = [
+        unknown_name_error(n, known, "the nodes", (str(n),)) for n in value if n not in known
+    ]
+    try:
+        clocks = parse_each_value(value.items(), _parse_clock)
+    except FieldError as error:
+        raise FieldErrors([*unknown_nodes, error]) from None
+    if unknown_nodes:
+        raise FieldErrors(unknown_nodes)
+    return clocks
+
+
+def _parse_clock(value: object) -> tuple[int, int]:
+    fields = Fields(value, ("offset", "ppm"), "a clock")
+    offset_us = fields.read_optional("offset", partial(parse_duration, allow_negative=True), 0)
+    ppm = fields.read_optional(
+        "ppm", partial(parse_integer, minimum=-999_999, maximum=999_999_999), 0
+    )
+    fields.raise_errors()
+    return offset_us, ppm

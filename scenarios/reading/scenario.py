@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
-from inspect import isgeneratorfunction, signature
 from itertools import chain
 from pathlib import Path
 from random import Random
@@ -18,7 +17,6 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
 from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, failure_domains
-from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import (
@@ -34,6 +32,7 @@ from splitbrain.scenarios.reading.assumptions import parse_assumptions
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.scalar_fields import (
+    parse_clocks,
     parse_disk,
     parse_inbox,
     parse_metrics,
@@ -41,6 +40,7 @@ from splitbrain.scenarios.reading.scalar_fields import (
     parse_nodes,
     parse_nodes_of,
     parse_seeds,
+    parse_simpy_processes,
     parse_text,
     parse_title,
 )
@@ -57,17 +57,8 @@ from splitbrain.sim.links.links import parse_link
 from splitbrain.sim.programs.maelstrom.client import MaelstromClient
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import DEFAULT_LINK, DOMAINS, Topology
-from splitbrain.sim.units import format_duration, parse_duration, parse_positive_duration
-from splitbrain.sim.validation import (
-    FieldError,
-    FieldErrors,
-    Fields,
-    parse_each,
-    parse_each_value,
-    parse_flag,
-    parse_integer,
-    unknown_name_error,
-)
+from splitbrain.sim.units import format_duration, parse_positive_duration
+from splitbrain.sim.validation import FieldError, Fields, parse_flag, unknown_name_error
 
 KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
@@ -120,7 +111,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "service": fields.read_optional("service", parse_latency, None),
         "inbox": fields.read_optional("inbox", parse_inbox, None),
         "time_scale_us": fields.read_optional("time_scale", parse_positive_duration, None),
-        "simpy": fields.read_optional("simpy", _parse_simpy_processes, ()),
+        "simpy": fields.read_optional("simpy", parse_simpy_processes, ()),
         "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)
@@ -128,7 +119,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     nodes, duration_us, kinds = context.nodes, context.duration_us, context.kinds
     values["parameters"] = _read_parameters(fields, context)
     values["node_parameters"] = _read_node_parameters(fields, context)
-    values["clocks"] = fields.read_optional("clocks", partial(_parse_clocks, nodes=nodes), {})
+    values["clocks"] = fields.read_optional("clocks", partial(parse_clocks, nodes=nodes), {})
     parse_calls = partial(
         parse_workload,
         kinds=kinds,
@@ -157,17 +148,6 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         source=source,
         **values,
     )
-
-
-def _parse_simpy_processes(value: object) -> tuple[str, ...]:
-    def parse(path: object) -> str:
-        if isinstance(path, str) and isgeneratorfunction(function := import_object(path)):
-            with suppress(TypeError):
-                signature(function).bind("env", "cluster")
-                return path
-        raise FieldError(path, "module:function for a function of (env, cluster) that yields")
-
-    return parse_each(value, parse) if isinstance(value, list | tuple) else (parse(value),)
 
 
 def _read_context(fields: Fields) -> _ParseContext:
@@ -379,32 +359,6 @@ def _check_names(fields: Fields, kinds: Kinds | None, checks: tuple[CheckSpec, .
     except FieldError:  # already reported when the parameters were parsed
         return
     fields.read_or_record_error("checks", lambda _: check_names(checks, given))
-
-
-def _parse_clocks(value: object, nodes: tuple[NodeId, ...] | None) -> dict[NodeId, tuple[int, int]]:
-    if not isinstance(value, Mapping):
-        raise FieldError(value, "a mapping such as {n1: {offset: 10ms, ppm: 50}}")
-    known = dict.fromkeys(value if nodes is None else nodes)
-    unknown_nodes = [
-        unknown_name_error(n, known, "the nodes", (str(n),)) for n in value if n not in known
-    ]
-    try:
-        clocks = parse_each_value(value.items(), _parse_clock)
-    except FieldError as error:
-        raise FieldErrors([*unknown_nodes, error]) from None
-    if unknown_nodes:
-        raise FieldErrors(unknown_nodes)
-    return clocks
-
-
-def _parse_clock(value: object) -> tuple[int, int]:
-    fields = Fields(value, ("offset", "ppm"), "a clock")
-    offset_us = fields.read_optional("offset", partial(parse_duration, allow_negative=True), 0)
-    ppm = fields.read_optional(
-        "ppm", partial(parse_integer, minimum=-999_999, maximum=999_999_999), 0
-    )
-    fields.raise_errors()
-    return offset_us, ppm
 
 
 def _fault_context(context: _ParseContext) -> FaultContext:

@@ -9,9 +9,10 @@ from __future__ import annotations
 from typing import Any, get_args
 
 from splitbrain.protocols.assumptions import CRASH_MODELS
+from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS
 from splitbrain.scenarios.checks.metrics import METRICS
-from splitbrain.scenarios.checks.registry import CHECKS, Check
+from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.node_kinds import NAME as KIND

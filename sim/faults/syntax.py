@@ -13,6 +13,18 @@ from typing import Any, cast, get_args
 
 from splitbrain.protocols.values import Map
 from splitbrain.sim.faults.faults import FAULTS, Disk, DiskKind, Fault, Link, OneMessage
+from splitbrain.sim.faults.option_constraints import (
+    DISK_RULES,
+    IMMEDIATE_ACTIONS,
+    LINK_RULES,
+    MESSAGE_RULES,
+    TWIN_RULES,
+    TWIN_SIDES,
+    check_disk_options,
+    check_link_options,
+    check_message_options,
+    check_twin_options,
+)
 from splitbrain.sim.faults.targets import (
     Parts,
     PlanScope,
@@ -175,84 +187,7 @@ def _parse_parameters(value: object) -> Map[str, Any]:
     raise FieldError(value, _SOME_PARAMETERS)
 
 
-# -- constraints between options ------------------------------------------------------------------
-
-EFFECTS = ("loss", "delay", "jitter", "duplicate", "corrupt", "reorder")
-# reorder_by also bounds the delay of a duplicate, unless duplicate_by is given.
-_REQUIRES = {
-    "corrupt_mode": ("corrupt",),
-    "reorder_by": ("reorder", "duplicate"),
-    "duplicate_by": ("duplicate",),
-}
-
-
-def _check_link_options(fields: Fields) -> None:
-    given = fields.value
-    if not any(effect in given for effect in EFFECTS):
-        allowed = f"a link fault with at least one of {', '.join(EFFECTS)}"
-        fields.errors.append(FieldError(None, allowed, hint="add loss: 10%"))
-    for key, others in _REQUIRES.items():
-        if key in given and not any(other in given for other in others):
-            allowed = f"{key} only with {' or '.join(others)}"
-            error = FieldError(given[key], allowed, path=(key,))
-            fields.errors.append(error)
-
-
-def _check_disk_options(fields: Fields) -> None:
-    given, kind = fields.value, fields.value.get("fault")
-    if kind == "slow" and "delay" not in given:
-        allowed = 'a duration such as "20ms", added to each fsync'
-        fields.errors.append(FieldError(None, allowed, path=("delay",), hint="add this key"))
-    for key, only in (("delay", "slow"), ("detected", "corrupt")):
-        if key in given and kind != only:
-            error = FieldError(given[key], f"{key} only with fault: {only}", path=(key,))
-            fields.errors.append(error)
-    why = "wipe is instantaneous" if kind == "wipe" else "undetected corruption is permanent"
-    for key in ("until", "for"):
-        if key in given and (kind == "wipe" or given.get("detected") is False):
-            fields.errors.append(FieldError(given[key], f"no end time, because {why}", path=(key,)))
-
-
-IMMEDIATE_ACTIONS = ("drop", "deliver")
-"""Actions of a message fault that take no ``by`` delay."""
-
-
-def _check_message_options(fields: Fields) -> None:
-    given, does = fields.value, fields.value.get("does")
-    if does in ("delay", "duplicate") and "by" not in given:
-        allowed = 'a duration such as "20ms"'
-        fields.errors.append(FieldError(None, allowed, path=("by",), hint="add this key"))
-    if does in IMMEDIATE_ACTIONS and "by" in given:
-        allowed = "'by' only with 'does: delay' or 'does: duplicate'"
-        fields.errors.append(FieldError(given["by"], allowed, path=("by",)))
-    if does == "deliver" and given.get("in_flight") is not True:
-        allowed = "in_flight: true, because 'does: deliver' applies only to messages in flight"
-        fields.errors.append(FieldError(given.get("in_flight"), allowed, path=("in_flight",)))
-    for key in ("until", "for") if given.get("in_flight") is True else ():
-        if key in given:
-            allowed = "no end time, because a fault with 'in_flight: true' is instantaneous"
-            fields.errors.append(FieldError(given[key], allowed, path=(key,)))
-
-
-_SIDES = ("talks_to", "both_talk_to")
-
-
-def _check_twin_options(fields: Fields) -> None:
-    given = fields.value
-    if not any(side in given for side in _SIDES):
-        twins = str(given.get("twin"))
-        other = next((node for node in ("n1", "n2", "n3") if node not in twins), "n4")
-        hint = f"name the nodes that talk to the second copy, such as talks_to: {other}"
-        fields.errors.append(
-            FieldError(None, f"a twin fault with at least one of {', '.join(_SIDES)}", hint=hint)
-        )
-    placed: dict[str, str] = {}
-    for key in ("twin", *_SIDES):
-        names = given.get(key, ())
-        for name in names if isinstance(names, (list, tuple)) else (names,):
-            if isinstance(name, str) and placed.setdefault(name, key) != key:
-                allowed = f"each node only once; this one is already listed in {placed[name]}"
-                fields.errors.append(FieldError(name, allowed, path=(key,)))
+# -- options that are written even with their default value ---------------------------------------
 
 
 def _has_no_effect(fault: Link) -> bool:
@@ -278,50 +213,6 @@ def _action_takes_delay(fault: OneMessage) -> bool:
 def _is_slow_disk(fault: Disk) -> bool:
     return fault.kind == "slow"
 
-
-def _make_key_restriction_schema(key: str, value: str) -> Schema:
-    """Build a JSON Schema rule that allows ``key`` only if the key "fault" is set to ``value``."""
-    return {"if": {"required": [key]}, "then": {"properties": {"fault": {"const": value}}}}
-
-
-_LINK_RULES: Schema = {
-    "anyOf": [{"required": [effect]} for effect in EFFECTS],
-    "dependentSchemas": {
-        key: {"anyOf": [{"required": [other]} for other in others]}
-        for key, others in _REQUIRES.items()
-    },
-}
-_ENDLESS: Schema = {"properties": {"until": False, "for": False}}
-_DISK_RULES: Schema = {
-    "allOf": [
-        {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},
-        _make_key_restriction_schema("delay", "slow"),
-        _make_key_restriction_schema("detected", "corrupt"),
-        {"if": {"properties": {"fault": {"const": "wipe"}}}, "then": _ENDLESS},
-        {
-            "if": {"properties": {"detected": {"const": False}}, "required": ["detected"]},
-            "then": _ENDLESS,
-        },
-    ]
-}
-
-_MESSAGE_RULES: Schema = {
-    "if": {"properties": {"does": {"enum": [*IMMEDIATE_ACTIONS]}}},
-    "then": {"properties": {"by": False}},
-    "else": {"required": ["by"]},
-    "allOf": [
-        {
-            "if": {"properties": {"in_flight": {"const": True}}, "required": ["in_flight"]},
-            "then": _ENDLESS,
-        },
-        {
-            "if": {"properties": {"does": {"const": "deliver"}}},
-            "then": {"properties": {"in_flight": {"const": True}}, "required": ["in_flight"]},
-        },
-    ],
-}
-
-_TWIN_RULES: Schema = {"anyOf": [{"required": [side]} for side in _SIDES]}
 
 # -- the table ------------------------------------------------------------------------------------
 
@@ -441,7 +332,7 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     ),
     "partition": _make_fault_syntax("partition", _flag_option("keep_in_flight"), subject=PARTITION),
     "link": _make_fault_syntax(
-        "link", *_LINK_OPTIONS, subject=ENDS, check=_check_link_options, rules=_LINK_RULES
+        "link", *_LINK_OPTIONS, subject=ENDS, check=check_link_options, rules=LINK_RULES
     ),
     "hold": _make_fault_syntax("hold", _flag_option("both"), subject=ENDS),
     "release": _make_fault_syntax("release", subject=EVERYTHING, lasting=False),
@@ -449,18 +340,16 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
         "message",
         *_MESSAGE_OPTIONS,
         subject=ENDS,
-        check=_check_message_options,
-        rules=_MESSAGE_RULES,
+        check=check_message_options,
+        rules=MESSAGE_RULES,
     ),
-    "disk": _make_fault_syntax(
-        "disk", *_DISK_OPTIONS, check=_check_disk_options, rules=_DISK_RULES
-    ),
+    "disk": _make_fault_syntax("disk", *_DISK_OPTIONS, check=check_disk_options, rules=DISK_RULES),
     "twin": _make_fault_syntax(
         "twin",
-        *map(_peers_option, _SIDES),
+        *map(_peers_option, TWIN_SIDES),
         subject=NAMED,
-        check=_check_twin_options,
-        rules=_TWIN_RULES,
+        check=check_twin_options,
+        rules=TWIN_RULES,
     ),
 }
 """The syntax of each fault keyword in :data:`splitbrain.sim.faults.faults.FAULTS`."""

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.scenarios.loader import from_value
-from splitbrain.search.campaign.seed_job import Campaign
+from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.sweep import CampaignError
 from splitbrain.sim.programs.program_files import trust_all_commands_scope
 

@@ -33,6 +33,7 @@ from splitbrain.search.shrinking.candidates import (
     fails_without_seeded_bug,
     kinds_of,
 )
+from splitbrain.search.shrinking.failing_cases import Size, explicit_scenario
 from splitbrain.search.shrinking.output import (
     STORY,
     TEST,
@@ -42,7 +43,7 @@ from splitbrain.search.shrinking.output import (
     write_minimal,
     write_output,
 )
-from splitbrain.search.shrinking.shrink import Shrinker, Size, explicit_scenario
+from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.notebook_html import render_key_value_table, render_preformatted, render_table
 from splitbrain.sim.validation import FieldError
 

@@ -12,7 +12,7 @@ from splitbrain import testing
 from splitbrain.cli.campaign import command
 from splitbrain.scenarios.auto import generator
 from splitbrain.search.campaign.campaign import CampaignError, plan_campaign
-from splitbrain.search.campaign.seed_job import _AUTO_LABELS
+from splitbrain.search.campaign.definition import _AUTO_LABELS
 from splitbrain.sim.campaign.pools import ProcessPool
 from tests.search.campaign.conftest import run
 

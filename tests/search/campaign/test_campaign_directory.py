@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.search.campaign.campaign import Campaign, CampaignError, Stop, plan_campaign
 from splitbrain.search.campaign.campaign_directory import Folder
-from splitbrain.search.campaign.seed_job import WORKER_DIED
+from splitbrain.search.campaign.seed_rows import WORKER_DIED
 from splitbrain.sim.campaign.result_store import Row, decode_row
 from tests.search.campaign.conftest import FIRST_BAD, interrupted_after, rows_of, run
 

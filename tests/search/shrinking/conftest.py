@@ -5,7 +5,7 @@ from __future__ import annotations
 from splitbrain.scenarios.loader import from_value, load
 from splitbrain.scenarios.model import Scenario
 from splitbrain.search.shrinking.candidates import Case
-from splitbrain.search.shrinking.shrink import cases
+from splitbrain.search.shrinking.failing_cases import cases
 
 NEVER = "mistake-never-trusts-again"
 TIE = "mistake-keeps-own-on-tie"

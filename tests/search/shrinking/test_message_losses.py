@@ -9,8 +9,9 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.candidates import BudgetExhausted, CandidateRunner, Case
+from splitbrain.search.shrinking.failing_cases import explicit_scenario
 from splitbrain.search.shrinking.message_losses import _drop_faults, with_explicit_losses
-from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario
+from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.faults.faults import OneMessage
 
 LOSSY = {

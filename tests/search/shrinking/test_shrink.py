@@ -9,7 +9,8 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.candidates import CandidateRunner
-from splitbrain.search.shrinking.shrink import Shrinker, last_event_us, size_of
+from splitbrain.search.shrinking.failing_cases import size_of
+from splitbrain.search.shrinking.shrink import Shrinker, last_event_us
 from tests.search.shrinking.conftest import TIE, failing, noisy
 
 

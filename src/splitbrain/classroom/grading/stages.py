@@ -26,7 +26,8 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw
-from splitbrain.search.shrinking.shrink import Shrinker, explicit_scenario
+from splitbrain.search.shrinking.failing_cases import explicit_scenario
+from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.replicated_log.rule_names import current_rule_name

@@ -10,7 +10,8 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from splitbrain.protocols.step import field_names
-from splitbrain.scenarios.checks.registry import CHECKS, CUSTOM_INVARIANT, RAFT_CLAUSE
+from splitbrain.scenarios.checks.bundled import CUSTOM_INVARIANT, RAFT_CLAUSE
+from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.sim.validation import FieldError

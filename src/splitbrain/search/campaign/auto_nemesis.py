@@ -16,7 +16,8 @@ from splitbrain.scenarios.auto.generator import AutoNemesis, AutoSettings, auto_
 from splitbrain.scenarios.model import AUTO_NOT_LOADED, Scenario
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.job_runner import run_jobs
-from splitbrain.search.campaign.seed_job import SeedJob, error_row, job_scenario
+from splitbrain.search.campaign.seed_job import SeedJob, job_scenario
+from splitbrain.search.campaign.seed_rows import error_row
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import Pool
 from splitbrain.sim.campaign.result_store import Row

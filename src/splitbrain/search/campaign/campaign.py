@@ -20,9 +20,10 @@ from typing import TYPE_CHECKING
 
 from splitbrain.scenarios.model import AUTO
 from splitbrain.search.campaign.auto_nemesis import with_pilot
+from splitbrain.search.campaign.definition import Campaign, digest_of
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.job_runner import SEED_S, run_jobs
-from splitbrain.search.campaign.seed_job import Campaign, SeedJob, digest_of
+from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.pools import Pool
 from splitbrain.sim.campaign.result_store import Row

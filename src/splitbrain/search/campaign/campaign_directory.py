@@ -20,9 +20,10 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.runs.run_directory import runs_folder
+from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.errors import CampaignError, check_empty
 from splitbrain.search.campaign.explanations import explain_failures
-from splitbrain.search.campaign.seed_job import WORKER_DIED, Campaign
+from splitbrain.search.campaign.seed_rows import WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.summary import summarise
 from splitbrain.search.campaign.tally import FAILING_VERDICTS

@@ -13,7 +13,7 @@ from typing import Any
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.model import Scenario
-from splitbrain.search.campaign.seed_job import WORKER_DIED
+from splitbrain.search.campaign.seed_rows import WORKER_DIED
 
 NOT_RERUN = (HUNG, WORKER_DIED, "error: ProgramError (spin)", "error: ProgramError (budget)")
 """Failure kinds that could stall or kill the process that repeats them."""

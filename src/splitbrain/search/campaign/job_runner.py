@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 
 from splitbrain._runtime.example_tally import record_simulation
 from splitbrain.search.campaign.crash_report import hung_at, interrupted_at
-from splitbrain.search.campaign.seed_job import hung_row, worker_died_row
+from splitbrain.search.campaign.seed_rows import hung_row, worker_died_row
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import Job, Pool
 from splitbrain.sim.campaign.result_store import Row

@@ -1,34 +1,26 @@
-"""The definition of a campaign, and the worker job that turns one seed into a result row."""
+"""The worker job that turns one seed into a result row."""
 
 from __future__ import annotations
 
-import hashlib
-import json
 import math
 import os
 import pickle
 import sys
 import threading
-import traceback
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import lru_cache, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from splitbrain._runtime import hash_seed
-from splitbrain._runtime.error_attribution import innermost, is_user_code
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
-from splitbrain._version import __version__
-from splitbrain.scenarios.auto.generator import AutoNemesis, auto_settings
+from splitbrain.scenarios.auto.generator import AutoNemesis
 from splitbrain.scenarios.checks.metrics import with_single_run_metrics
 from splitbrain.scenarios.checks.registry import with_deferral
 from splitbrain.scenarios.checks.search_budget import Deferral
-from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
-from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.process.command_executables import describe_executables
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.code_digest import (
@@ -38,119 +30,25 @@ from splitbrain.scenarios.runs.code_digest import (
     user_module_sources,
 )
 from splitbrain.scenarios.runs.user_files import watcher_for
-from splitbrain.search.campaign.coverage import Probe, declared_coverage, faults_of
+from splitbrain.search.campaign.coverage import Probe
 from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.seed_rows import (
+    coverage_fields,
+    error_fields,
+    error_row,
+    exception_fields,
+    flatten_metrics,
+    result_fields,
+)
 from splitbrain.search.campaign.seed_warnings import recorded_warnings
-from splitbrain.search.campaign.tally import FAILING_VERDICTS as FAILING_VERDICTS
-from splitbrain.search.campaign.tally import evidence_fields
+from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.validation import FieldError
 
-if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.cluster import Cluster
-
-WORKER_DIED = "error: its worker died"
 _GC_THRESHOLD = 50_000
 """More objects than most runs keep. A higher value only lets handlers' cyclic garbage pile up."""
 _RUN_LOCK = threading.Lock()
 """Serializes runs: Dask workers may be multithreaded, and coverage hooks are process-wide."""
-
-
-_AUTO_LABELS = {
-    **dict.fromkeys(("crash", "restart", "crash-stop"), "crash"),
-    **{"pause": "pause", "hold": "hold", "delay": "link:delay", "lost-replies": "link:loss"},
-    **{"isolate": "partition:isolate", "split": "partition:groups"},
-    **{"one-way": "partition:one_way", "bridge": "partition:bridge"},
-}
-"""The name in coverage reports of each fault kind of ``nemesis: auto``."""
-
-
-class _InspectionDone(Exception):
-    """Raised to abort a run once its cluster has been built and inspected."""
-
-
-@dataclass(frozen=True, slots=True)
-class Campaign:
-    """A scenario to run with many seeds. ``command`` holds the CLI arguments that select it."""
-
-    scenario: Scenario
-    command: tuple[str, ...]
-    metrics: bool = True
-
-    @property
-    def identity(self) -> dict[str, Any]:
-        """All inputs that determine the results, apart from the seed."""
-        return {
-            "splitbrain_campaign": 1,
-            "version": __version__,
-            "scenario": self.scenario.name,
-            "raw": dict(self.scenario.raw),
-            "metrics": self.metrics,
-            **({"hash_seed": hash_seed.CURRENT} if self.scenario.kinds.has_asyncio else {}),
-            "code": code_digest(*modules_named(self.scenario.raw)),
-            **describe_executables(self.scenario.raw),
-        }
-
-    @property
-    def digest(self) -> str:
-        """A hash of the inputs that determine the campaign's results, as 8 hex digits."""
-        return digest_of(self.identity)
-
-    @property
-    def declared(self) -> dict[str, Any]:
-        """The coverage targets: all handlers, roles, and fault kinds available to the nemesis."""
-        from splitbrain.scenarios.runner import run_scenario
-
-        found: dict[str, Any] = {"handled": [], "roles": []}
-
-        def look(cluster: Cluster) -> None:
-            found.update(declared_coverage(cluster, self.scenario.nodes))
-            raise _InspectionDone
-
-        scenario = self.scenario
-        if scenario.nemesis == AUTO:  # which would run the pilot in this process
-            scenario = replace(scenario, nemesis=None, draw=None)
-        with suppress(Exception):  # includes setup errors, which each seed will report
-            run_scenario(scenario, scenario.seeds[0], trace=False, prepare=look)
-        kinds = (self.auto_nemesis or {}).get("faults", ())
-        labels = [_AUTO_LABELS[kind] for kind in kinds if kind in _AUTO_LABELS]
-        return {**found, "faults": [*dict.fromkeys(labels)] or _nemesis_kinds(scenario)}
-
-    @property
-    def auto_nemesis(self) -> dict[str, Any] | None:
-        """What ``nemesis: auto`` chose, as plain data; None without it, or before its pilot."""
-        draw = self.scenario.draw
-        has_pilot = isinstance(draw, AutoNemesis) and draw.has_pilot
-        return auto_settings(self.scenario).to_json() if has_pilot else None
-
-    def job(self) -> SeedJob:
-        """Create the picklable job that a worker calls for each seed."""
-        return SeedJob.for_scenario(self.scenario.raw, self.scenario.source, metrics=self.metrics)
-
-
-def digest_of(identity: Mapping[str, Any]) -> str:
-    """Hash the inputs that determine a campaign's results (``identity``) to 8 hex digits."""
-    text = json.dumps(identity, sort_keys=True, ensure_ascii=False)
-    return hashlib.blake2b(text.encode(), digest_size=4).hexdigest()
-
-
-def _nemesis_kinds(scenario: Scenario) -> list[str]:
-    """List the fault kinds that the scenario's nemesis can generate, or [] without a nemesis."""
-    from splitbrain.sim.faults.nemesis import possible_fault_kinds
-    from splitbrain.sim.faults.nemesis_spec import NemesisSpec
-
-    spec, nodes = scenario.nemesis, len(scenario.nodes)
-    if not isinstance(spec, NemesisSpec):
-        return []
-    with suppress(FieldError):  # no kind applies; each seed will report that
-        kinds = possible_fault_kinds(spec, nodes, spec.max_nodes_down(nodes))
-        return list(dict.fromkeys(label for kind in kinds for label in kind.coverage_labels))
-    return []
-
-
-# -- one seed -----------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True, slots=True)
@@ -243,7 +141,7 @@ class SeedJob:
         drawn = {"drawn": dict(scenario.drawn)} if scenario.drawn else {}
         row = {"seed": seed, **drawn, **row, **({"warnings": warned} if warned else {})}
         if self.coverage:
-            row |= {"metrics": flatten_metrics(row["metrics"]), **_coverage_fields(probe)}
+            row |= {"metrics": flatten_metrics(row["metrics"]), **coverage_fields(probe)}
         return row
 
     def _outcome(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
@@ -252,7 +150,7 @@ class SeedJob:
             row = call_with_timeout(self.limit_s or math.inf, run)
         except CannotRun as error:  # this says nothing about the program's correctness
             why = f"{error}" + (error.place and f" (at {Path(error.place).name})")
-            row = {**_error_fields("", why, []), "verdict": "unknown", "failures": []}
+            row = {**error_fields("", why, []), "verdict": "unknown", "failures": []}
         except (TimeUp, Exception) as error:  # one seed's error must not abort the campaign
             row = error_row(error, self.limit_s)
         finally:
@@ -273,14 +171,14 @@ class SeedJob:
 
         watch = probe.watch if self.coverage else None
         if not scenario.kinds.has_asyncio:
-            return _result_fields(run_scenario(scenario, seed, trace=False, prepare=watch))
+            return result_fields(run_scenario(scenario, seed, trace=False, prepare=watch))
         run = run_scenario(scenario, seed, trace=False, prepare=watch, raises=False)
         probe.release()
         if finding := confirm_failure(run):
             finding.warn()
         if run.replayable and self.hashing not in (None, hash_seed.CURRENT):
             Finding("hash-seed", "a worker's failure", scenario.name).warn()
-        return _result_fields(run) if run.error is None else _exception_fields(run.error)
+        return result_fields(run) if run.error is None else exception_fields(run.error)
 
 
 @lru_cache(maxsize=1)
@@ -314,93 +212,3 @@ def job_scenario(job: SeedJob) -> Scenario:
     if job.pilot and isinstance(scenario.draw, AutoNemesis):
         scenario.draw.set_pilot(scenario, pickle.loads(job.pilot))
     return with_single_run_metrics(scenario) if job.metrics else replace(scenario, metrics=())
-
-
-def _result_fields(run: RunResult) -> Row:
-    return {
-        **evidence_fields(run),
-        "metrics": run.metrics,
-        **({"situations": run.situations} if run.situations else {}),
-        "faults": faults_of(run.usage),
-        "delivered": run.cluster.delivered_count,
-    }
-
-
-def flatten_metrics(metrics: Mapping[str, Any], prefix: str = "") -> dict[str, float]:
-    """Flatten nested metrics to numbers keyed by dotted path, dropping confidence intervals."""
-    found: dict[str, float] = {}
-    for name, value in metrics.items():
-        path = f"{prefix}{name}"
-        if isinstance(value, Mapping):
-            single = value.get("value")
-            if isinstance(single, (int, float)):
-                found[path] = float(single)
-            else:
-                found.update(flatten_metrics(value, f"{path}."))
-        elif isinstance(value, (int, float)) and not isinstance(value, bool):
-            found[path] = float(value)
-    return found
-
-
-def error_row(error: TimeUp | Exception, limit_s: float) -> Row:
-    """Build the result fields of a run that raised an exception or exceeded ``limit_s``."""
-    if isinstance(error, TimeUp):
-        return _error_fields(HUNG, f"the run timed out after {limit_s:g} s", _traceback(error))
-    return _exception_fields(error)
-
-
-def _exception_fields(error: Exception) -> Row:
-    return _error_fields(error_kind(error), f"{type(error).__name__}: {error}", _traceback(error))
-
-
-def _error_fields(kind: str, why: str, places: list[str]) -> Row:
-    """Build the result fields of a run that ended in an error."""
-    failure = {"kind": kind, "why": why, "traceback": places}
-    nothing: Row = {"metrics": {}, "faults": {}, "delivered": 0}
-    return {"verdict": "error", "why": why, "failures": [failure], **nothing}
-
-
-def hung_row(seed: int, places: list[str]) -> Row | None:
-    """Build the result row for a seed whose worker hung and was killed.
-
-    Return None if no stack trace of the worker is available.
-    """
-    if not places:
-        return None
-    why = "the run hung and could not be interrupted, so its worker was killed"
-    return {"seed": seed, **_error_fields(HUNG, why, places), **_coverage_fields(Probe(()))}
-
-
-def worker_died_row(seed: int) -> Row:
-    """Build the row of a seed whose worker died on every attempt."""
-    why = "the worker process died on every attempt: killed, out of memory, or crashed"
-    return {"seed": seed, **_error_fields(WORKER_DIED, why, []), **_coverage_fields(Probe(()))}
-
-
-def _coverage_fields(probe: Probe) -> Row:
-    states = probe.states
-    return {
-        "handled": sorted(probe.handled),
-        "roles": sorted(probe.roles),
-        "states": len(states),
-        "new_states": states,
-    }
-
-
-def _traceback(error: BaseException) -> list[str]:
-    """Format an exception's traceback so that it ends at the frame responsible for the error.
-
-    If any frames are in protocol code, only those are shown.
-
-    Frames name modules and files but no directories, so they are the same on every machine.
-    """
-    frames = [
-        (frame.f_code.co_filename, f"{frame.f_globals.get('__name__', '?')}:{line}, in {name}")
-        for frame, line in traceback.walk_tb(innermost(error).__traceback__)
-        if (name := frame.f_code.co_name)
-    ]
-    places = [place for file, place in frames if is_user_code(file)]
-    blamed = Path(getattr(error, "place", "")).name
-    if blamed and not (places and places[-1].endswith(blamed[blamed.index(":") :])):
-        places.append(blamed)
-    return places or [place for _, place in frames]

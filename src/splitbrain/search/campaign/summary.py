@@ -16,7 +16,7 @@ from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
 
 if TYPE_CHECKING:
-    from splitbrain.search.campaign.seed_job import Campaign
+    from splitbrain.search.campaign.definition import Campaign
     from splitbrain.sim.campaign.result_store import Row
 
 

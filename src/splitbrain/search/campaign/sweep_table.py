@@ -10,7 +10,7 @@ from typing import Any, Protocol
 from splitbrain.report.number_format import label_with_unit, unit_of
 from splitbrain.report.table import columns
 from splitbrain.search.campaign.errors import CampaignError
-from splitbrain.search.campaign.seed_job import flatten_metrics as flatten_metrics
+from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metrics
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
 from splitbrain.sim.campaign.result_store import Row

@@ -15,8 +15,9 @@ from runpy import run_path
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.mutants.search_strategies import BugSearchResult
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case
+from splitbrain.search.shrinking.failing_cases import Size, cases, size_of
 from splitbrain.search.shrinking.output import TEST, write_minimal
-from splitbrain.search.shrinking.shrink import Shrinker, Size, cases, size_of
+from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.cluster.node import RunError
 
 RUNS = 300

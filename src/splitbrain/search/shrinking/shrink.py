@@ -11,24 +11,15 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
-from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_scenarios import has_commands
-from splitbrain.scenarios.runner import run_scenario
-from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import ScriptedCall
 from splitbrain.search.shrinking import fault_reductions as fault_changes
-from splitbrain.search.shrinking.candidates import (
-    BudgetExhausted,
-    CandidateRunner,
-    Case,
-    Raw,
-)
+from splitbrain.search.shrinking.candidates import BudgetExhausted, CandidateRunner, Case, Raw
 from splitbrain.search.shrinking.cluster_reductions import (
     cluster_simplifications,
     fewer_nodes,
@@ -40,59 +31,11 @@ from splitbrain.search.shrinking.workload import expand_workload
 from splitbrain.sim.explore.shrink import ddmin, minimize_integer
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, serialize_plan
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_duration, parse_duration
 
 MAX_KEPT_DROPS = 3  # beyond this, a loss rate is easier to read than individual dropped messages
 _FEW_FAULTS = 4  # delta debugging needs no help with this many
 _LONG_PLAN = 10  # more faults than the nemesis generates by default
-
-
-@dataclass(frozen=True, slots=True)
-class Size:
-    """The size of a failing case: its numbers of faults, operations, nodes and messages sent."""
-
-    faults: int
-    calls: int
-    nodes: int
-    messages: int
-
-    @classmethod
-    def of(cls, run: RunResult) -> Size:
-        """Measure the run of a case."""
-        scenario, sent = run.scenario, run.cluster.network.sent
-        return cls(len(scenario.faults), len(run.history), len(scenario.nodes), sent)
-
-
-def explicit_scenario(run: RunResult, check: str) -> Raw:
-    """Return a run's scenario with all faults listed explicitly and only the failed check."""
-    dropped = ("nemesis", "time_scale", "metrics", "seeds", "drawn")
-    raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
-    checks = raw.get("checks", [])
-    failed = [c for c in checks if (next(iter(c)) if isinstance(c, Mapping) else str(c)) == check]
-    faults = serialize_plan(run.initial_plan.sorted())
-    return {**raw, "faults": faults, "seeds": [run.seed], "checks": failed or checks}
-
-
-def cases(scenario: Scenario, seed: int, plan: Plan | None = None) -> dict[str, Case]:
-    """Run a scenario, and map each kind of failure found to a starting point for shrinking.
-
-    The result is empty if the run passes. If ``plan`` is given, its faults replace both the listed
-    and the random faults of the scenario.
-    """
-    run = run_scenario(scenario, seed, trace=False, plan=plan, raises=False)
-    earliest: dict[str, Case] = {}
-    for kind, violation in failures(run):
-        raw = explicit_scenario(run, kind.split(": ")[0])
-        earliest.setdefault(
-            kind,
-            Case(raw, seed, violation.counterexample.time_us, run.scenario.raw),
-        )
-    return earliest
-
-
-def size_of(case: Case) -> Size:
-    """Run a failing case and measure its size."""
-    return Size.of(run_scenario(from_value(case.raw), case.seed, trace=False, raises=False))
 
 
 def _ending_by(fault: Fault, end_us: int) -> Fault:
@@ -105,6 +48,8 @@ class Shrinker:
     ``tries`` runs the candidate scenarios, and ``best`` holds the smallest failing case found so
     far.
     """
+
+    stopped = ""  # the exhausted budget, if one ended the search
 
     def __init__(self, case: Case, tries: CandidateRunner) -> None:
         self.best, self.tries = case, tries
@@ -126,8 +71,6 @@ class Shrinker:
         except BudgetExhausted as spent:
             self.stopped = str(spent)
         return self.best
-
-    stopped = ""  # the exhausted budget, if one ended the search
 
     @property
     def passes(self) -> Sequence[Callable[[], None]]:
@@ -197,7 +140,8 @@ class Shrinker:
     def drop_idle_faults(self) -> None:
         """Remove all faults that had no effect or began after the failure, in one step.
 
-        If that shifts the random draws so that the run passes, those that draw are kept.
+        Removing a fault that draws random numbers changes later draws, which can make the run pass.
+        In that case, try again with those faults kept.
         """
         faults, failed_us = self.faults, self.best.time_us
         if len(faults) <= _FEW_FAULTS or (run := self.tries.run_of(self.best)) is None:
@@ -423,8 +367,6 @@ class Shrinker:
 
     def round_calls(self) -> None:
         """Simplify the times of scripted client calls to round numbers, if the run still fails."""
-        from splitbrain.sim.units import parse_duration
-
         traffic = self.best.raw.get("traffic")
         calls = traffic.get("calls", ()) if isinstance(traffic, Mapping) else ()
         for index in range(len(calls)):

@@ -1,0 +1,352 @@
+"""The bundled checks, with their descriptions and parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from splitbrain.protocols.contract import declaration_of
+from splitbrain.scenarios.checks import convergence, leadership, maelstrom, training
+from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
+from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.commit import (
+    SUCCESSES,
+    check_atomic_commit,
+    check_atomic_transactions,
+)
+from splitbrain.scenarios.checks.convergence import converged, watch_field
+from splitbrain.scenarios.checks.definition import Check, Checker, display_name, monitor_key
+from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
+from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
+from splitbrain.scenarios.checks.histories import (
+    check_linearizability,
+    consistency_checker,
+    consistency_obligations,
+)
+from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
+from splitbrain.scenarios.checks.isolation import isolation_checker
+from splitbrain.scenarios.checks.leadership import check_eventual_leader, watch_leaders
+from splitbrain.scenarios.checks.ordering import check_snapshots
+from splitbrain.scenarios.checks.progress import check_progress
+from splitbrain.scenarios.checks.rumors import check_delivery
+from splitbrain.scenarios.process.class_loading import invariant_of
+from splitbrain.sim.check import (
+    agreement,
+    all_reduce,
+    broadcast,
+    clocks,
+    commit,
+    detector_timing,
+    detectors,
+    gossip,
+    invariants,
+    mutual_exclusion,
+    replicated_log,
+    snapshots,
+)
+from splitbrain.sim.check.consistency_models import MODELS, weaker_models
+from splitbrain.sim.check.liveness import PROGRESS
+from splitbrain.sim.check.transactions.checker import isolation_obligations
+
+
+def _from_monitor(check: str) -> Checker:
+    """Return a checker that reads its result from the check's runtime monitor."""
+    return lambda run, p: run.attached[monitor_key(check, p)].result()
+
+
+CUSTOM_INVARIANT = "a custom invariant (that=module:function)"
+"""The phrase in a check's description that reports replace with the user's actual invariant."""
+RAFT_CLAUSE = ", and Raft's safety invariants hold"
+"""The end of the ``replicated-log`` description, which reports omit for other protocols."""
+_BOUND: Mapping[str, int | str | None] = {"bound_us": None, "detector": ""}
+BUNDLED_CHECKS: dict[str, Check] = {
+    check.id: check
+    for check in (
+        Check(
+            "strong-completeness",
+            "every correct node permanently suspects every crashed node within the time bound",
+            _BOUND,
+            per_detector(
+                detectors.STRONG_COMPLETENESS,
+                lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"]),
+            ),
+            obligations=(detectors.STRONG_COMPLETENESS,),
+        ),
+        Check(
+            "eventual-strong-accuracy",
+            "correct nodes stop suspecting each other within the time bound after the last fault",
+            _BOUND,
+            per_detector(
+                detectors.EVENTUAL_STRONG_ACCURACY,
+                lambda r, run, p: detectors.check_eventual_strong_accuracy(
+                    r, stable_from(run), p["bound_us"]
+                ),
+            ),
+            obligations=(detectors.EVENTUAL_STRONG_ACCURACY,),
+        ),
+        Check(
+            "eventually-perfect",
+            "within the time bound after the last fault, exactly the crashed nodes are "
+            "suspected (◇P)",
+            _BOUND,
+            per_detector(
+                detectors.STRONG_COMPLETENESS,
+                lambda r, run, p: detectors.check_eventually_perfect(
+                    r, stable_from(run), p["bound_us"]
+                ),
+            ),
+            obligations=detectors.EVENTUALLY_PERFECT_OBLIGATIONS,
+        ),
+        Check(
+            "strong-accuracy",
+            "no node is ever suspected while it is up",
+            {"bound_us": 0, "detector": ""},
+            per_detector(
+                detectors.STRONG_ACCURACY,
+                lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"]),
+            ),
+            obligations=(detectors.STRONG_ACCURACY,),
+        ),
+        Check(
+            "timely-detection",
+            "between faults, crashed nodes are suspected and live ones trusted within the time "
+            "bounds",
+            {**_BOUND, "trust_us": 0, "memory_us": 0, "max_mistake_us": 0, "pause_guard_us": 0},
+            per_detector(detector_timing.DETECTION_TIME, check_timing),
+            obligations=detector_timing.OBLIGATIONS,
+        ),
+        Check(
+            "delivered-to-all",
+            "every rumor reaches every live node within the time bound after the last fault",
+            {"bound_us": None},
+            check_delivery,
+            obligations=gossip.OBLIGATIONS,
+        ),
+        Check(
+            "reliable-broadcast",
+            "every correct node delivers, exactly once and within the time bound, each message "
+            "that a correct node broadcasts or delivers",
+            {"bound_us": None},
+            check_reliable_broadcast,
+            obligations=broadcast.RELIABLE_OBLIGATIONS,
+        ),
+        Check(
+            "fifo-order",
+            "messages of one sender are delivered in the order in which it sent them",
+            {},
+            order_checker(broadcast.check_fifo_order, needs_sends=True),
+            obligations=(broadcast.FIFO_ORDER,),
+        ),
+        Check(
+            "causal-order",
+            "no message is delivered before one that its sender had sent or delivered earlier",
+            {},
+            order_checker(broadcast.check_causal_order, needs_sends=True),
+            obligations=(broadcast.CAUSAL_ORDER,),
+        ),
+        Check(
+            "total-order",
+            "any two nodes deliver any two messages in the same order",
+            {},
+            order_checker(broadcast.check_total_order),
+            obligations=(broadcast.TOTAL_ORDER,),
+        ),
+        Check(
+            "replicated-log",
+            f"all servers apply the same commands in the same order{RAFT_CLAUSE}",
+            {},
+            _from_monitor("replicated-log"),
+            lambda cluster, p: replicated_log.attach_log_checker(cluster),
+            obligations=replicated_log.OBLIGATIONS,
+        ),
+        Check(
+            "always",
+            f"{CUSTOM_INVARIANT} holds after every step",
+            {"that": None, "from_us": 0},
+            _from_monitor("always"),
+            lambda cluster, p: invariants.Always(cluster, invariant_of(p["that"]), p["from_us"]),
+            obligations=invariants.OBLIGATIONS,
+        ),
+        Check(
+            "eventually-always",
+            f"{CUSTOM_INVARIANT} holds permanently once the time bound after the last fault has "
+            "passed",
+            {"that": None, "bound_us": None},
+            lambda run, p: run.attached[display_name("eventually-always", p)].result(
+                stable_from(run) + p["bound_us"]
+            ),
+            lambda cluster, p: invariants.EventuallyAlways(cluster, invariant_of(p["that"])),
+            obligations=invariants.OBLIGATIONS,
+        ),
+        Check(
+            "finally",
+            f"{CUSTOM_INVARIANT} holds at the end of the run",
+            {"that": None},
+            _from_monitor("finally"),
+            lambda cluster, p: invariants.Finally(cluster, invariant_of(p["that"])),
+            obligations=invariants.OBLIGATIONS,
+        ),
+        Check(
+            "linearizable",
+            "every operation appears to take effect atomically between its invocation and response",
+            HISTORY_PARAMETERS,
+            check_linearizability,
+            obligations=consistency_obligations("linearizable"),
+        ),
+        Check(
+            "sequential",
+            "all results fit one total order of operations that keeps each client's program order",
+            HISTORY_PARAMETERS,
+            consistency_checker("sequential"),
+            obligations=consistency_obligations("sequential"),
+        ),
+        Check(
+            "causal",
+            "no client observes an effect without its causes (causal memory)",
+            HISTORY_PARAMETERS,
+            consistency_checker("causal"),
+            obligations=consistency_obligations("causal"),
+        ),
+        *(
+            Check(
+                name,
+                MODELS[name].promise,
+                HISTORY_PARAMETERS,
+                consistency_checker(name),
+                obligations=consistency_obligations(name),
+            )
+            for name in ("pram", *weaker_models("pram"), "writes-follow-reads")
+        ),
+        Check(
+            "eventual",
+            "all reads return the same value once a given time has passed since the last update",
+            {"model": "", "within_us": 1_000_000},
+            consistency_checker("eventual"),
+            obligations=consistency_obligations("eventual"),
+        ),
+        Check(
+            "progress",
+            "every operation invoked after the last fault (or a given time) succeeds within the "
+            "time bound",
+            {"bound_us": None, "from_us": 0},
+            check_progress,
+            obligations=(PROGRESS,),
+        ),
+        Check(
+            "eventual-leader",
+            "within the time bound after the last fault, one live node becomes and stays the only "
+            "leader",
+            {"bound_us": None},
+            check_eventual_leader,
+            watch_leaders,
+            obligations=leadership.OBLIGATIONS,
+        ),
+        Check(
+            "atomic-commit",
+            "all nodes commit a transaction or all abort it (AC1 to AC4), within the time bound "
+            "if one is set",
+            {"bound_us": 0, "may_block": "any-crash"},
+            check_atomic_commit,
+            obligations=commit.OBLIGATIONS,
+        ),
+        Check(
+            "atomic-transactions",
+            "every transaction appears to take effect atomically, on all shards at once",
+            {"steps": 2_000_000},
+            check_atomic_transactions,
+            obligations=(SUCCESSES, *consistency_obligations("linearizable")),
+        ),
+        *(
+            Check(
+                name,
+                text,
+                ISOLATION_PARAMETERS,
+                isolation_checker(name),
+                obligations=isolation_obligations(name),
+            )
+            for name, text in (
+                (
+                    "strict-serializable",
+                    "transactions appear to run in a serial order that respects real time",
+                ),
+                ("serializable", "transactions appear to run in some serial order"),
+                (
+                    "snapshot-isolation",
+                    "each transaction reads one snapshot, and no update is lost",
+                ),
+                ("read-committed", "transactions read only committed data"),
+                (
+                    "read-uncommitted",
+                    "transactions overwrite each other in a consistent order (no G0)",
+                ),
+            )
+        ),
+        Check(
+            "agreement",
+            "all servers decide the same value, which was proposed and accepted by a majority",
+            {},
+            lambda run, p: agreement.check_agreement_and_validity(
+                run.settled,
+                run.attached["agreement"],
+                run.cluster.byzantine,
+                {kind for cls in run.scenario.kinds.classes for kind in declaration_of(cls).emits},
+                servers=sum(node not in run.cluster.byzantine for node in run.scenario.nodes),
+            ),
+            lambda cluster, p: agreement.AcceptorMonitor(cluster),
+            obligations=agreement.OBLIGATIONS,
+        ),
+        Check(
+            "mutual-exclusion",
+            "at most one node is in the critical section at a time",
+            {},
+            lambda run, p: run.attached["mutual-exclusion"].check(run.honest(run.stream)),
+            lambda cluster, p: mutual_exclusion.InsideMonitor(cluster),
+            obligations=mutual_exclusion.OBLIGATIONS,
+        ),
+        Check(
+            "snapshots",
+            "each snapshot accounts for all the money, in node balances or in flight",
+            {},
+            lambda run, p: check_snapshots(run),
+            lambda cluster, p: snapshots.expected_total(
+                node.process for node in cluster.nodes.values()
+            ),
+            obligations=snapshots.OBLIGATIONS,
+        ),
+        Check(
+            "clock-condition",
+            "logical clocks order causes before effects; vector clocks order no concurrent events",
+            {},
+            lambda run, p: clocks.check_clock_condition(run.honest(run.settled)),
+            obligations=clocks.OBLIGATIONS,
+        ),
+        Check(
+            "all-reduce",
+            "every rank's result is the sum of all inputs, within the time bound if one is set",
+            {"bound_us": 0},
+            training.check_all_reduce,
+            obligations=all_reduce.OBLIGATIONS,
+        ),
+        Check(
+            "training-goodput",
+            "a training job spends at least the given fraction of the run on work that it keeps",
+            {"at_least": 0.9},
+            training.check_training_goodput,
+            obligations=training.OBLIGATIONS,
+        ),
+        Check(
+            "maelstrom",
+            "the replies to clients satisfy the Maelstrom workload",
+            maelstrom.PARAMETERS,
+            maelstrom.check_maelstrom,
+            obligations=maelstrom.OBLIGATIONS,
+        ),
+        Check(
+            "converged",
+            "all live nodes hold the same data at the end of the run",
+            {"field": "data"},
+            converged,
+            watch_field,
+            obligations=convergence.OBLIGATIONS,
+        ),
+    )
+}

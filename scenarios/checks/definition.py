@@ -1,0 +1,51 @@
+"""The definition of a check, and the names of its result and its runtime monitor."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.sim.check.result import Obligation, Result
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import Cluster
+
+
+Parameters = Mapping[str, Any]
+Checker = Callable[["RunResult", Parameters], "Result | dict[str, Result]"]
+"""A function that checks a run. It returns one result, or one per failure detector or rumor."""
+
+
+@dataclass(frozen=True, slots=True)
+class Check:
+    """The definition of a check that scenarios can list under ``checks``.
+
+    Attributes:
+        id: The check's name in scenario files.
+        text: The property that it verifies, as shown in reports and the manual.
+        parameters: Default values by name; None marks a required parameter. A scenario file gives a
+            parameter such as ``bound_us`` as a duration named ``bound``.
+        evaluate: Computes the result after the run.
+        attach: If set, called before the run starts to install a runtime monitor.
+        obligations: The rules that it can report. A user's function declares none in advance.
+    """
+
+    id: str
+    text: str
+    parameters: Mapping[str, int | float | str | None]
+    evaluate: Checker
+    attach: Callable[[Cluster, Parameters], Any] | None = None
+    obligations: tuple[Obligation, ...] = field(default=(), kw_only=True)
+
+
+def display_name(check: str, parameters: Parameters) -> str:
+    """Return a check's display name: its id, plus the function for a custom invariant."""
+    return f"{check}[{parameters['that']}]" if "that" in parameters else check
+
+
+def monitor_key(check: str, parameters: Parameters) -> str:
+    """Distinguish the monitors of checks that differ only in their start time."""
+    name, from_us = display_name(check, parameters), parameters.get("from_us")
+    return f"{name} from {from_us}" if from_us else name

@@ -1,0 +1,115 @@
+"""The definition of a campaign: its scenario, its identity and its coverage targets."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime import hash_seed
+from splitbrain._version import __version__
+from splitbrain.scenarios.auto.generator import AutoNemesis, auto_settings
+from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.process.command_executables import describe_executables
+from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
+from splitbrain.search.campaign.coverage import declared_coverage
+from splitbrain.search.campaign.seed_job import SeedJob
+from splitbrain.sim.validation import FieldError
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import Cluster
+
+
+_AUTO_LABELS = {
+    **dict.fromkeys(("crash", "restart", "crash-stop"), "crash"),
+    **{"pause": "pause", "hold": "hold", "delay": "link:delay", "lost-replies": "link:loss"},
+    **{"isolate": "partition:isolate", "split": "partition:groups"},
+    **{"one-way": "partition:one_way", "bridge": "partition:bridge"},
+}
+"""The name in coverage reports of each fault kind of ``nemesis: auto``."""
+
+
+class _InspectionDone(Exception):
+    """Raised to abort a run once its cluster has been built and inspected."""
+
+
+@dataclass(frozen=True, slots=True)
+class Campaign:
+    """A scenario to run with many seeds. ``command`` holds the CLI arguments that select it."""
+
+    scenario: Scenario
+    command: tuple[str, ...]
+    metrics: bool = True
+
+    @property
+    def identity(self) -> dict[str, Any]:
+        """All inputs that determine the results, apart from the seed."""
+        return {
+            "splitbrain_campaign": 1,
+            "version": __version__,
+            "scenario": self.scenario.name,
+            "raw": dict(self.scenario.raw),
+            "metrics": self.metrics,
+            **({"hash_seed": hash_seed.CURRENT} if self.scenario.kinds.has_asyncio else {}),
+            "code": code_digest(*modules_named(self.scenario.raw)),
+            **describe_executables(self.scenario.raw),
+        }
+
+    @property
+    def digest(self) -> str:
+        """A hash of the inputs that determine the campaign's results, as 8 hex digits."""
+        return digest_of(self.identity)
+
+    @property
+    def declared(self) -> dict[str, Any]:
+        """The coverage targets: all handlers, roles, and fault kinds available to the nemesis."""
+        from splitbrain.scenarios.runner import run_scenario
+
+        found: dict[str, Any] = {"handled": [], "roles": []}
+
+        def look(cluster: Cluster) -> None:
+            found.update(declared_coverage(cluster, self.scenario.nodes))
+            raise _InspectionDone
+
+        scenario = self.scenario
+        if scenario.nemesis == AUTO:  # which would run the pilot in this process
+            scenario = replace(scenario, nemesis=None, draw=None)
+        with suppress(Exception):  # includes setup errors, which each seed will report
+            run_scenario(scenario, scenario.seeds[0], trace=False, prepare=look)
+        kinds = (self.auto_nemesis or {}).get("faults", ())
+        labels = [_AUTO_LABELS[kind] for kind in kinds if kind in _AUTO_LABELS]
+        return {**found, "faults": [*dict.fromkeys(labels)] or _nemesis_kinds(scenario)}
+
+    @property
+    def auto_nemesis(self) -> dict[str, Any] | None:
+        """What ``nemesis: auto`` chose, as plain data; None without it, or before its pilot."""
+        draw = self.scenario.draw
+        has_pilot = isinstance(draw, AutoNemesis) and draw.has_pilot
+        return auto_settings(self.scenario).to_json() if has_pilot else None
+
+    def job(self) -> SeedJob:
+        """Create the picklable job that a worker calls for each seed."""
+        return SeedJob.for_scenario(self.scenario.raw, self.scenario.source, metrics=self.metrics)
+
+
+def digest_of(identity: Mapping[str, Any]) -> str:
+    """Hash the inputs that determine a campaign's results (``identity``) to 8 hex digits."""
+    text = json.dumps(identity, sort_keys=True, ensure_ascii=False)
+    return hashlib.blake2b(text.encode(), digest_size=4).hexdigest()
+
+
+def _nemesis_kinds(scenario: Scenario) -> list[str]:
+    """List the fault kinds that the scenario's nemesis can generate, or [] without a nemesis."""
+    from splitbrain.sim.faults.nemesis import possible_fault_kinds
+    from splitbrain.sim.faults.nemesis_spec import NemesisSpec
+
+    spec, nodes = scenario.nemesis, len(scenario.nodes)
+    if not isinstance(spec, NemesisSpec):
+        return []
+    with suppress(FieldError):  # no kind applies; each seed will report that
+        kinds = possible_fault_kinds(spec, nodes, spec.max_nodes_down(nodes))
+        return list(dict.fromkeys(label for kind in kinds for label in kind.coverage_labels))
+    return []

@@ -1,0 +1,114 @@
+"""Build the result row of one seed, from its run or from the error that ended it."""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime.error_attribution import innermost, is_user_code
+from splitbrain._runtime.watchdog import TimeUp
+from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
+from splitbrain.search.campaign.coverage import Probe, faults_of
+from splitbrain.search.campaign.tally import evidence_fields
+from splitbrain.sim.campaign.result_store import Row
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+
+WORKER_DIED = "error: its worker died"
+
+
+def result_fields(run: RunResult) -> Row:
+    """Build the result fields of a run that finished."""
+    return {
+        **evidence_fields(run),
+        "metrics": run.metrics,
+        **({"situations": run.situations} if run.situations else {}),
+        "faults": faults_of(run.usage),
+        "delivered": run.cluster.delivered_count,
+    }
+
+
+def flatten_metrics(metrics: Mapping[str, Any], prefix: str = "") -> dict[str, float]:
+    """Flatten nested metrics to numbers keyed by dotted path, dropping confidence intervals."""
+    found: dict[str, float] = {}
+    for name, value in metrics.items():
+        path = f"{prefix}{name}"
+        if isinstance(value, Mapping):
+            single = value.get("value")
+            if isinstance(single, (int, float)):
+                found[path] = float(single)
+            else:
+                found.update(flatten_metrics(value, f"{path}."))
+        elif isinstance(value, (int, float)) and not isinstance(value, bool):
+            found[path] = float(value)
+    return found
+
+
+def error_row(error: TimeUp | Exception, limit_s: float) -> Row:
+    """Build the result fields of a run that raised an exception or exceeded ``limit_s``."""
+    if isinstance(error, TimeUp):
+        return error_fields(HUNG, f"the run timed out after {limit_s:g} s", _traceback(error))
+    return exception_fields(error)
+
+
+def exception_fields(error: Exception) -> Row:
+    """Build the result fields of a run that raised ``error``."""
+    return error_fields(error_kind(error), f"{type(error).__name__}: {error}", _traceback(error))
+
+
+def error_fields(kind: str, why: str, places: list[str]) -> Row:
+    """Build the result fields of a run that ended in an error."""
+    failure = {"kind": kind, "why": why, "traceback": places}
+    nothing: Row = {"metrics": {}, "faults": {}, "delivered": 0}
+    return {"verdict": "error", "why": why, "failures": [failure], **nothing}
+
+
+def hung_row(seed: int, places: list[str]) -> Row | None:
+    """Build the result row for a seed whose worker hung and was killed.
+
+    Return None if no stack trace of the worker is available.
+    """
+    if not places:
+        return None
+    why = "the run hung and could not be interrupted, so its worker was killed"
+    return {"seed": seed, **error_fields(HUNG, why, places), **coverage_fields(Probe(()))}
+
+
+def worker_died_row(seed: int) -> Row:
+    """Build the row of a seed whose worker died on every attempt."""
+    why = "the worker process died on every attempt: killed, out of memory, or crashed"
+    return {"seed": seed, **error_fields(WORKER_DIED, why, []), **coverage_fields(Probe(()))}
+
+
+def coverage_fields(probe: Probe) -> Row:
+    """Build the fields that list the handlers, roles and states that a run reached."""
+    states = probe.states
+    return {
+        "handled": sorted(probe.handled),
+        "roles": sorted(probe.roles),
+        "states": len(states),
+        "new_states": states,
+    }
+
+
+def _traceback(error: BaseException) -> list[str]:
+    """Format an exception's traceback so that it ends at the frame responsible for the error.
+
+    If any frames are in protocol code, only those are shown.
+
+    Frames name modules and files but no directories, so they are the same on every machine.
+    """
+    frames = [
+        (frame.f_code.co_filename, f"{frame.f_globals.get('__name__', '?')}:{line}, in {name}")
+        for frame, line in traceback.walk_tb(innermost(error).__traceback__)
+        if (name := frame.f_code.co_name)
+    ]
+    places = [place for file, place in frames if is_user_code(file)]
+    blamed = Path(getattr(error, "place", "")).name
+    if blamed and not (places and places[-1].endswith(blamed[blamed.index(":") :])):
+        places.append(blamed)
+    return places or [place for _, place in frames]

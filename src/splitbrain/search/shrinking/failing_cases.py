@@ -1,0 +1,62 @@
+"""Turn a failing run into a starting point for shrinking, and measure the size of a case."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.shrinking.candidates import Case, Raw
+from splitbrain.sim.faults.plan import Plan, serialize_plan
+
+
+@dataclass(frozen=True, slots=True)
+class Size:
+    """The size of a failing case: its numbers of faults, operations, nodes and messages sent."""
+
+    faults: int
+    calls: int
+    nodes: int
+    messages: int
+
+    @classmethod
+    def of(cls, run: RunResult) -> Size:
+        """Measure the run of a case."""
+        scenario, sent = run.scenario, run.cluster.network.sent
+        return cls(len(scenario.faults), len(run.history), len(scenario.nodes), sent)
+
+
+def explicit_scenario(run: RunResult, check: str) -> Raw:
+    """Return a run's scenario with all faults listed explicitly and only the failed check."""
+    dropped = ("nemesis", "time_scale", "metrics", "seeds", "drawn")
+    raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
+    checks = raw.get("checks", [])
+    failed = [c for c in checks if (next(iter(c)) if isinstance(c, Mapping) else str(c)) == check]
+    faults = serialize_plan(run.initial_plan.sorted())
+    return {**raw, "faults": faults, "seeds": [run.seed], "checks": failed or checks}
+
+
+def cases(scenario: Scenario, seed: int, plan: Plan | None = None) -> dict[str, Case]:
+    """Run a scenario, and map each kind of failure found to a starting point for shrinking.
+
+    The result is empty if the run passes. If ``plan`` is given, its faults replace both the listed
+    and the random faults of the scenario.
+    """
+    run = run_scenario(scenario, seed, trace=False, plan=plan, raises=False)
+    earliest: dict[str, Case] = {}
+    for kind, violation in failures(run):
+        raw = explicit_scenario(run, kind.split(": ")[0])
+        earliest.setdefault(
+            kind,
+            Case(raw, seed, violation.counterexample.time_us, run.scenario.raw),
+        )
+    return earliest
+
+
+def size_of(case: Case) -> Size:
+    """Run a failing case and measure its size."""
+    return Size.of(run_scenario(from_value(case.raw), case.seed, trace=False, raises=False))
