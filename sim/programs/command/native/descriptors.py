@@ -7,6 +7,7 @@ The kernel therefore keeps doing epoll, poll, dup, inheritance and close.
 from __future__ import annotations
 
 import os
+import posix
 import select
 import socket
 import stat
@@ -27,7 +28,7 @@ _PLUG = bytes(2048)  # a Unix socket is not writable while a quarter of its buff
 _MAX_VECTORS = 1024
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Transfer:
     """The buffers of a call that reads or writes, as (address, size) pairs."""
 
@@ -134,9 +135,9 @@ class _Proxy:
         """Also withdraw the events that no longer hold. Only the program's end can do that."""
         self.raise_readiness(events := self.emulated.poll_events())
         if (spare := self._tokens - bool(events & select.POLLIN)) > 0:
-            self._tokens -= len(os.read(copy, spare))
+            self._tokens -= len(posix.read(copy, spare))
         if not events & select.POLLOUT and not self._is_plugged:
-            self._is_plugged = os.write(copy, _PLUG) > 0
+            self._is_plugged = posix.write(copy, _PLUG) > 0
 
 
 class Descriptors:
@@ -193,7 +194,7 @@ class Descriptors:
     def find(self, process: SystemCalls, thread: Thread, descriptor: int) -> Emulated | None:
         """Look up the descriptor that a call is about. Our copy becomes the thread's first."""
         copy = process.copy_descriptor(thread, descriptor)
-        return self.find_by_status(copy, os.fstat(copy))
+        return self.find_by_status(copy, posix.fstat(copy))
 
     def find_by_status(self, copy: int, status: os.stat_result) -> Emulated | None:
         """Look up a descriptor that has been copied already."""
@@ -205,7 +206,7 @@ class Descriptors:
 
     def is_blocking(self, thread: Thread) -> bool:
         """Return whether the descriptor of the thread's call lacks O_NONBLOCK."""
-        return os.get_blocking(thread.descriptors[0])
+        return posix.get_blocking(thread.descriptors[0])
 
     def wait(
         self, process: SystemCalls, thread: Thread, events: int, timeout_ns: float = inf
@@ -237,6 +238,8 @@ class Descriptors:
 
     def signal_changes(self) -> bool:
         """Pass the changes on to the kernel, and return whether a thread may have become ready."""
+        if not self._changed:
+            return False
         changed, self._changed = self._changed, {}
         return any([one.raise_readiness(one.emulated.poll_events()) for one in changed])
 

@@ -7,7 +7,7 @@ the wait has ended.
 from __future__ import annotations
 
 import errno
-import os
+import posix
 import socket
 from abc import abstractmethod
 from collections.abc import Generator
@@ -62,7 +62,7 @@ class Call:
     def begin_wait(self, timeval: bytes) -> float:
         """Return how long the call may still wait under this timeout, or raise EAGAIN."""
         process, thread = self.process, self.thread
-        if self.flags & DONTWAIT or not os.get_blocking(thread.descriptors[0]):
+        if self.flags & DONTWAIT or not posix.get_blocking(thread.descriptors[0]):
             process.sleep(thread, 0)  # time must pass for a thread that polls in a loop
             raise os_error(errno.EAGAIN)
         now_ns = process.now()

@@ -244,7 +244,7 @@ def _require_inet(sock: EmulatedSocket) -> InetSocket[Any]:
     return sock
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class _FileTransfer(Transfer):
     """Its one vector is a range of a file."""
 

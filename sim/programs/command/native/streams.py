@@ -6,6 +6,7 @@ import ctypes
 import errno
 import fcntl
 import os
+import posix
 import select
 import socket
 import stat
@@ -66,8 +67,8 @@ class Streams:
 
     def feed_stdin(self) -> bool:
         """Pass on as much input as the pipe takes, and return whether that was any."""
-        with suppress(BlockingIOError):
-            if self.stdin:
+        if self.stdin:
+            with suppress(BlockingIOError):
                 del self.stdin[: os.write(self._input, self.stdin)]
                 return True
         return False
@@ -80,7 +81,7 @@ class Streams:
 
     def _read(self, transfer: Transfer, descriptor: int) -> Result:
         process, thread = transfer.process, transfer.thread
-        status = os.fstat(copy := process.copy_descriptor(thread, descriptor))
+        status = posix.fstat(copy := process.copy_descriptor(thread, descriptor))
         if emulated := self._descriptors.find_by_status(copy, status):
             return emulated.read(transfer)
         if status.st_rdev in RANDOM_DEVICES:
@@ -94,7 +95,7 @@ class Streams:
         return process.block_unless_readable(thread, descriptor, timeout_ns=timeout_ns)
 
     def _write(self, transfer: Transfer, descriptor: int) -> Result:
-        status = os.fstat(copy := transfer.process.copy_descriptor(transfer.thread, descriptor))
+        status = posix.fstat(copy := transfer.process.copy_descriptor(transfer.thread, descriptor))
         if emulated := self._descriptors.find_by_status(copy, status):
             return emulated.write(transfer)
         kind = stat.S_IFMT(status.st_mode)

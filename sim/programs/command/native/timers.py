@@ -62,11 +62,13 @@ class Timers:
 
     def next_deadline_ns(self) -> float:
         """Return the time of the next expiration, which may be inf."""
-        return min([timer.deadline_ns for timer in self._armed], default=inf)
+        return min([timer.deadline_ns for timer in self._armed]) if self._armed else inf
 
     def expire_due(self, now: Callable[[], int]) -> None:
         """Expire the timers whose deadline the clock has reached."""
-        now_ns = now() if self._armed else 0
+        if not self._armed:
+            return
+        now_ns = now()
         for timer in [one for one in self._armed if one.deadline_ns <= now_ns]:
             times = 1 + int(now_ns - timer.deadline_ns) // (timer.interval_ns or 1 << 63)
             self._arm(timer, timer.deadline_ns + (times * timer.interval_ns or inf))

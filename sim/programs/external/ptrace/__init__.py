@@ -8,4 +8,7 @@ cannot block, and `scheduler` picks the next thread from the seed. This is not a
 watches threads that do not come back, and `self_test` checks that all this works on this system.
 `instance` runs a Maelstrom node on the tracer; `splitbrain.sim.programs.command.native` adds the
 sockets, files, processes and signals that a server needs.
+
+Code that runs at every stop calls ``posix`` instead of ``os``. The functions are the same, but
+while a run has a simulated host, those of ``os`` are wrappers that first look for that host.
 """

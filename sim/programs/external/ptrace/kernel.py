@@ -39,7 +39,6 @@ _PIDFD_OPEN, _PIDFD_GETFD = 434, 438
 def libc() -> ctypes.CDLL:
     """Load the C library."""
     library = ctypes.CDLL(None, use_errno=True)
-    library.ptrace.argtypes = (ctypes.c_long, ctypes.c_long, ctypes.c_void_p, ctypes.c_void_p)
     library.prctl.argtypes = (ctypes.c_int, *[ctypes.c_void_p] * 4)
     library.getauxval.restype = ctypes.c_ulong
     return library
@@ -50,7 +49,8 @@ def _unsupported_error(call: str) -> Unsupported:
 
 
 def ptrace(request: int, thread: int, data: object, address: int | None = None) -> None:
-    """Make a ptrace request for a stopped thread."""
+    """Make a ptrace request for a stopped thread. A number must fit in a C ``int``."""
+    # Declaring the argument types would double the cost of this call, and a stop takes three.
     if libc().ptrace(request, thread, address, data):
         raise _unsupported_error("ptrace")
 

@@ -10,6 +10,7 @@ import copy
 import ctypes
 import errno
 import os
+import posix
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
@@ -40,7 +41,7 @@ class Memory:
     def read(self, address: int, size: int) -> bytes:
         """Read the child's memory."""
         try:
-            return os.pread(self._file, size, address)
+            return posix.pread(self._file, size, address)
         except OSError:
             raise OSError(errno.EFAULT, os.strerror(errno.EFAULT)) from None
 
@@ -51,7 +52,7 @@ class Memory:
     def write(self, address: int, data: bytes) -> None:
         """Write the child's memory."""
         try:
-            os.pwrite(self._file, data, address)
+            posix.pwrite(self._file, data, address)
         except OSError:
             raise OSError(errno.EFAULT, os.strerror(errno.EFAULT)) from None
 

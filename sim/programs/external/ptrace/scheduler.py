@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import errno
 import os
+import posix
 import signal
 import subprocess
 from collections.abc import Callable, Mapping, Sequence
@@ -261,15 +262,21 @@ class Tracer:
         now_ns = self._timekeeper.now_ns if self._timekeeper else self._now_ns
         ready = [one for one in threads if one.deadline_ns <= now_ns]
         if is_preempted or not ready:
-            waiting = (one for one in threads if one.poller and one not in ready)
-            ready += [one for one in waiting if one.poller and one.poller.poll(0)]
+            ready += [
+                one
+                for one in threads
+                if one.poller and one.deadline_ns > now_ns and one.poller.poll(0)
+            ]
         return self._rng.choice(ready) if len(ready) > 1 else ready[0] if ready else None
 
     def _end_time_slice_if_due(self, thread: Thread) -> None:
         """Let a long series of calls take time, since it may be a polling loop."""
-        thread.calls_since_wait = 0 if thread.deadline_ns else thread.calls_since_wait + 1
+        if thread.deadline_ns:
+            thread.calls_since_wait = 0
+            return
+        thread.calls_since_wait += 1
         slices, rest = divmod(thread.calls_since_wait, _SLICE_CALLS)
-        if not thread.deadline_ns and self.stops - self._stops_at_pause >= _STEP_STOPS:
+        if self.stops - self._stops_at_pause >= _STEP_STOPS:
             # Threads that wake each other all wait often, and would still stop the clock.
             slices, rest, self._stops_at_pause = _MAX_SLICE_MS, 0, self.stops
         if slices and not rest and thread.registers[ORIG_RAX] not in (EXIT, *LAST_CALLS):
@@ -389,7 +396,7 @@ class Tracer:
         # Waiting for one thread would hang when the process dies, because the main thread's death
         # is reported only once the others have been reaped.
         assert self._child is not None
-        found, status = os.waitpid(-self._child.pid, kernel.WALL)
+        found, status = posix.waitpid(-self._child.pid, kernel.WALL)
         if status & 255 == 127:  # stopped
             if status >> 16 == kernel.EVENT_EXEC and len(self.processes[found].threads) > 1:
                 raise Unsupported("calls exec while it has several threads")

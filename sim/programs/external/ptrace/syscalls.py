@@ -9,12 +9,14 @@ from __future__ import annotations
 
 import errno
 import os
+import posix
 import select
 import signal
 import socket
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from math import inf
+from operator import attrgetter
 from random import Random
 from struct import iter_unpack, pack, unpack
 from typing import Any, TypeAlias
@@ -35,6 +37,7 @@ RANDOM_DEVICES = (0x108, 0x109)  # /dev/random and /dev/urandom
 _CLONE_THREAD = 0x10000
 _WAIT, _WAKE, _REQUEUE, _CMP_REQUEUE, _WAIT_BITSET, _WAKE_BITSET = 0, 1, 3, 4, 9, 10
 _FUTEX_PRIVATE, _FUTEX_CLOCK_REALTIME = 128, 256
+_ARRIVAL = attrgetter("futex_ticket")
 
 Result: TypeAlias = "int | Callable[[], Result] | None"
 Handler = Callable[..., Result]
@@ -74,7 +77,7 @@ class Thread:
         self.is_interruptible, self.time_left = True, (0, 1)
         self.has_wall_deadline = False
         while self.descriptors:
-            os.close(self.descriptors.pop())
+            posix.close(self.descriptors.pop())
 
 
 class SystemCalls:
@@ -231,13 +234,13 @@ class SystemCalls:
         if not self._watch_fds_and_test_none_ready(thread, [(descriptor, select.POLLIN)]):
             thread.empty_polls, thread.poller = 0, None
             return None
-        blocks = os.get_blocking(thread.descriptors[0]) and not flags & socket.MSG_DONTWAIT
+        blocks = posix.get_blocking(thread.descriptors[0]) and not flags & socket.MSG_DONTWAIT
         self.sleep(thread, timeout_ns if blocks else 0)
         return -errno.EAGAIN
 
     def read(self, thread: Thread, descriptor: int, out: int, size: int, *_: int) -> int | None:
         result, copies = self.block_unless_readable(thread, descriptor), thread.descriptors
-        if descriptor and copies and os.fstat(copies[0]).st_rdev in RANDOM_DEVICES:
+        if descriptor and copies and posix.fstat(copies[0]).st_rdev in RANDOM_DEVICES:
             return self.getrandom(thread, out, size)
         return result
 
@@ -299,7 +302,7 @@ class SystemCalls:
         bits = thread.registers[R9] & _INT if operation in (_WAIT_BITSET, _WAKE_BITSET) else _INT
         if operation in (_WAKE, _WAKE_BITSET, _REQUEUE, _CMP_REQUEUE):
             waiters = [one for one in self.threads if one.futex == word and one.futex_bits & bits]
-            waiters.sort(key=lambda other: other.futex_ticket)
+            waiters.sort(key=_ARRIVAL)
             for other in waiters[:value]:
                 other.wake(0)
             moved = waiters[value:][: arg & _INT] if operation in (_REQUEUE, _CMP_REQUEUE) else []
