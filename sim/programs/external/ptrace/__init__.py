@@ -4,8 +4,9 @@ One thread of a program runs at a time. A seccomp filter stops it at each system
 asks for the time or for randomness. `syscalls` answers the call, or lets the kernel do so once it
 cannot block, and `scheduler` picks the next thread from the seed. This is not a sandbox.
 
-`kernel` wraps the Linux interfaces, `memory` replaces the clock in the child's vDSO, `monitor`
-watches threads that do not come back, and `self_test` checks that all this works on this system.
+`kernel` wraps the Linux interfaces, `memory` replaces the clock in the child's vDSO, `affinity`
+keeps both sides on one core, `monitor` watches threads that do not come back, and `self_test`
+checks that all this works on this system.
 `instance` runs a Maelstrom node on the tracer; `splitbrain.sim.programs.command.native` adds the
 sockets, files, processes and signals that a server needs.
 

@@ -17,6 +17,7 @@ from typing import Any
 from splitbrain._runtime.watchdog import deferred_interrupt, start_watchdog
 from splitbrain.sim.programs.external.program import Unsupported, random_bytes
 from splitbrain.sim.programs.external.ptrace import kernel
+from splitbrain.sim.programs.external.ptrace.affinity import CorePin
 from splitbrain.sim.programs.external.ptrace.instructions import (
     emulate_trapped_instruction,
     trap_cpuid,
@@ -93,6 +94,7 @@ class Tracer:
         self.interrupted: list[Thread] = []
         self.steps = self.stops = self._stops_at_pause = 0
         self._child: subprocess.Popen[bytes] | None = None
+        self._pin = CorePin()
         self._dormant: list[SystemCalls] = []
         self._newborn: set[int] = set()  # their first stop was reported before their parent's clone
         # Each address space has its own counter. That of this process is the one in force.
@@ -209,6 +211,7 @@ class Tracer:
     def close(self) -> None:
         """Kill all processes, and release their resources."""
         self.kill()
+        self._pin.release()  # an interrupt may have cut short the end of a step
         if self._child is not None and self._child.returncode is None:
             with suppress(ChildProcessError):
                 while True:  # the tracer must reap every thread
@@ -231,8 +234,16 @@ class Tracer:
 
     def run_until_idle(self, now_ns: int, wall_offset_ns: int) -> float:
         """Run until all threads wait, and return their earliest deadline, which may be inf."""
-        threads, self.wall_offset_ns = self.threads, wall_offset_ns
+        self.wall_offset_ns = wall_offset_ns
         self.steps, self._stops_at_pause = self.steps + 1, self.stops
+        try:
+            self._pin.acquire()
+            return self._run_ready_threads(now_ns)
+        finally:
+            self._pin.release()
+
+    def _run_ready_threads(self, now_ns: int) -> float:
+        threads = self.threads
         wake_ns: float = now_ns
         while threads and wake_ns <= now_ns + _SLACK_NS:
             self._set_clock(self._timekeeper or threads[0].process, max(self.now(), int(wake_ns)))
@@ -291,6 +302,8 @@ class Tracer:
         process, r, result = thread.process, thread.registers, thread.result
         if process is not self._timekeeper:
             self._set_clock(process, self.now())
+        if thread.core != self._pin.core:
+            self._pin.move_here(thread)
         self.stops += 1
         self.running = thread
         try:

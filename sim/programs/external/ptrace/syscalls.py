@@ -62,6 +62,7 @@ class Thread:
         self.cleared: Sequence[tuple[int, int]] = ()  # memory that a timeout sets to zero
         self.time_left = 0, 1  # the address and the unit in ns of what `write_time_left` sets
         self.empty_polls = self.calls_since_wait = 0
+        self.core: int | None = None  # the one that it is pinned to
 
     def write_time_left(self) -> None:
         """Report the rest of a wait that ends early, as select and nanosleep do."""

@@ -65,6 +65,51 @@ def test_clock_jumps_spare_the_monotonic_clock_and_drift_affects_both():
         assert node.ask() == "-30 1030"
 
 
+@pytest.fixture
+def affinities(monkeypatch):
+    """Simulate a machine with three cores, and list each change of a thread's affinity."""
+    changes = []
+    monkeypatch.setattr(os, "sched_getaffinity", lambda thread: {4, 5, 6})
+    monkeypatch.setattr(os, "sched_setaffinity", lambda *change: changes.append(change))
+    monkeypatch.setattr(kernel.libc(), "sched_getcpu", lambda: 5)
+    return changes
+
+
+def test_tracee_follows_the_tracer_which_is_pinned_only_during_a_step(affinities, monkeypatch):
+    with session(python("for _ in sys.stdin: say(1)"), "ptrace") as node:
+        pid = affinities[-2][0]
+        assert pid and affinities[-3:] == [(0, {5}), (pid, {5}), (0, {4, 5, 6})]
+        affinities.clear()
+        node.ask()
+        assert affinities == [(0, {5}), (0, {4, 5, 6})]
+        monkeypatch.setattr(kernel.libc(), "sched_getcpu", lambda: 6)
+        node.ask()
+        assert affinities[2:] == [(0, {6}), (pid, {6}), (0, {4, 5, 6})]
+
+
+def test_failed_step_restores_the_affinity(affinities):
+    with pytest.raises(ProgramError, match="exited with status 5"):
+        run_scenario(scenario(python("os._exit(5)"), "ptrace"), 1)
+    assert [cores for thread, cores in affinities if not thread][-2:] == [{5}, {4, 5, 6}]
+
+
+def test_program_runs_if_the_system_refuses_to_pin_it(affinities, monkeypatch):
+    def refuse(thread, cores):
+        raise PermissionError
+
+    monkeypatch.setattr(os, "sched_setaffinity", refuse)
+    with session(python("say(1)"), "ptrace") as node:
+        assert node.read() == "1"
+
+
+def test_pinning_is_invisible_to_the_program_and_to_the_caller():
+    allowed = os.sched_getaffinity(0)
+    source = "import ctypes; say(*os.sched_getaffinity(0), ctypes.CDLL(None).sched_getcpu())"
+    with session(python(source), "ptrace") as node:
+        assert node.read() == "0 1 2 3 0"
+        assert os.sched_getaffinity(0) == allowed
+
+
 def test_wrapper_that_execs_keeps_virtual_time_and_the_environment(monkeypatch):
     monkeypatch.setenv("FANOUT", "3")
     inner = python("say(int(time.time()), os.environ['FANOUT'])")
