@@ -31,11 +31,12 @@ class TracedInstance(Instance):
     def __init__(self, program: Program, seed: int) -> None:
         super().__init__(program)
         self._tracer = tracer = Tracer(seed, HANDLERS)
-        tracer.exchange = lambda: self._drain_output() or self._feed_stdin()
+        tracer.exchange = self._exchange
         tracer.on_exec, tracer.on_exit = _check_program, _raise_exit
         self._hangs = HangDetector(tracer, program.spin_s, self._spin_error, self._drain_output)
         self._cleanup = ExitStack()
         self._pid = 0
+        self._stops_when_drained = 0
 
     def start(self) -> None:
         with ExitStack() as theirs:
@@ -88,6 +89,13 @@ class TracedInstance(Instance):
         if len(self._tracer.threads) > 1 and self.program.runtime == "auto":
             return Unsupported(f"has a thread that {spin}")
         return spin
+
+    def _exchange(self) -> bool:
+        if self._stops_when_drained != self._tracer.stops:  # or no thread can have printed
+            if self._drain_output():
+                return True
+            self._stops_when_drained = self._tracer.stops
+        return self._feed_stdin()
 
     def _feed_stdin(self) -> bool:
         if not self.stdin:

@@ -109,7 +109,7 @@ class Memory:
 
     def now_ns(self) -> int:
         """Read the monotonic clock."""
-        return int.from_bytes(self.read(self._counter, 8), "little")
+        return int.from_bytes(posix.pread(self._file, 8, self._counter), "little")
 
     def set_clock(self, now_ns: int, wall_offset_ns: int) -> None:
         """Set the monotonic clock and the wall clock's offset from it."""

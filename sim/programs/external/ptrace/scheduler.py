@@ -11,6 +11,7 @@ import subprocess
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from math import inf
+from operator import attrgetter
 from random import Random
 from typing import Any
 
@@ -49,6 +50,7 @@ LAST_CALLS = (59, 231, 322)
 _SLACK_NS = 50_000  # a shorter sleep ends within the same step
 _SYSCALL_STOP = signal.SIGTRAP | 0x80
 _GETPID = 39
+_DEADLINE = attrgetter("deadline_ns")
 _SLICE_CALLS, _STEP_STOPS, _MAX_SLICE_MS = 200, 2000, 5
 
 
@@ -253,7 +255,7 @@ class Tracer:
                     self._run_to_next_syscall(thread)
                 elif not self.exchange():
                     break
-            wake_ns = min([one.deadline_ns for one in threads], default=inf)
+            wake_ns = min(map(_DEADLINE, threads)) if threads else inf
         return wake_ns if threads else inf
 
     def _choose_thread(self) -> Thread | None:
@@ -273,11 +275,9 @@ class Tracer:
         now_ns = self._timekeeper.now_ns if self._timekeeper else self._now_ns
         ready = [one for one in threads if one.deadline_ns <= now_ns]
         if is_preempted or not ready:
-            ready += [
-                one
-                for one in threads
-                if one.poller and one.deadline_ns > now_ns and one.poller.poll(0)
-            ]
+            for one in threads:
+                if one.poller and one.deadline_ns > now_ns and one.poller.poll(0):
+                    ready.append(one)
         return self._rng.choice(ready) if len(ready) > 1 else ready[0] if ready else None
 
     def _end_time_slice_if_due(self, thread: Thread) -> None:
