@@ -101,18 +101,20 @@ class Timers:
     ) -> int:
         """Write the present setting to ``old`` and read one from ``new``, unless they are null."""
         now_ns = process.now()
+        # An invalid setting must change nothing, and ``old`` may be the same memory.
+        setting = [process.read_duration(at, unit_ns) for at in (new, new + 16)] if new else None
         if old:
             left_ns = 0 if timer.deadline_ns == inf else max(unit_ns, timer.deadline_ns - now_ns)
             durations = (int(one) // unit_ns for one in (timer.interval_ns, left_ns))
             fields = (part for one in durations for part in divmod(one, _NS // unit_ns))
             process.memory.write(old, pack("4q", *fields))
-        if new:
-            timer.interval_ns = int(process.read_duration(new, unit_ns))
+        if setting:
+            timer.interval_ns, value_ns = int(setting[0]), setting[1]
             start_ns, is_absolute = now_ns, bool(flags & 1)  # TIMER_ABSTIME
             timer.has_wall_deadline = is_absolute and timer.clock in WALL_CLOCKS
             if is_absolute:
                 start_ns = -process.memory.wall_offset_ns * timer.has_wall_deadline
-            self._arm(timer, start_ns + (process.read_duration(new + 16, unit_ns) or inf))
+            self._arm(timer, start_ns + (value_ns or inf))
         return 0
 
     def _itimer(self, process: SystemCalls, kind: int) -> _Timer:
@@ -177,9 +179,10 @@ class Timers:
     def _timerfd_settime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
         if not isinstance(found := self._descriptors.find(process, thread, fd), _TimerFd):
             return -errno.EINVAL
+        self._set(process, found.timer, *rest[:3])
         if rest[1]:
             found.expirations = 0
-        return self._set(process, found.timer, *rest[:3])
+        return 0
 
 
 class _TimerFd(Emulated):

@@ -120,15 +120,22 @@ class SystemCalls:
         self.memory.set_clock(now, offset)
         return now + offset * (clock in WALL_CLOCKS)
 
-    def read_duration(self, address: int, unit_ns: int = 1) -> float:
-        """Read a timespec, or a timeval if ``unit_ns`` is 1000. A null pointer means forever."""
+    def read_duration(self, address: int, unit_ns: int = 1, *, normalize: bool = False) -> float:
+        """Read a timespec, or a timeval if ``unit_ns`` is 1000. A null pointer means forever.
+
+        Raises:
+            OSError: EINVAL if a field is negative or, without ``normalize``, if the fraction is a
+                second or more.
+        """
         if not address:
             return inf
         seconds, fraction = unpack("qq", self.memory.read(address, 16))
+        if seconds < 0 or fraction < 0 or (fraction * unit_ns >= _NS and not normalize):
+            raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
         return int(seconds * _NS + fraction * unit_ns)
 
-    def _sleep_until(self, thread: Thread, address: int, wall: bool) -> int:
-        left_ns = self.read_duration(address) - self.memory.wall_offset_ns * wall - self.now()
+    def _sleep_until(self, thread: Thread, time_ns: float, wall: bool) -> int:
+        left_ns = time_ns - self.memory.wall_offset_ns * wall - self.now()
         thread.has_wall_deadline = wall and left_ns > 0
         return self.sleep(thread, left_ns)
 
@@ -173,7 +180,7 @@ class SystemCalls:
 
     def clock_nanosleep(self, thread: Thread, clock: int, flags: int, *rest: int) -> int:
         if flags & 1:  # TIMER_ABSTIME
-            return self._sleep_until(thread, rest[0], clock in WALL_CLOCKS)
+            return self._sleep_until(thread, self.read_duration(rest[0]), clock in WALL_CLOCKS)
         return self.nanosleep(thread, *rest)
 
     def sched_yield(self, thread: Thread, *_: int) -> int:
@@ -276,7 +283,9 @@ class SystemCalls:
 
     def _count_down(self, thread: Thread, timeout: int, unit_ns: int = 1) -> float:
         """Read a timeout that is to be overwritten with what remains of it."""
-        if 0 < (timeout_ns := self.read_duration(timeout, unit_ns)) < inf:
+        # Only select takes a timeval, and Linux lets that have a million microseconds or more.
+        timeout_ns = self.read_duration(timeout, unit_ns, normalize=unit_ns > 1)
+        if 0 < timeout_ns < inf:
             thread.time_left = timeout, unit_ns
         return timeout_ns
 
@@ -313,14 +322,15 @@ class SystemCalls:
             return len(waiters[:value]) + len(moved) + shared
         if operation not in (_WAIT, _WAIT_BITSET):
             raise Unsupported(f"uses futex operation {operation}")
+        timeout_ns = self.read_duration(arg)
         if self.memory.read(word, 4) != pack("I", value):
             return -errno.EAGAIN
         thread.futex, thread.futex_value, thread.futex_bits = word, pack("I", value), bits
         thread.futex_ticket = self._tickets = self._tickets + 1
         if operation == _WAIT or not arg:
-            self.sleep(thread, self.read_duration(arg))
+            self.sleep(thread, timeout_ns)
         else:
-            self._sleep_until(thread, arg, bool(flags & _FUTEX_CLOCK_REALTIME))
+            self._sleep_until(thread, timeout_ns, bool(flags & _FUTEX_CLOCK_REALTIME))
         return -errno.ETIMEDOUT
 
     def _wake_waiters_in_other_processes(self) -> int:

@@ -13,6 +13,7 @@ CASES = {
     "read_obeys_the_socket_timeout": ["Resource temporarily unavailable"],
     "polling_is_not_interrupted": ["Resource temporarily unavailable"],
     "select_counts_down": ["1"],
+    "invalid_times_are_refused": ["11111111"] * 3 + ["0 4", "0"],
     "pselect_unblocks_a_signal": ["Interrupted system call"],
     "timers_pass_their_value": ["1 7", "thread 8"],
     "robust_mutex_outlives_its_owner": ["1"],

@@ -97,6 +97,30 @@ void select_counts_down(void) {
     say("%d\n", left.tv_sec == 9 && left.tv_usec <= 950000);
 }
 
+void invalid_times_are_refused(void) {
+    int word = 0, timer = timerfd_create(CLOCK_MONOTONIC, 0);
+    sigset_t none = {0};
+    timerfd_settime(timer, 0, &(struct itimerspec){{0}, {5}}, 0);
+    struct timespec times[] = {{0, 1000000000}, {0, -1}, {-1, 0}};
+    for (struct timespec *time = times; time < times + 3; time++) {
+        long us = time->tv_nsec < 0 ? -1 : time->tv_nsec / 1000;
+#define REFUSES(...) (syscall(__VA_ARGS__) < 0 && errno == EINVAL)
+        say("%d%d%d%d%d%d%d%d\n", REFUSES(SYS_nanosleep, time, 0L),
+            REFUSES(SYS_clock_nanosleep, CLOCK_MONOTONIC, TIMER_ABSTIME, time, 0L),
+            REFUSES(SYS_futex, &word, FUTEX_WAIT, 1, time),
+            REFUSES(SYS_ppoll, 0L, 0L, time, 0L),
+            REFUSES(SYS_pselect6, 0L, 0L, 0L, 0L, time, 0L),
+            REFUSES(SYS_rt_sigtimedwait, &none, 0L, time, 8L),
+            REFUSES(SYS_setitimer, ITIMER_REAL, &(struct itimerval){{0}, {time->tv_sec, us}}, 0L),
+            REFUSES(SYS_timerfd_settime, timer, 0, &(struct itimerspec){{1}, *time}, 0L));
+    }
+    struct itimerspec left;
+    usleep(1000);
+    timerfd_gettime(timer, &left);
+    say("%ld %ld\n", left.it_interval.tv_sec, left.it_value.tv_sec);
+    say("%ld\n", syscall(SYS_select, 0L, 0L, 0L, 0L, &(struct timeval){0, 1000000}));
+}
+
 void pselect_unblocks_a_signal(void) {
     sigset_t all, none;
     sigfillset(&all);
@@ -267,7 +291,7 @@ int main(int count, char **words) {
     CASE(socket_timeout_is_not_restarted) CASE(read_obeys_the_socket_timeout)
     CASE(polling_is_not_interrupted) CASE(select_counts_down) CASE(pselect_unblocks_a_signal)
     CASE(timers_pass_their_value) CASE(robust_mutex_outlives_its_owner)
-    CASE(clock_survives_exit) CASE(clock_survives_exec)
+    CASE(clock_survives_exit) CASE(clock_survives_exec) CASE(invalid_times_are_refused)
     CASE(child_dies_with_its_parent) CASE(daemon_inherits_signalfd)
     CASE(busy_threads_let_a_timer_fire) CASE(wait_for_the_wall_clock)
     CASE(futex_wakes_by_bitset) CASE(wait_selects_a_process_group) CASE(write_end_cannot_be_read)
