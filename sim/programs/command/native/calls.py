@@ -82,7 +82,7 @@ def _sysinfo(process: SystemCalls, thread: Thread, out: int, *_: int) -> int:
 def _readlink(
     process: SystemCalls, thread: Thread, path: int, out: int, size: int, *_: int
 ) -> int | None:
-    """Look through our /proc, whose links lead to those of the real one."""
+    """Resolve `_PROCESS_LINKS`. In the node's /proc, they only point to the real /proc's links."""
     if (name := process.memory.read_string(path)) not in _PROCESS_LINKS:
         return None
     target = os.readlink(name.replace(b"self", b"%d" % process.pid))[:size]

@@ -133,7 +133,7 @@ class Container:
         self._cleanup.enter_context(MONITOR.poll_in_background(self._check_for_hang))
 
     def _stop_before_exec_and_exit(self, init: Thread) -> None:
-        """Add a filter for the calls that the first one had to let pass, to start the program."""
+        """Also trace exec and exit. The first filter must allow them, to start the program."""
         self.add_handlers(dict.fromkeys(LAST_CALLS, _save_clock))
         code, memory = kernel.build_filter(LAST_CALLS), init.process.memory
         with memory.borrow(code) as at:

@@ -73,7 +73,7 @@ class Transfer:
 
 
 class Emulated(ABC):
-    """What a descriptor stands for. Whoever changes it calls `Descriptors.mark_changed`."""
+    """The object behind an emulated descriptor. Report changes with `Descriptors.mark_changed`."""
 
     @abstractmethod
     def poll_events(self) -> int:
@@ -100,7 +100,11 @@ class Emulated(ABC):
 
 
 class _Proxy:
-    """Our end of a program's Unix socket, and the readiness that we have given the other."""
+    """Our end of a program's Unix socket, through which we control the readiness of its end.
+
+    Sending it a byte (a token) makes it readable. Filling its send buffer (the plug) makes it
+    unwritable.
+    """
 
     def __init__(self, emulated: Emulated, end: socket.socket, inode: int) -> None:
         self.emulated, self.end, self.inode = emulated, end, inode
@@ -132,7 +136,10 @@ class _Proxy:
         return changed
 
     def update_readiness(self, copy: int) -> None:
-        """Also withdraw the events that no longer hold. Only the program's end can do that."""
+        """Signal the events that hold, and withdraw those that do not.
+
+        Withdrawing needs ``copy``, our copy of the program's descriptor.
+        """
         self.raise_readiness(events := self.emulated.poll_events())
         if (spare := self._tokens - bool(events & select.POLLIN)) > 0:
             self._tokens -= len(posix.read(copy, spare))
@@ -158,7 +165,10 @@ class Descriptors:
         self._listener: socket.socket | None = None
 
     def listen(self, thread: Thread) -> None:
-        """Create the socket to which the others connect, through a process that will never run."""
+        """Create the socket that accepts our ends of the proxies.
+
+        It must be in the node's network namespace, so ``thread``, which never runs, creates it.
+        """
         process = thread.process
         number = process.tracer.execute(thread, NUMBERS["socket"], 1, socket.SOCK_STREAM, 0)
         self._listener = socket.socket(fileno=os.dup(process.copy_descriptor(thread, number)))
@@ -192,7 +202,7 @@ class Descriptors:
         return number
 
     def find(self, process: SystemCalls, thread: Thread, descriptor: int) -> Emulated | None:
-        """Look up the descriptor that a call is about. Our copy becomes the thread's first."""
+        """Look up a call's descriptor, and leave our copy of it in ``thread.descriptors[0]``."""
         copy = process.copy_descriptor(thread, descriptor)
         return self.find_by_status(copy, posix.fstat(copy))
 
@@ -215,7 +225,7 @@ class Descriptors:
         process.wait_for(thread, thread.descriptors[0], events, timeout_ns)
 
     def after_handler(self, thread: Thread, result: Result) -> Result:
-        """Update the readiness of what a handler has found, and again after its continuation."""
+        """Update the readiness of the descriptors that a handler or its continuation has used."""
         if not self._used:
             return result
         used, self._used = self._used, []
@@ -231,7 +241,7 @@ class Descriptors:
         return continue_call
 
     def mark_changed(self, emulated: Emulated) -> None:
-        """Note that an event may have begun to hold."""
+        """Note that a descriptor may have become readable, writable or hung up."""
         if (proxy := self._proxies.get(emulated)) is not None:
             self._changed[proxy] = None
             self.on_change()
@@ -244,7 +254,7 @@ class Descriptors:
         return any([one.raise_readiness(one.emulated.poll_events()) for one in changed])
 
     def collect_closed(self) -> None:
-        """Close what the program no longer has a descriptor for."""
+        """Close the emulated objects whose last descriptor the program has closed."""
         for end, events in self._hangups.poll(0, len(self._by_end) + 1):  # in the order of closing
             proxy = self._by_end[end]
             # After our own hangup, the sign of a close is the error that an unread token causes.

@@ -88,16 +88,8 @@ class FileCalls:
 
     # -- names ----------------------------------------------------------------------------
 
-    def _openat(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        at: int,
-        address: int,
-        flags: int,
-        mode: int,
-        *_: int,
-    ) -> Result:
+    def _openat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        at, address, flags, mode = arguments[:4]
         path = _read_path(process, thread, at, address)
         if flags & os.O_CREAT and self._lacks_space_for(path):
             return -errno.ENOSPC
@@ -125,11 +117,7 @@ class FileCalls:
         return self._take_time(process, thread, file.mount, lambda: fd)
 
     def _change_names_at(
-        self,
-        call: str,
-        process: SystemCalls,
-        thread: Thread,
-        *arguments: int,
+        self, call: str, process: SystemCalls, thread: Thread, *arguments: int
     ) -> Result:
         paths = [
             _read_path(process, thread, AT_FDCWD if at is None else arguments[at], arguments[path])
@@ -201,45 +189,20 @@ class FileCalls:
 
     # -- contents -------------------------------------------------------------------------
 
-    def _pwrite(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        fd: int,
-        address: int,
-        size: int,
-        at: int,
-        *_: int,
-    ) -> Result:
-        return self._write_at_offset(Transfer(process, thread, [(address, size)]), fd, at, 0)
+    def _pwrite(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, address, size, offset, _ = arguments
+        return self._write_at_offset(Transfer(process, thread, [(address, size)]), fd, offset, 0)
 
-    def _pwritev(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        fd: int,
-        vectors: int,
-        count: int,
-        at: int,
-        *_: int,
-    ) -> Result:
-        return self._write_at_offset(
-            Transfer.of_vectors(process, thread, vectors, count), fd, at, 0
-        )
+    def _pwritev(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, vectors, count, offset, _ = arguments
+        transfer = Transfer.of_vectors(process, thread, vectors, count)
+        return self._write_at_offset(transfer, fd, offset, 0)
 
-    def _pwritev2(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        fd: int,
-        vectors: int,
-        count: int,
-        at: int,
-        *_: int,
-    ) -> Result:
+    def _pwritev2(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, vectors, count, offset, _ = arguments
         transfer, flags = Transfer.of_vectors(process, thread, vectors, count), thread.registers[R9]
-        if at != -1:
-            return self._write_at_offset(transfer, fd, at, flags)
+        if offset != -1:
+            return self._write_at_offset(transfer, fd, offset, flags)
         copy, file = self._find_open(process, thread, fd)
         # For any other kind of file, libc then falls back to writev.
         return -errno.ENOSYS if file is None else self._write(transfer, copy, file, None, flags)
@@ -311,16 +274,8 @@ class FileCalls:
             self._record_write(process, file, size, None)
         return self._take_time(process, thread, file.mount, lambda: 0)
 
-    def _fallocate(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        fd: int,
-        mode: int,
-        start: int,
-        size: int,
-        *_: int,
-    ) -> Result:
+    def _fallocate(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, mode, start, size, _ = arguments
         copy, file = self._find_open(process, thread, fd)
         is_writable = fcntl.fcntl(copy, fcntl.F_GETFL) & (os.O_WRONLY | os.O_RDWR)
         if file is None or not is_writable or start < 0 or size <= 0:
@@ -334,13 +289,11 @@ class FileCalls:
             return 0
         if self._is_full(file.mount):
             return -errno.ENOSPC
+        if mode & _KEEP_SIZE:
+            return 0
         # Make a hole with ftruncate, because tmpfs would allocate the memory.
         end = start + size
-        return (
-            0
-            if mode & _KEEP_SIZE
-            else self._resize(process, thread, file, end, _FTRUNCATE, fd, end)
-        )
+        return self._resize(process, thread, file, end, _FTRUNCATE, fd, end)
 
     def _find_open(
         self, process: SystemCalls, thread: Thread, fd: int
@@ -350,16 +303,8 @@ class FileCalls:
         file = self._mirror.find_status(os.fstat(copy))
         return copy, file if file and isinstance(file.inode, SparseFile) else None
 
-    def _mmap(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        _: int,
-        size: int,
-        access: int,
-        flags: int,
-        fd: int,
-    ) -> Result:
+    def _mmap(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        access, flags, fd = arguments[2:]
         if access & mmap.PROT_WRITE and not flags & mmap.MAP_ANONYMOUS:
             copy, file = self._find_open(process, thread, fd)
             if file is not None:
@@ -464,16 +409,8 @@ class FileCalls:
                 file.inode.mode = status.st_mode
         return result
 
-    def _utimensat(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        at: int,
-        address: int,
-        times: int,
-        flags: int,
-        _: int,
-    ) -> Result:
+    def _utimensat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        at, address, times, flags, _ = arguments
         result: int = process.tracer.execute(thread)
         if result < 0:
             return result

@@ -70,7 +70,7 @@ def _waitid(process: SystemCalls, thread: Thread, kind: int, id: int, *rest: int
 def _try_each_in_group(
     process: SystemCalls, group: int, attempt: Callable[[int], int | None]
 ) -> int | None:
-    """Ask for the children one by one, since to the kernel all are in one process group."""
+    """Ask for the children one by one, because their process groups exist only in the tracer."""
     result: int | None = -errno.ECHILD
     for pid, child in list(process.children.items()):
         if child.group == (group or process.group):

@@ -246,7 +246,7 @@ def _require_inet(sock: EmulatedSocket) -> InetSocket[Any]:
 
 @dataclass(slots=True)
 class _FileTransfer(Transfer):
-    """Its one vector is a range of a file."""
+    """A transfer whose one vector is a range of a file, not of memory."""
 
     file: int
 

@@ -99,7 +99,7 @@ class Tracer:
         self._pin = CorePin()
         self._dormant: list[SystemCalls] = []
         self._newborn: set[int] = set()  # their first stop was reported before their parent's clone
-        # Each address space has its own counter. That of this process is the one in force.
+        # Each address space has its own copy of the clock. This process's copy is the current one.
         self._timekeeper: SystemCalls | None = None
         self._now_ns = self.wall_offset_ns = 0
 
@@ -133,7 +133,7 @@ class Tracer:
         return thread
 
     def clone_at_start(self, parent: Thread, flags: int) -> Thread:
-        """Fork a process that has not run yet. The child takes its place, and it never runs."""
+        """Fork a process that has not run yet. The child runs instead of the parent."""
         self.execute(parent, 56, flags, 0, 0, 0, 0)
         child = self.threads[-1]
         if child is parent:
@@ -200,7 +200,7 @@ class Tracer:
         _close_descriptors(process)
 
     def wait_for_death(self, process: SystemCalls) -> None:
-        """Wait for a process that has been sent SIGKILL, which acts behind the scheduler's back."""
+        """Reap a process that has been sent SIGKILL. It dies without being resumed."""
         while process.pid in self.processes:
             self._wait_for_any(None)
 
@@ -358,7 +358,10 @@ class Tracer:
         return self._resume(thread, kernel.CONT) != kernel.EVENT_VFORK
 
     def execute(self, thread: Thread, number: int = -1, *arguments: int) -> int:
-        """Make a stopped thread execute a call that cannot block, by default its own."""
+        """Make a stopped thread execute a system call, and return the result.
+
+        The call must not block. Without a ``number``, it is the one at which the thread stopped.
+        """
         r = kernel.Registers.from_buffer_copy(thread.registers)
         if number >= 0:
             r[ORIG_RAX] = number
@@ -405,7 +408,7 @@ class Tracer:
                 pending_signal = 0
 
     def _wait_for_any(self, thread: Thread | None) -> int:
-        """Take one report from the kernel. Return its status if ``thread`` has stopped, else 0."""
+        """Wait for any thread to stop or die. Return the status if ``thread`` stopped, else 0."""
         # Waiting for one thread would hang when the process dies, because the main thread's death
         # is reported only once the others have been reaped.
         assert self._child is not None

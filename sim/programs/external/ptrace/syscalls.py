@@ -60,16 +60,16 @@ class Thread:
         self.poller: select.poll | None = None
         self.descriptors: list[int] = []  # our copies of those that it waits for
         self.cleared: Sequence[tuple[int, int]] = ()  # memory that a timeout sets to zero
-        self.time_left = 0, 1  # the address and the unit in ns of what `write_time_left` sets
+        self.time_left = 0, 1  # where `write_time_left` writes, and its unit in ns
         self.empty_polls = self.calls_since_wait = 0
         self.core: int | None = None  # the one that it is pinned to
 
     def write_time_left(self) -> None:
-        """Report the rest of a wait that ends early, as select and nanosleep do."""
+        """Store the remaining time of a wait that ends early, as select and nanosleep do."""
         address, unit_ns = self.time_left
         if address:
             left = max(0, int(self.deadline_ns) - self.process.tracer.now()) // unit_ns
-            with suppress(OSError):  # the kernel also tolerates a constant
+            with suppress(OSError):  # the kernel also tolerates read-only memory
                 self.process.memory.write(address, pack("qq", *divmod(left, _NS // unit_ns)))
 
     def wake(self, result: Result) -> None:
@@ -140,7 +140,7 @@ class SystemCalls:
         return self.sleep(thread, left_ns)
 
     def sleep(self, thread: Thread, duration_ns: float) -> int:
-        """Make the thread wait, and return 0. No duration counts as a poll that found nothing."""
+        """Make the thread wait, and return 0. A duration of 0 counts as an unsuccessful poll."""
         if duration_ns > 0:
             thread.empty_polls = 0
         else:
