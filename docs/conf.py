@@ -2,6 +2,9 @@
 
 import sys
 from pathlib import Path
+from typing import Any
+
+from docutils import nodes
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "src"))
@@ -26,3 +29,18 @@ html_theme = "furo"
 html_title = f"splitbrain {release}"
 html_copy_source = False
 html_show_sourcelink = False
+html_static_path = ["_static"]
+html_css_files = ["manual.css"]
+html_js_files = ["manual.js"]
+
+
+def link_pictures(app: Any, doctree: Any, page: str) -> None:
+    """Link each picture to its file, because its labels are too small to read on a phone."""
+    for image in list(doctree.findall(nodes.image)):
+        if image["uri"].startswith("pictures/"):
+            uri = f"_images/{Path(image['uri']).name}"
+            image.replace_self(nodes.reference("", "", image.deepcopy(), refuri=uri))
+
+
+def setup(app: Any) -> None:
+    app.connect("doctree-resolved", link_pictures)
