@@ -289,8 +289,8 @@ def process(cls: Any = None, /, *, clock: bool = False, client: type | None = No
     * ``neighbours``: the nodes adjacent to it in the topology.
 
     Other parameters come from the scenario's ``parameters`` key, where a parameter named
-    ``timeout_us`` is written ``timeout: 1s``. ``on_start`` may derive a parameter from others; a
-    crash restores the values that the constructor was given.
+    ``timeout_us`` is written ``timeout: 1s``. ``on_start`` may assign a parameter, to compute it
+    from others. A crash resets all parameters to the values that the constructor was given.
 
     **State** is declared with :func:`durable` or :func:`volatile`; handlers may assign no other
     attribute. Values must be immutable: ``None``, ``bool``, ``int``, ``float``, ``str``, ``bytes``,

@@ -1,3 +1,5 @@
+/* global document */
+
 // The sidebar is several screens long, so scroll it to the current page.
 document.addEventListener("DOMContentLoaded", () => {
   const sidebar = document.querySelector(".sidebar-scroll");

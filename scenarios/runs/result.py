@@ -107,16 +107,16 @@ class RunResult:
     def topology_graph(self) -> nx.Graph[str]:
         """Return the links between the nodes as a networkx graph, which can be a ``topology``.
 
-        It is a ``DiGraph`` only if some link differs from its reverse. Nodes have their ``label``
-        in the imported graph and their failure domains. Edges have the keys of ``link``, and the
-        mean latency as the number ``latency_us``.
+        The graph is undirected, unless some link differs from its reverse. Each node has its
+        failure domains as attributes, and the ``label`` that it had in the imported graph. Each
+        edge has the keys of ``link``, and its mean latency as the number ``latency_us``.
         """
         written = self.scenario.raw.get("topology")
         labels = written.get("labels", {}) if isinstance(written, Mapping) else {}
         return graph_export.topology_graph(self.scenario.topology, labels)
 
     def happened_before_graph(self) -> nx.DiGraph[int]:
-        """Return the events as a networkx graph with a path from each to those that it precedes.
+        """Return the happened-before relation of the run's events as a networkx graph.
 
         Nodes are event ids, with ``time_us``, ``kind`` and, where they apply, ``node``, ``src``,
         ``type`` and ``text``. An edge's ``kind`` is ``cause``, as from a send to its receipt, or
