@@ -1,18 +1,20 @@
-"""Simulated asyncio programs: a TCP round trip, and aioraft-ng against real time.
+"""Simulated Python programs: round trips with asyncio and with threads, and aioraft-ng.
 
-aioraft-ng is skipped if it is not installed. ``benchmarks.peers`` compares the echo with simloop.
+Rows are skipped if greenlet or aioraft-ng is not installed. ``benchmarks.peers`` compares the
+asyncio echo with simloop.
 """
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from functools import partial
 from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 
 import splitbrain as sb
-from benchmarks import Measurement, rate
+from benchmarks import Measurement, _threaded_programs, rate
 
 ROUNDS = 5000
 ELECTION = Path(__file__).parents[1] / "examples/programs/aioraft_election/election.yaml"
@@ -62,9 +64,30 @@ def echo_on_simloop(seed: int) -> int:
     return 2 * ROUNDS
 
 
-def _round_trip(rounds: int, repeats: int) -> Measurement:
-    best = max(rate(rounds, partial(echo, 1, rounds)) for _ in range(repeats))
-    return Measurement("TCP round trip, unrecorded", 1e6 / best, "µs")
+def _run_threads(program: Callable[..., None], rounds: int, preemption: float = 0.0) -> None:
+    scenario = {"protocol": program, "nodes": 2, "link": "1ms..2ms", "duration": "60s"}
+    parameters = {"rounds": rounds, "preemption": preemption}
+    run = sb.run(scenario, 1, trace=False, parameters=parameters)
+    assert [call.outcome for call in run.history] == [sb.ok(None)]
+
+
+def _round_trips(smoke: bool) -> list[Measurement]:
+    jobs: list[tuple[str, Callable[[int], object], int]] = [
+        ("TCP round trip, unrecorded", partial(echo, 1), ROUNDS)
+    ]
+    if find_spec("greenlet"):
+        threads = partial(_run_threads, _threaded_programs.echo)
+        jobs += [
+            ("the same with threads", threads, ROUNDS),
+            ("the same with threads, preemption 0.1", partial(threads, preemption=0.1), ROUNDS),
+            ("HTTP request with threads", partial(_run_threads, _threaded_programs.http), 500),
+        ]
+    rows = []
+    for name, job, rounds in jobs:
+        rounds //= 25 if smoke else 1
+        best = max(rate(rounds, partial(job, rounds)) for _ in range(2 if smoke else 5))
+        rows.append(Measurement(name, 1e6 / best, "µs"))
+    return rows
 
 
 def _election(seeds: int) -> Measurement:
@@ -76,6 +99,6 @@ def _election(seeds: int) -> Measurement:
 
 
 def run(smoke: bool) -> list[Measurement]:
-    """Measure both, in CPU time."""
-    rows = [_round_trip(200, 2) if smoke else _round_trip(ROUNDS, 5)]
+    """Measure all programs, in CPU time."""
+    rows = _round_trips(smoke)
     return [*rows, _election(1 if smoke else 20)] if find_spec("aioraft") else rows
