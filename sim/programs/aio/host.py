@@ -75,6 +75,7 @@ class Host:
         self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
         self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
         self.threads.reports = self._acting.threads if self._acting.wanted else None
+        self._has_probe: bool = self.process._has_probe()
         self._failure: BaseException | None = None
         self._fields: dict[str, object] = {}
         self._parts: dict[object, object] = {}
@@ -118,8 +119,13 @@ class Host:
         if task is not None and current_task(loop) is None:
             _enter_task(loop, task)
 
-    def run_event_step(self, ctx: Context, event: Callable[..., object], *args: Any) -> None:
-        """Call ``event``, run the loop until it is idle, and set a timer for its next deadline."""
+    def run_event_step(
+        self, ctx: Context, event: Callable[..., object], *args: Any, may_be_idle: bool = False
+    ) -> None:
+        """Call ``event``, run the loop until it is idle, and set a timer for its next deadline.
+
+        Pass ``may_be_idle`` for an event that runs no code of the program and often wakes none.
+        """
         if not self.alive:
             return
         self.ctx, due_us, progress.has_stepped = ctx, None, True
@@ -128,8 +134,12 @@ class Host:
             if step in self._acting.wanted:
                 with self._acting.tracing(step, self.process, lambda: self.app):
                     due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
-            else:
+            elif not may_be_idle or (self._has_probe and self.app is not None):
                 due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+            elif self._run_event_outside_program(event, args):
+                due_us = self.call_in_context(self._drain_loop)
+            else:
+                due_us = self.loop.begin_waiting()
         except Halt:
             pass
         finally:
@@ -140,24 +150,40 @@ class Host:
             self._record_app()
         if self._fields:  # the host has halted in this step
             self.restore_crash_snapshot()
-        if isinstance(error := self._failure, NotSimulatedError):  # this is no verdict
-            place = error_location(error)
+        if (error := self._failure) is not None:
+            if not isinstance(error, NotSimulatedError):
+                raise error
+            place = error_location(error)  # a refusal is no verdict
             raise self.machine.node.build_run_error(CannotRun, str(error), None, place) from error
-        if self._failure is not None:
-            raise self._failure
         if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
             self.wake_us = due_us
             late_us = 1 + int(self.rng.random() * self.process.lateness_us)
             ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
         self.machine.world.collect_garbage_if_due(1)
 
+    def _run_event_outside_program(
+        self, event: Callable[..., object], args: tuple[Any, ...]
+    ) -> bool:
+        """Call ``event`` without the program's globals, and return whether the loop has work."""
+        outer = running.host
+        self.clock.sync_to_simulated_time()
+        try:
+            running.host = self
+            event(*args)
+            return self.loop.has_work()
+        finally:
+            running.host = outer
+
     def _run_event_and_drain_loop(
         self, event: Callable[..., object], args: tuple[Any, ...]
     ) -> int | None:
         event(*args)
+        return self._drain_loop()
+
+    def _drain_loop(self) -> int | None:
         due_us = self.loop.run_until_idle()
         # A preempted thread may be halfway through an update, so the fields keep their values.
-        if self.app is not None and self.alive and not self.threads.preempted:
+        if self._has_probe and self.app is not None and self.alive and not self.threads.preempted:
             self.observe_app(self.process._run_probe)
         return due_us
 

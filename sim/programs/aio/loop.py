@@ -8,7 +8,7 @@ import weakref
 from asyncio.selector_events import BaseSelectorEventLoop
 from collections.abc import Callable
 from contextlib import suppress
-from heapq import heappop
+from heapq import heapify, heappop, heappush
 from itertools import count
 from typing import Any
 
@@ -19,6 +19,8 @@ from splitbrain.sim.programs.aio.polling import Selector
 BUSY_TURNS, BUSY_US = 200, 1000  # a loop that is never idle takes this long for so many turns
 _GRACE_S = 1.0
 _FOREVER_S = 1e9
+_RESOLUTION_S = 5e-7
+_MAX_UNPRUNED_TIMERS = 100  # as in CPython; pruning affects the order of equal deadlines
 _Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
 
 
@@ -67,6 +69,7 @@ class Loop(_Base):  # type: ignore[misc]
     """An event loop that is always running and never waits."""
 
     _debug = False
+    get_debug = bool  # returns False without a Python call; every handle asks
 
     def __init__(self, host: Any, selector: Any = None) -> None:
         self.host, self.numbers = host, count(1)
@@ -75,7 +78,7 @@ class Loop(_Base):  # type: ignore[misc]
         self._watched: dict[int, Any] = {}  # earlier ones, which the program may still await
         self._clock, self._tie_s, self._names = host.clock, 0.0, count(1)
         super().__init__(selector or Selector(host.net))
-        self._clock_resolution, self._thread_id = 5e-7, threading.get_ident()
+        self._clock_resolution, self._thread_id = _RESOLUTION_S, threading.get_ident()
 
     def _do_nothing(self, *args: object) -> None:
         """Do nothing: no other thread wakes this loop, and it receives no signals."""
@@ -84,29 +87,92 @@ class Loop(_Base):  # type: ignore[misc]
     add_signal_handler = remove_signal_handler = _do_nothing
 
     def run_until_idle(self) -> int | None:
-        """Run all ready callbacks. Return the monotonic time in µs of the next one, if any."""
-        ready, select = self._ready, self._selector.select
+        """Run all ready callbacks. Return the monotonic time in µs of the next one, if any.
+
+        A turn runs the same callbacks as CPython's ``_run_once``, which takes several times as
+        long when there is only one.
+        """
+        ready, active, select = self._ready, self.host.net.active, self._selector.select
+        timers, read_clock_us = self._scheduled, self._clock.monotonic_us
         for _ in range(BUSY_TURNS):
-            self._run_once()
-            if idle := not ready and not select():
+            if timers:
+                if 2 * self._timer_cancelled_count > len(timers) > _MAX_UNPRUNED_TIMERS:
+                    self._prune_timers()
+                elif timers[0]._cancelled:
+                    self._pop_cancelled_timers()
+                if timers and not ready:
+                    read_clock_us()  # as CPython does for its timeout; a busy wait counts reads
+            if active:
+                self._process_events(select())
+            limit_s = read_clock_us() / 1e6 + _RESOLUTION_S
+            while timers and timers[0]._when < limit_s:
+                timers[0]._scheduled = False
+                ready.append(heappop(timers))
+            for _ in range(len(ready)):
+                if not (handle := ready.popleft())._cancelled:
+                    handle._run()
+            handle = None  # it may be the last reference to a socket
+            if idle := not ready and not (active and select()):
                 break
         if self.failed:
             self.watch_failed_tasks(idle=idle)
         if not idle:
             return int(self._clock.now_us + BUSY_US)
+        if timers and timers[0]._cancelled:
+            self._pop_cancelled_timers()
+        return self.begin_waiting()
+
+    def begin_waiting(self) -> int | None:
+        """End an idle loop's step. Return the monotonic time in µs of its next timer, if any."""
         timers, self._tie_s = self._scheduled, 0.0
+        return int(timers[0]._when * 1e6) if timers and timers[0]._when < _FOREVER_S else None
+
+    def has_work(self) -> bool:
+        """Return whether a turn would run or free anything.
+
+        Even a cancelled timer holds context variables, and their finalizers are the program's code.
+        """
+        if self._ready or self.failed:
+            return True
+        if (timers := self._scheduled) and (
+            timers[0]._cancelled
+            or timers[0]._when < self._clock.now_us / 1e6 + _RESOLUTION_S
+            or 2 * self._timer_cancelled_count > len(timers) > _MAX_UNPRUNED_TIMERS
+        ):
+            return True
+        return bool(self.host.net.active and self._selector.select())
+
+    def _pop_cancelled_timers(self) -> None:
+        timers = self._scheduled
         while timers and timers[0]._cancelled:
             heappop(timers)._scheduled = False
             self._timer_cancelled_count -= 1
-        return int(timers[0]._when * 1e6) if timers and timers[0]._when < _FOREVER_S else None
+
+    def _prune_timers(self) -> None:
+        self._timer_cancelled_count, before = 0, self._scheduled[:]
+        self._scheduled[:] = [timer for timer in before if not timer._cancelled]
+        heapify(self._scheduled)  # `before` delays all finalizers until the heap is valid
 
     def time(self) -> float:
         return self._clock.monotonic_us() / 1e6  # type: ignore[no-any-return]
 
+    # These two skip the base class's layers of checks for debug mode, which is never on.
+
+    def call_soon(self, callback: Any, *args: Any, context: Any = None) -> Any:
+        if self._closed:
+            self._check_closed()
+        self._ready.append(handle := asyncio.Handle(callback, args, self, context))
+        return handle
+
     def call_later(self, delay: float, callback: Any, *args: Any, context: Any = None) -> Any:
+        if self._closed:
+            self._check_closed()
         self._tie_s += 1e-10  # a real clock advances, so equal delays expire in order
         when = self._clock.now_us / 1e6 + delay + self._tie_s
-        return self.call_at(when, callback, *args, context=context)
+        timer: Any = asyncio.TimerHandle(when, callback, args, self, context)
+        timer._scheduled = True
+        heappush(self._scheduled, timer)
+        return timer
 
     def stop(self) -> None:
         self.host.raise_not_simulated(
@@ -145,9 +211,11 @@ class Loop(_Base):  # type: ignore[misc]
 
     def _on_task_done(self, task: Any) -> None:
         self.tasks.pop(id(task), None)
+        if task._exception is None:
+            return
         if isinstance(task._exception, Overrun | TimeUp):
             self.host.fail_run(task._exception)
-        elif task._exception is not None:
+        else:
             self.failed.append(weakref.ref(task))
 
     def track_future_failure(self, future: Any) -> None:

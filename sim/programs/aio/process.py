@@ -81,6 +81,9 @@ class AsyncioProcess(_HostSlot):
     def probe(self, app: Any) -> None:
         """Copy state into declared fields. This runs after every step once ``node.app`` is set."""
 
+    def _has_probe(self) -> bool:
+        return type(self).probe is not AsyncioProcess.probe
+
     def _run_probe(self, app: Any) -> None:
         self.probe(app)
 
@@ -127,12 +130,12 @@ class AsyncioProcess(_HostSlot):
 
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:
-        host = self._host
-        host.run_event_step(ctx, host.net.receive_packet, src, packet)
+        host, is_control = self._host, type(packet) is TcpControl
+        host.run_event_step(ctx, host.net.receive_packet, src, packet, may_be_idle=is_control)
 
     @on_timer(Wake)
     def _on_wake_timer(self, ctx: Context, timer: Wake) -> None:
-        self._host.run_event_step(ctx, self._host.mark_wake_timer_unset)
+        self._host.run_event_step(ctx, self._host.mark_wake_timer_unset, may_be_idle=True)
 
     @on_timer(Continue)
     def _on_continue_timer(self, ctx: Context, timer: Continue) -> None:
