@@ -27,7 +27,7 @@ def parse_address(address: Any, family: int, caller: str) -> tuple[Any, int]:
     if not 2 <= len(address) <= (4 if ipv6 else 2):
         form = "a tuple (host, port[, flowinfo[, scopeid]])" if ipv6 else "a pair (host, port)"
         raise TypeError(f"{kind} address must be {form}")
-    if not isinstance(address[0], str | bytes | bytearray):
+    if not isinstance(address[0], (str, bytes, bytearray)):
         raise TypeError(f"str, bytes or bytearray expected, not {type(address[0]).__name__}")
     if not 0 <= (port := index(address[1])) <= 0xFFFF:
         raise OverflowError(f"{caller}(): port must be 0-65535.")

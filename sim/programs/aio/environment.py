@@ -86,8 +86,9 @@ class Environment:
         Each run collects at reproducible points instead, and those collections skip frozen objects.
         """
         # Freezing resets the collector's counters, so it would never get to earlier runs' results.
-        self._heap_blocks = self._heap_blocks or sys.getallocatedblocks()
-        if sys.getallocatedblocks() >= self._heap_blocks * _HEAP_GROWTH:
+        blocks = sys.getallocatedblocks()  # it walks the heap
+        self._heap_blocks = self._heap_blocks or blocks
+        if blocks >= self._heap_blocks * _HEAP_GROWTH:
             gc.collect()
             self._heap_blocks = sys.getallocatedblocks()
         if gc.isenabled():

@@ -101,7 +101,8 @@ class GlobalVariables:
         self, root: str, isolate: tuple[str, ...], share: tuple[str, ...], patcher: Patcher
     ) -> None:
         self.patcher = patcher
-        self.found = [_make_variable_accessor("os.environ", os.environ, "_data")]
+        environ = (partial(access, os.environ, "_data") for access in (getattr, setattr))
+        self.found = [Variable("os.environ", *environ)]
         self.found += [_make_variable_accessor(label, *hook) for label, hook in HOOKS.items()]
         self.found += [
             _make_variable_accessor(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)

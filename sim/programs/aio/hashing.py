@@ -29,8 +29,10 @@ def _reproducible_hash(instance: object) -> int:
 
 
 def _original_hash_method(cls: type) -> Any:
-    methods = (vars(base).get("__hash__", _reproducible_hash) for base in cls.__mro__)
-    return next(method for method in methods if method is not _reproducible_hash)
+    for base in cls.__mro__:  # it ends with object, whose method is never replaced
+        if (method := base.__dict__.get("__hash__", _reproducible_hash)) is not _reproducible_hash:
+            break
+    return method
 
 
 def is_hashed_by_identity(cls: type) -> bool:

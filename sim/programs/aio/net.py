@@ -22,6 +22,8 @@ from splitbrain.sim.programs.aio.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.aio.udp_sockets import UdpSocket
 
 _LOOPBACK_S = 20e-6
+_CLASSES: dict[int, Any] = {socket.SOCK_STREAM: TcpSocket, socket.SOCK_DGRAM: UdpSocket}
+_NONBLOCK = getattr(socket, "SOCK_NONBLOCK", 0)
 
 
 def create_socket(
@@ -31,13 +33,13 @@ def create_socket(
     if fileno in host.net.sockets:
         return host.net.sockets[fileno].new_object_for(fileno)  # type: ignore[no-any-return]
     kind = socket.SOCK_STREAM if type == -1 else type & 15
-    classes = [one for one in (TcpSocket, UdpSocket) if one.type == kind]
-    if family not in (-1, socket.AF_INET, socket.AF_INET6) or fileno is not None or not classes:
+    cls = _CLASSES.get(kind)
+    if family not in (-1, socket.AF_INET, socket.AF_INET6) or fileno is not None or not cls:
         host.raise_not_simulated("a Unix, raw or inherited socket", "use TCP or UDP on localhost")
-    sock: Socket = classes[0](host.net, proto)
+    sock: Socket = cls(host.net, proto)
     if family == socket.AF_INET6:
         sock.family = socket.AF_INET6
-    if type != -1 and type & getattr(socket, "SOCK_NONBLOCK", 0):
+    if type != -1 and type & _NONBLOCK:
         sock.setblocking(False)
     return sock
 

@@ -26,15 +26,27 @@ _BYTE = r"(25[0-5]|2[0-4]\d|1?\d?\d)"
 _IPV4 = re.compile(rf"{_BYTE}(\.{_BYTE}){{3}}")
 _SERVICES = {"http": 80, "https": 443}
 _KINDS = (socket.SOCK_STREAM, socket.IPPROTO_TCP), (socket.SOCK_DGRAM, socket.IPPROTO_UDP)
+_FAMILIES: dict[int, int] = {  # the one in the answer, by the one asked for
+    socket.AF_UNSPEC: socket.AF_INET,
+    socket.AF_INET: socket.AF_INET,
+    socket.AF_INET6: socket.AF_INET6,
+}
 _HOST_NOT_FOUND = 1
 
 
 def resolve_hostname(world: Any, name: str | bytes) -> str:
     """Return the IPv4 address of a host name, or raise ``socket.gaierror``."""
-    if isinstance(name, bytes | bytearray):
+    if not isinstance(name, str):
+        if not isinstance(name, bytes | bytearray):
+            raise TypeError(f"expected a host name as str or bytes, got {type(name).__name__}")
         name = name.decode()
-    elif not isinstance(name, str):
-        raise TypeError(f"expected a host name as str or bytes, got {type(name).__name__}")
+    if ip := world.resolved_names.get(name):
+        return ip
+    ip = world.resolved_names[name] = _look_up(world, name)
+    return ip
+
+
+def _look_up(world: Any, name: str) -> str:
     if _IPV4.fullmatch(number := name.removeprefix(MAPPED_PREFIX)):
         return number
     if ip := _ALIASES.get(name) or world.ip_of(name.removesuffix(".")):
@@ -47,9 +59,9 @@ def getaddrinfo(
     world: Any, host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
 ) -> list[Any]:
     """Resolve like ``socket.getaddrinfo``. The answer is IPv4 unless IPv6 is asked for."""
-    if family not in (socket.AF_UNSPEC, socket.AF_INET, socket.AF_INET6):
+    if family not in _FAMILIES:
         raise socket.gaierror(socket.EAI_FAMILY, "ai_family not supported")
-    if not isinstance(port, int | str | bytes | None):
+    if port is not None and not isinstance(port, (int, str, bytes)):
         raise OSError("Int or String expected")
     try:
         port = int(_SERVICES.get(port, port) or 0)  # type: ignore[arg-type]
@@ -58,7 +70,7 @@ def getaddrinfo(
         raise socket.gaierror(socket.EAI_SERVICE, why) from None
     if host is None:
         host = ANY if flags & socket.AI_PASSIVE else LOOPBACK
-    family = socket.AddressFamily(family or socket.AF_INET)
+    family = _FAMILIES[family]
     address = format_address((resolve_hostname(world, host), port), family)
     return [(family, *kind, "", address) for kind in _KINDS if type in (0, kind[0])]
 

@@ -310,7 +310,7 @@ class Socket(ABC):
             self.on_change()
             return
         for fd in self.descriptors:
-            if (sock := self.net.sockets.get(fd)) is not None:
+            if (sock := self if fd == self.fd else self.net.sockets.get(fd)) is not None:
                 self.net.active[fd] = sock
         if self.waiters:
             wake_all(self.waiters)

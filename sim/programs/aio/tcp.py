@@ -78,9 +78,11 @@ class Connection:
         if self._is_frozen():
             return
         self._maybe_coalesce_with_previous_write()
-        first = _FIRST_BYTES if split else len(data)
-        self._send_reliably("data", data[:first] if split else data, text)
-        for at in range(first, len(data), _SEGMENT_BYTES):
+        if len(data) <= _FIRST_BYTES or not split:
+            self._send_reliably("data", data, text)
+            return
+        self._send_reliably("data", data[:_FIRST_BYTES], text)
+        for at in range(_FIRST_BYTES, len(data), _SEGMENT_BYTES):
             self._send_reliably("data", data[at : at + _SEGMENT_BYTES], "(continued)")
 
     def _maybe_coalesce_with_previous_write(self) -> None:

@@ -27,7 +27,7 @@ _KEEPALIVE = (("TCP_KEEPIDLE", 7200), ("TCP_KEEPINTVL", 75), ("TCP_KEEPCNT", 9))
 
 
 def _on_connection_changed(net: Any, descriptors: list[int]) -> None:
-    if (sock := net.socket_with(descriptors)) is not None:
+    if descriptors and (sock := net.sockets.get(descriptors[0])) is not None:
         sock._mark_possibly_ready()
 
 
@@ -158,6 +158,8 @@ class TcpSocket(Socket):
     # -- sending and receiving ------------------------------------------------------------
 
     def send(self, data: Any, flags: int = 0) -> int:
+        if type(data) is bytes and len(data) <= BUFFER_BYTES:
+            return self._send_some(data, 0, flags)
         with view_bytes(data) as view:  # a traceback must not keep a bytearray from resizing
             sent = self._send_some(view, 0, flags)
             while sent < len(view) and self.timeout is None:  # a blocking send takes everything
@@ -169,16 +171,20 @@ class TcpSocket(Socket):
 
     def sendall(self, data: Any, flags: int = 0) -> None:
         since = self.net.host.loop.time()
+        if type(data) is bytes and len(data) <= BUFFER_BYTES:
+            self._send_some(data, 0, flags, since)
+            return
         with view_bytes(data) as view:
             sent = self._send_some(view, 0, flags, since)
             while sent < len(view):
                 sent += self._send_some(view, sent, flags, since)
 
     def _send_some(
-        self, view: memoryview, start: int, flags: int, since: float | None = None
+        self, view: bytes | memoryview, start: int, flags: int, since: float | None = None
     ) -> int:
         connection = self._require_connection(errno.EPIPE)
-        self._wait_until_ready(EVENT_WRITE, "socket.send()", flags, since)
+        if not connection.established or connection.unacked_bytes >= BUFFER_BYTES:
+            self._wait_until_ready(EVENT_WRITE, "socket.send()", flags, since)
         if connection.ended or connection.shut:
             raise os_error(self._take_error() or errno.EPIPE)
         if data := bytes(view[start : start + BUFFER_BYTES]):
@@ -207,8 +213,9 @@ class TcpSocket(Socket):
         self._check_receive_arguments(size, flags)
         if not size:
             return b"", None
-        connection = self._require_connection()
-        self._wait_until_ready(EVENT_READ, "socket.recv()", flags)
+        connection = self.connection or self._require_connection()
+        if not connection.received:
+            self._wait_until_ready(EVENT_READ, "socket.recv()", flags)
         if connection.error and not connection.received and not connection.eof:
             raise os_error(self._take_error())
         if flags and flags & socket.MSG_PEEK:

@@ -33,6 +33,7 @@ class World:
         self.shares_localhost = any(
             cluster.nodes[name].process.localhost == "cluster" for name in self.program_node_ids()
         )
+        self.resolved_names: dict[str, str] = {}
         self._ips: dict[str, str] = {}
         self._names: dict[str, str] = {}
         self._variables: dict[object, GlobalVariables] = {}

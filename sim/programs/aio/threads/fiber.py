@@ -113,6 +113,7 @@ def _switch(transfer: Callable[[], object]) -> None:
         transfer()
     finally:
         _set_running_loop(loop)
-        sys.set_asyncgen_hooks(*hooks)
+        if sys.get_asyncgen_hooks() != hooks:  # setting them is slow, as it is audited
+            sys.set_asyncgen_hooks(*hooks)
         if task is not None:
             _enter_task(loop, task)
