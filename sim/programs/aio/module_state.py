@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Callable
+from itertools import compress, count
+from operator import call, is_not
 from typing import Any
 
 from splitbrain.sim.programs.aio.copying import Copier
@@ -30,36 +33,47 @@ class ModuleState:
     def __init__(self, host: Any, variables: GlobalVariables) -> None:
         self._variables, self._copier = variables, Copier(host, variables)
         self._watched_enums = 0
+        self._getters: list[Callable[[], Any]] = []  # of the variables that have been copied
         self._values: list[Any] = []  # the host's while it is not running
         self.originals: list[Any] = []  # of the variables that hold the host's values right now
+
+    # A program may have hundreds of variables, of which few differ from the originals. So both
+    # directions read and compare them without a loop in Python.
 
     def install_host_values(self) -> None:
         """Put the host's values in place."""
         values, originals, found = self._values, self.originals, self._variables.found
-        while len(values) < len(found):  # copying may find more variables
-            values.append(self._copy_variable(found[len(values)]))
-        while self._watched_enums < len(self._variables.enums):
-            self._copier.watch(*self._variables.enums[self._watched_enums])
-            self._watched_enums += 1
-        for index in range(len(originals), len(values)):
-            _, get, store = found[index]
-            originals.append(current := get())
-            if current is not values[index]:
-                store(values[index])
+        if len(self._getters) < len(found) or self._watched_enums < len(self._variables.enums):
+            self._copy_new_variables()
+        if not originals:
+            originals[:] = map(call, self._getters)
+            for index in compress(count(), map(is_not, values, originals)):
+                found[index].set(values[index])
 
     def restore_originals(self) -> None:
         """Put the originals back, also if this call or `install_host_values` was interrupted."""
         values, originals, found = self._values, self.originals, self._variables.found
-        for index, original in enumerate(originals):
-            _, get, store = found[index]
-            current = values[index] = get()
-            if current is not original:
-                store(original)
-        originals.clear()
+        if originals:
+            values.clear()  # first, as the finalizer of a replaced value may assign a variable
+            values[:] = map(call, self._getters)
+            for index in compress(count(), map(is_not, values, originals)):
+                found[index].set(originals[index])
+            originals.clear()
+
+    def _copy_new_variables(self) -> None:
+        self.restore_originals()
+        getters, found, enums = self._getters, self._variables.found, self._variables.enums
+        while (index := len(getters)) < len(found):  # copying may find more variables
+            self._values[index:] = [self._copy_variable(found[index])]
+            getters.append(found[index].get)
+        while self._watched_enums < len(enums):
+            self._copier.watch(*enums[self._watched_enums])
+            self._watched_enums += 1
 
     def discard_host_values(self) -> None:
         """Restore the originals and drop the host's values. Call this while the host runs."""
         self.restore_originals()
+        self._getters.clear()
         self._values.clear()
         self._copier.forget_copies()
 
