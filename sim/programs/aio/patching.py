@@ -113,18 +113,19 @@ class _Aliases:
             or "-packages" in str(vars(module).get("__file__"))
         )
         self._sizes = 0, 0, 0
+        self._spec: object = None
         self._bound: tuple[Any, ...] = ()
 
     def has_changed_since_last_call(self, patches: int) -> bool:
         """Return whether the module or the number of patches has changed since the last call."""
         names = vars(self.module)
-        bound: tuple[Any, ...] = (names.get("__spec__"),)  # a reload replaces it
-        if not self._installed:
-            bound += tuple(filter(callable, names.values()))
+        spec = names.get("__spec__")  # a reload replaces it
+        bound = () if self._installed else tuple(filter(callable, names.values()))
         sizes = len(names), len(bound), patches
-        if sizes == self._sizes and all(map(is_, bound, self._bound)):
+        is_same = sizes == self._sizes and spec is self._spec
+        if is_same and (not bound or all(map(is_, bound, self._bound))):
             return False
-        self._sizes, self._bound = sizes, bound
+        self._sizes, self._spec, self._bound = sizes, spec, bound
         return True
 
 

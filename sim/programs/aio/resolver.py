@@ -40,10 +40,10 @@ def resolve_hostname(world: Any, name: str | bytes) -> str:
         if not isinstance(name, bytes | bytearray):
             raise TypeError(f"expected a host name as str or bytes, got {type(name).__name__}")
         name = name.decode()
-    if ip := world.resolved_names.get(name):
-        return ip
-    ip = world.resolved_names[name] = _look_up(world, name)
-    return ip
+    resolved: dict[str, str] = world.resolved_names
+    if name not in resolved:
+        resolved[name] = _look_up(world, name)
+    return resolved[name]
 
 
 def _look_up(world: Any, name: str) -> str:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 import sys
+from collections.abc import Callable
+from functools import lru_cache
 from typing import Any
 
 from msgspec import DecodeError, Struct, msgpack
@@ -90,15 +92,29 @@ def _format_payload(frame: Frame) -> str:
 
 def _format_as_protobuf(frame: Frame) -> str | None:
     """Decode a message with the types that generated code has registered for its method."""
-    name = _METHOD.fullmatch(frame.method)
-    if name is None or "google.protobuf" not in sys.modules:
+    if "google.protobuf" not in sys.modules:
         return None
+    try:
+        return _protobuf_formatter(frame.method, frame.kind)(frame.data)
+    except KeyError:  # it is not cached, so a later import may still register the method
+        return None
+
+
+@lru_cache(maxsize=1024)
+def _protobuf_formatter(path: str, kind: str) -> Callable[[bytes], str | None]:
     from google.protobuf import descriptor_pool, message, message_factory, text_format
 
-    try:
-        method = descriptor_pool.Default().FindServiceByName(name[1]).methods_by_name[name[2]]
-        descriptor = method.input_type if frame.kind == "request" else method.output_type
-        decoded = message_factory.GetMessageClass(descriptor).FromString(frame.data)
-    except (KeyError, message.DecodeError):
-        return None
-    return text_format.MessageToString(decoded, as_one_line=True, as_utf8=True)
+    if (name := _METHOD.fullmatch(path)) is None:
+        raise KeyError(path)
+    method = descriptor_pool.Default().FindServiceByName(name[1]).methods_by_name[name[2]]
+    descriptor = method.input_type if kind == "request" else method.output_type
+    cls = message_factory.GetMessageClass(descriptor)
+
+    def format_message(data: bytes) -> str | None:
+        try:
+            decoded = cls.FromString(data)
+        except message.DecodeError:
+            return None
+        return text_format.MessageToString(decoded, as_one_line=True, as_utf8=True)
+
+    return format_message

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator
+from functools import cache
 from typing import Any
 
 from grpc import StatusCode
@@ -117,12 +118,17 @@ def _parse_scalar(kind: type, value: object) -> Seconds | Count:
     return Seconds(match[1])
 
 
+@cache
+def _attributes_by_key(cls: type[_Object]) -> dict[str, str]:
+    return {field.encode_name: field.name for field in structs.fields(cls)}
+
+
 def _unmodelled_keys(raw: Any, parsed: object) -> Iterator[str]:
     if isinstance(parsed, list):
         for pair in zip(raw, parsed, strict=True):
             yield from _unmodelled_keys(*pair)
     elif isinstance(parsed, _Object):
-        attributes = {field.encode_name: field.name for field in structs.fields(parsed)}
+        attributes = _attributes_by_key(type(parsed))
         for key, value in raw.items():
             if key in attributes:
                 yield from _unmodelled_keys(value, getattr(parsed, attributes[key]))
