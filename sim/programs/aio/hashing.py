@@ -19,11 +19,12 @@ ASYNCIO_CLASSES = (
     *(asyncio.StreamReader, asyncio.StreamWriter, asyncio.BaseTransport),
     *(asyncio.Event, asyncio.Queue, asyncio.Lock),
 )
-_numbers: dict[int, tuple[int, object]] = {}  # by id, since an attribute would show in vars()
+_address_of: Callable[[object], int] = object.__hash__  # as unique as id(), which calls audit hooks
+_numbers: dict[int, tuple[int, object]] = {}  # by address, since an attribute would show in vars()
 
 
 def _reproducible_hash(instance: object) -> int:
-    if entry := _numbers.get(id(instance)):
+    if entry := _numbers.get(_address_of(instance)):
         return entry[0]
     return int(_original_hash_method(type(instance))(instance))
 
@@ -41,7 +42,7 @@ def is_hashed_by_identity(cls: type) -> bool:
 
 
 def _assign_number(instance: object, draw: Callable[[], int]) -> None:
-    key, cls = id(instance), type(instance)
+    key, cls = _address_of(instance), type(instance)
     if key not in _numbers and cls.__weakrefoffset__ and is_hashed_by_identity(cls):
         forget = _numbers.pop
         _numbers[key] = draw(), weakref.ref(instance, lambda _: forget(key))

@@ -233,7 +233,7 @@ class Host:
     def send(self, dst: str, message: object) -> None:
         """Send a message to a node."""
         if self.ctx is not None:
-            self.threads.note_activity()
+            self.threads.busy_loops.note_activity()
             self.ctx.send(dst, message)
 
     def observe(self, observation: object) -> None:

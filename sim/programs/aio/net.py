@@ -174,7 +174,7 @@ class Net:
         body = getattr(packet, "body", None)
         if body is None:
             return
-        self.host.threads.note_activity()
+        self.host.threads.busy_loops.note_activity()
         if type(packet) is Udp:
             self._deliver_datagram(src, packet.port, *body)
             return

@@ -100,7 +100,7 @@ def _wait_for_events(
     end_us = None if timeout is None else host.clock.now_us + timeout * 1e6
     while not (ready := events()):
         if timeout == 0:
-            host.threads.count_iteration()  # time must pass for a thread that polls in a loop
+            host.threads.busy_loops.count_iteration()  # time must pass if it polls in a loop
             break
         watched = list(fds)
         queues = [sock.waiters for fd in watched if (sock := host.net.sockets.get(fd))]

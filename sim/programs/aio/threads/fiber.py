@@ -48,9 +48,6 @@ class Fiber:
         self._greenlet: Any = None
         self._base: FrameType | None = None
 
-    def __hash__(self) -> int:
-        return self.ident
-
     def begin(self, body: Callable[[], None]) -> None:
         """Give the thread a function, which the next `resume` calls."""
         self._body, self.is_alive = body, True

@@ -37,7 +37,7 @@ def _before_statement() -> None:
 
 def _before_iteration() -> None:
     if (host := running.host) is not None:
-        host.threads.count_iteration()
+        host.threads.busy_loops.count_iteration()
 
 
 def compile_preemptible(source: str | bytes | ast.Module, filename: str) -> CodeType:

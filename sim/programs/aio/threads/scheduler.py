@@ -17,19 +17,16 @@ from typing import Any, NoReturn, TypeVar
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.programs.aio.running import Halt, running
 from splitbrain.sim.programs.aio.threads import fiber as fibers
+from splitbrain.sim.programs.aio.threads.busy_loops import FREE_ITERATIONS, BusyLoops
 from splitbrain.sim.programs.aio.threads.fiber import Fiber, Waiters
 from splitbrain.sim.programs.aio.threads.joining import HANDLE_ATTRIBUTE, ThreadHandle
 
 __all__ = ["PREEMPTED", "Fiber", "Killed", "Scheduler", "ThreadExit", "Waiters", "wake_all"]
 
 T = TypeVar("T")
-PREEMPTED, SPINNING = "preempted", "a busy loop"
+PREEMPTED = "preempted"
 _UNLIMITED = 1 << 29
 _MAX_STALL_S = 0.005  # CPython's switch interval
-_FREE_ITERATIONS = 2000  # a thread whose `while` loops iterate more often without blocking spins,
-_SLICE_ITERATIONS, _SLICE_S = 50, 0.002  # and from then on this many iterations take this long
-_POLLING_ITERATIONS = 25_000  # a thread that has once spun for these, a second, is taken to poll
-_POLLING_ERROR, _MAX_POLLING_S = 0.05, 0.1  # its slices last this share of the node's quiet time
 _BATCH = 8  # threads to run before the loop may decide that time must pass
 _MAX_KILLS = 50
 _abandoned: list[Fiber] = []  # threads that caught every `Killed`; freeing one would resume it
@@ -96,11 +93,10 @@ class Scheduler:
         self.preempted: dict[Fiber, object] = {}
         self.reports: Any = None
         self.exit_waiters: Waiters = {}
+        self.busy_loops = BusyLoops(self, host.clock)
         self._runnable: list[Fiber] = []
         self._first: Fiber | None = None
         self._is_scheduled = False
-        self._active_us = 0
-        self._slowed_pollers: Waiters = {}
         self._context = Context()
 
     @cached_property
@@ -200,8 +196,8 @@ class Scheduler:
     def _resume(self, fiber: Fiber) -> None:
         self.current, was_alive = fiber, self.host.alive
         self._draw_budget()
-        if fiber.iterations < _FREE_ITERATIONS:
-            self.note_activity()
+        if fiber.iterations < FREE_ITERATIONS:
+            self.busy_loops.note_activity()
         try:
             fiber.resume()
         finally:
@@ -248,7 +244,7 @@ class Scheduler:
         try:
             while True:
                 left_s = None if end_us is None else (end_us - clock.now_us) / 1e6
-                self._block(fiber, what, left_s)
+                self.block(fiber, what, left_s)
                 if (result := ready()) or fiber.timed_out:
                     return result
         finally:
@@ -262,7 +258,8 @@ class Scheduler:
         if seconds or (self.current is not None and fibers.greenlet is not None):
             self.wait_until(bool, (), max(seconds, 1e-5), "time.sleep()")
 
-    def _block(self, fiber: Fiber, what: str, timeout_s: float | None) -> None:
+    def block(self, fiber: Fiber, what: str, timeout_s: float | None) -> None:
+        """Suspend the running thread until it is woken or the timeout has passed."""
         self._unwind_if_dead(fiber)
         self.require_greenlet(what)
         timer = None
@@ -278,7 +275,7 @@ class Scheduler:
         """Wait only for threads that need no time: the host's loop is also its network stack."""
         if running.host is not self.host or not self.host.alive:  # a finalizer
             raise Killed
-        for _ in range(0 if self.is_observing else _FREE_ITERATIONS):
+        for _ in range(0 if self.is_observing else FREE_ITERATIONS):
             for fiber in self.preempted:
                 self.wake(fiber)
             if not self._runnable:
@@ -377,40 +374,15 @@ class Scheduler:
             return
         self._unwind_if_dead(fiber)  # at every statement, so that no handler of the program runs
         is_alone = fiber is self.main and len(self.fibers) == 1 and not self.loop.has_jobs()
-        if not is_alone and fiber.iterations < _FREE_ITERATIONS:
+        if not is_alone and fiber.iterations < FREE_ITERATIONS:
             self.preempted[fiber] = place
             self.host.machine.app_usage.preempted[self.host.machine.node.id] = self.preempted
             try:
-                self._block(fiber, PREEMPTED, _MAX_STALL_S * self._rng.random() ** 4)
+                self.block(fiber, PREEMPTED, _MAX_STALL_S * self._rng.random() ** 4)
             finally:
                 del self.preempted[fiber]
         else:
             self._draw_budget()
-
-    def count_iteration(self) -> None:
-        """Let time pass in a busy loop, since computation is otherwise free."""
-        if (fiber := self.current) is not None:
-            fiber.iterations += 1
-            if fiber.iterations > _FREE_ITERATIONS and fiber.iterations % _SLICE_ITERATIONS == 0:
-                self._end_slice(fiber)
-
-    def _end_slice(self, fiber: Fiber) -> None:
-        # While nothing happens on the node, only the clock can end a polling loop. Longer slices
-        # then save most of the work, and make a deadline late by a small share of its length.
-        fiber.is_poller |= fiber.iterations >= _FREE_ITERATIONS + _POLLING_ITERATIONS
-        quiet_s = (self.host.clock.now_us - self._active_us) / 1e6 if fiber.is_poller else 0
-        if quiet_s * _POLLING_ERROR <= _SLICE_S:
-            self._block(fiber, SPINNING, _SLICE_S)
-            return
-        self._slowed_pollers[fiber] = None
-        self._block(fiber, SPINNING, min(quiet_s * _POLLING_ERROR, _MAX_POLLING_S))
-        self._slowed_pollers.pop(fiber, None)
-
-    def note_activity(self) -> None:
-        """Let polling threads look at once, because a packet or a thread may change their state."""
-        self._active_us = self.host.clock.now_us
-        while self._slowed_pollers:
-            self.wake(self._slowed_pollers.popitem()[0])
 
     # -- the end --------------------------------------------------------------------------
 
