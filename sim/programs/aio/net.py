@@ -33,7 +33,7 @@ def create_socket(
     if fileno in host.net.sockets:
         return host.net.sockets[fileno].new_object_for(fileno)  # type: ignore[no-any-return]
     kind = socket.SOCK_STREAM if type == -1 else type & 15
-    cls = _CLASSES.get(kind)
+    cls: Any = _CLASSES.get(kind)
     if family not in (-1, socket.AF_INET, socket.AF_INET6) or fileno is not None or not cls:
         host.raise_not_simulated("a Unix, raw or inherited socket", "use TCP or UDP on localhost")
     sock: Socket = cls(host.net, proto)
