@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, TypeVar, cast
 
+from splitbrain._runtime.text import truncate
 from splitbrain.protocols.values import Map
 
 Path = tuple[str | int, ...]
@@ -100,7 +101,7 @@ def format_value_for_error(given: object) -> str:
     """Format a value for an error message, truncated to one short printable line."""
     text = "nothing" if given is None else repr(given)
     text = text.encode("utf-8", "backslashreplace").decode()
-    return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[: _MAX_VALUE_LENGTH - 3]}..."
+    return truncate(text, _MAX_VALUE_LENGTH, "...")
 
 
 _SYNONYMS = {

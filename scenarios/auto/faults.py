@@ -7,7 +7,7 @@ often masks the bugs that another would expose.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -28,6 +28,7 @@ from splitbrain.sim.faults.faults import (
     Restart,
     Target,
     Targets,
+    node_targets,
 )
 from splitbrain.sim.faults.targets import ALL
 
@@ -135,7 +136,11 @@ class FaultPlanner:
     # -- targets --------------------------------------------------------------------------
 
     def _target(self) -> Targets:
-        return self._leader if self._aims_at_leader() else _named([self.draw.choice(self._nodes)])
+        return (
+            self._leader
+            if self._aims_at_leader()
+            else node_targets([self.draw.choice(self._nodes)])
+        )
 
     def _aims_at_leader(self) -> bool:
         return self.draw.chance(self._leader_share)
@@ -148,7 +153,9 @@ class FaultPlanner:
         """Draw the senders and the receivers of some links."""
         if self.draw.chance(0.25):
             one = self.draw.choice(self._nodes)
-            return _named([one]), _named([self.draw.choice([n for n in self._nodes if n != one])])
+            return node_targets([one]), node_targets(
+                [self.draw.choice([n for n in self._nodes if n != one])]
+            )
         return (self._target(), (ALL,)) if self.draw.chance() else ((ALL,), self._target())
 
     # -- crashes --------------------------------------------------------------------------
@@ -171,7 +178,7 @@ class FaultPlanner:
             for node in draw.subset(candidates, draw.choice(range(1, limit + 1))):
                 at_us = draw.time(draw.between(line.start_us, line.heal_us))
                 at_us = min(self._during_next_call(at_us, 2 * line.pace_us), line.heal_us)
-                self._faults.append(Crash(at_us=at_us, targets=_named([node])))
+                self._faults.append(Crash(at_us=at_us, targets=node_targets([node])))
 
     def _crash(self, at_us: int, until_us: int) -> Iterator[Fault]:
         draw, limit = self.draw, self.model.assumptions.max_failures
@@ -185,7 +192,7 @@ class FaultPlanner:
         if size == 1 and limit is None and {*may_crash} >= {*may_lead} and self._aims_at_leader():
             targets = self._leader
         else:
-            targets = _named(draw.subset(candidates, max(0, size)))
+            targets = node_targets(draw.subset(candidates, max(0, size)))
         is_mid_step = self.mid_step and until_us - at_us >= self.line.pace_us and draw.chance(0.2)
         escape = draw.choice(range(min(3, len(self._nodes)))) if is_mid_step else None
         if targets:
@@ -221,14 +228,14 @@ class FaultPlanner:
     def _split(self, at_us: int, until_us: int) -> Iterator[Fault]:
         if self._aims_at_leader():
             return self._partition(at_us, until_us, shape="minority", groups=(self._leader,))
-        side = _named(self.draw.subset(self._nodes, len(self._nodes) // 2))
+        side = node_targets(self.draw.subset(self._nodes, len(self._nodes) // 2))
         return self._partition(at_us, until_us, groups=(side,))
 
     def _one_way(self, at_us: int, until_us: int) -> Iterator[Fault]:
         return self._partition(at_us, until_us, shape="one_way", groups=self._ends())
 
     def _bridge(self, at_us: int, until_us: int) -> Iterator[Fault]:
-        bridge = _named([self.draw.choice(self._nodes)])
+        bridge = node_targets([self.draw.choice(self._nodes)])
         return self._partition(at_us, until_us, shape="bridge", groups=(bridge,))
 
     def _hold(self, at_us: int, until_us: int) -> Iterator[Fault]:
@@ -251,7 +258,7 @@ class FaultPlanner:
 
     def _lost_replies(self, at_us: int, until_us: int) -> Iterator[Fault]:
         """Make clients retry operations that have already taken effect."""
-        clients, loss = _named(self.clients), round(self.draw.between(0.2, 0.8), 2)
+        clients, loss = node_targets(self.clients), round(self.draw.between(0.2, 0.8), 2)
         yield Link(at_us=at_us, until_us=until_us, src=(ALL,), dst=clients, both=False, loss=loss)
 
     def _add_noise(self) -> None:
@@ -288,10 +295,6 @@ _KINDS: dict[str, Callable[[FaultPlanner, int, int], Iterator[Fault]]] = {
     "delay": FaultPlanner._delay,
     "lost-replies": FaultPlanner._lost_replies,
 }
-
-
-def _named(nodes: Iterable[NodeId]) -> Targets:
-    return tuple(Target("node", node) for node in nodes)
 
 
 def _overlaps(fault: Fault, from_us: int, until_us: int) -> bool:

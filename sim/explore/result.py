@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field, fields, is_dataclass
 from enum import Enum
 from typing import Any
 
+from splitbrain._runtime.text import truncate
 from splitbrain.protocols.canonical import encode, to_json_data
 from splitbrain.protocols.step import CancelTimer, Fire, Invoke, Observe, Reply, Send, SetTimer
 from splitbrain.protocols.values import Log, Map, NodeId
@@ -271,8 +272,7 @@ def _effect_fields(effect: Any) -> dict[str, Any]:
 
 
 def _format_truncated(value: Any, max_length: int = 160) -> str:
-    text = format_value(value)
-    return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
+    return truncate(format_value(value), max_length)
 
 
 def format_value(value: Any) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.values import Map
 from splitbrain.sim.faults.faults import (
     ClockDrift,
@@ -94,8 +95,7 @@ def _format_target(target: Target) -> str:
 
 
 def _format_targets(targets: Targets) -> str:
-    *first, last = [_format_target(target) for target in targets]
-    return f"{', '.join(first)} and {last}" if first else last
+    return join_with_and([_format_target(target) for target in targets])
 
 
 def _are_targets_plural(targets: Targets) -> bool:

@@ -7,6 +7,7 @@ run ends or a ``Recover``, ``Resume`` or ``Release`` undoes it.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field, fields
 from typing import Any, Literal
 
@@ -31,6 +32,11 @@ class Target:
 
 
 Targets = tuple[Target, ...]
+
+
+def node_targets(nodes: Iterable[str]) -> Targets:
+    """Return the targets that select ``nodes`` by id."""
+    return tuple(Target("node", node) for node in nodes)
 
 
 @dataclass(frozen=True, slots=True)

@@ -242,7 +242,7 @@ def _with_resolved_targets(fault: Any, nodes: Sequence[NodeId]) -> f.Fault:
     ``nodes`` lists the selected nodes. If it is empty, the fault is returned unchanged.
     """
     dynamic = any(one.kind in ("role", "random") for one in getattr(fault, "targets", ()))
-    named = tuple(f.Target("node", node) for node in nodes)
+    named = f.node_targets(nodes)
     resolved: f.Fault = replace(fault, targets=named) if dynamic and named else fault
     return resolved
 

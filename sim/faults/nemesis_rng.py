@@ -11,7 +11,7 @@ from random import Random
 from typing import Any, TypeVar, cast
 
 from splitbrain.protocols.values import MS, SECOND
-from splitbrain.sim.faults.faults import Fault, Target, TargetKind, Targets
+from splitbrain.sim.faults.faults import Fault, Target, TargetKind, Targets, node_targets
 from splitbrain.sim.faults.nemesis_options import NO_OPTIONS, KindOptions, Range
 from splitbrain.sim.faults.targets import ALL, TRIGGER
 
@@ -200,7 +200,7 @@ class FaultSampler:
     def nodes_to_targets(self, nodes: Iterable[str]) -> Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
         chosen = tuple(nodes)
-        return tuple(Target("node", node) for node in self.nodes if node in chosen)
+        return node_targets(node for node in self.nodes if node in chosen)
 
     def draw_single_target(self) -> Targets:
         """Draw a fault target that selects one node: by id, by role, or at random."""

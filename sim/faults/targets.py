@@ -13,7 +13,15 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Literal, cast
 
 from splitbrain.sim.cluster.twins import SUFFIX
-from splitbrain.sim.faults.faults import Hold, Link, OneMessage, Partition, Target, Targets
+from splitbrain.sim.faults.faults import (
+    Hold,
+    Link,
+    OneMessage,
+    Partition,
+    Target,
+    Targets,
+    node_targets,
+)
 from splitbrain.sim.validation import (
     FieldError,
     Fields,
@@ -109,7 +117,7 @@ def _parse_target_or_group(value: object, setting: PlanScope) -> Targets:
     """Parse one target, expanding the name of a node group such as ``worker`` to its nodes."""
     name = value.get("role") if isinstance(value, Mapping) and len(value) == 1 else value
     if isinstance(name, str) and name in setting.kinds and name not in setting.nodes:
-        return tuple(Target("node", node) for node in setting.kinds[name])
+        return node_targets(setting.kinds[name])
     return (parse_target(value, setting),)
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
+from splitbrain._runtime.text import truncate
+
 _MAX_LENGTH = 80
 
 
@@ -47,5 +49,4 @@ class HistoryError(ValueError):
 
 def short_repr(value: object) -> str:
     """Return a truncated ASCII repr of a value, for error messages."""
-    text = ascii(value)
-    return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."
+    return truncate(ascii(value), _MAX_LENGTH, "...")

@@ -11,6 +11,7 @@ from dataclasses import replace
 from io import BytesIO
 from typing import Any, Final, Literal, TypeAlias, get_args
 
+from splitbrain._runtime.text import printable_path
 from splitbrain.sim.history import event_pairing as events
 from splitbrain.sim.history.alternative_parses import (
     has_keys_in_values,
@@ -91,7 +92,7 @@ def read_history(
     Raises:
         HistoryError: If the file is unreadable or invalid. No other exception is raised.
     """
-    name = "".join(c if c.isprintable() else "?" for c in str(path))
+    name = printable_path(path)
     try:
         with open(path, "rb") as file:
             data = file.read(MAX_BYTES + 1)

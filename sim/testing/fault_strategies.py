@@ -35,7 +35,7 @@ class _TargetStrategies:
 
     def node_ids_to_targets(self, chosen: Sequence[NodeId]) -> f.Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
-        return tuple(f.Target("node", node) for node in self.nodes if node in chosen)
+        return f.node_targets(node for node in self.nodes if node in chosen)
 
 
 Draw = Callable[[_TargetStrategies], AnyStrategy]

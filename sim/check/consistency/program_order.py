@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 
+from splitbrain._runtime.text import truncate
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task, back_to_back_predecessors
 
@@ -88,5 +89,4 @@ def has_back_to_back_operations(tasks: Sequence[Task], model: Model) -> bool:
 
 def format_operation_briefly(task: Task) -> str:
     """Format an operation for a message, truncated if it is long."""
-    text = str(task.operation).removeprefix("client ")
-    return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."
+    return truncate(str(task.operation).removeprefix("client "), _MAX_LENGTH, "...")

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from splitbrain._runtime.text import truncate
 from splitbrain.sim.check.linearizable.model import PENDING, Model
 from splitbrain.sim.check.linearizable.search import Search
 from splitbrain.sim.check.linearizable.search_input import (
@@ -120,8 +121,7 @@ def _format_operation(operation: Operation, unit: str) -> str:
 
 
 def _short_repr(value: Any) -> str:
-    text = stable_repr(value)
-    return text if len(text) <= _MAX_LENGTH else text[: _MAX_LENGTH - 3] + "..."
+    return truncate(stable_repr(value), _MAX_LENGTH, "...")
 
 
 def explain_violation(

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import (
     json_option,
     note,
@@ -117,7 +118,7 @@ def _print_table(answer: QueryRows, *, quiet: bool) -> None:
         print_text("\n".join(lines[bool(count) :]))
         count += len(rows)
     if not quiet:
-        note(f"{count:,} row{'s' * (count != 1)}" if count else "the query returned no rows")
+        note(pluralize(count, "row") if count else "the query returned no rows")
 
 
 def _for_json(value: Any) -> Any:

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.progress import end_status, status
 
 if TYPE_CHECKING:
@@ -50,7 +51,7 @@ class Progress:
         """Print the final seed count, elapsed time and rate."""
         if not self._quiet:
             done, took = self._done(self._clock())
-            seeds = "1 seed" if done == 1 else f"{done:,} seeds"
+            seeds = pluralize(done, "seed")
             status(f"{self._label}: {seeds} in {_time(took)}, {_rate(done / took)}")
             end_status()
 

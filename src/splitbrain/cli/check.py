@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from splitbrain._runtime.text import pluralize, printable_path
 from splitbrain.cli.common import json_option, note, print_result, with_examples
 from splitbrain.cli.error_handling import CommandError, worst_exit_code
 from splitbrain.cli.options import time_option
@@ -140,9 +141,9 @@ def command(
         raise CommandError(str(error)) from None
     except ModelError as error:
         hint = "" if model else " (--model NAME)"
-        raise CommandError(f"{_printable(file)}: {error}{hint}") from None
+        raise CommandError(f"{printable_path(file)}: {error}{hint}") from None
     history, analysis, verdict = result.history, result.analysis, result.verdict.verdict
-    data: dict[str, Any] = {"schema": SCHEMA, "file": _printable(file), "model": result.model}
+    data: dict[str, Any] = {"schema": SCHEMA, "file": printable_path(file), "model": result.model}
     data |= {"unit": history.unit, "operations": len(history), "notes": [*history.notes]}
     data["checked"] = [*result.results]
     if analysis is not None:
@@ -168,10 +169,6 @@ def parse_budget(text: str | None) -> Budget:
     return search_budget(text)
 
 
-def _printable(path: Path) -> str:
-    return "".join(c if c.isprintable() else "?" for c in str(path))
-
-
 # -- output -------------------------------------------------------------------------------------
 
 
@@ -189,10 +186,9 @@ def _lines(history: History, analysis: Analysis) -> Iterator[str]:
             yield f"\n{result.counterexample.explanation}"
         return
     returned = sum(part.returned for part in analysis.parts)
-    objects = len(analysis.parts)
     yield (
-        f"  {len(history):,} operations, {returned:,} returned, {objects:,} "
-        f"object{'' if objects == 1 else 's'}, {analysis.search_step_count:,} steps"
+        f"  {len(history):,} operations, {returned:,} returned, "
+        f"{pluralize(len(analysis.parts), 'object')}, {analysis.search_step_count:,} steps"
     )
     yield from _counts([result])
     yield from _notes(history)

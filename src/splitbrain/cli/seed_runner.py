@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import duration, note
 from splitbrain.cli.options import parse_workers, worker_count_option
 
@@ -74,7 +75,7 @@ def run_seeds(
     except KeyboardInterrupt as error:
         resume = "use --resume" if advises else "repeat the command"
         count = len(folder) - len(folder.deferred)
-        done = "1 seed is" if count == 1 else f"{count:,} seeds are"
+        done = pluralize(count, "seed is", "seeds are")
         note(f"\ninterrupted; {done} complete and stored; {resume} to continue")
         for where in getattr(error, "__notes__", ()):
             note(where)
@@ -92,7 +93,7 @@ def _stop_reason(stop: Stop, folder: Folder) -> str:
     bad = len(folder.bad)
     if stop.failures is None or bad < stop.failures:
         return "stopped: time limit reached; use --resume to run the remaining seeds"
-    failed = "1 seed has failed" if bad == 1 else f"{bad:,} seeds have failed"
+    failed = pluralize(bad, "seed has failed", "seeds have failed")
     return f"stopped: {failed}; use --resume --stop-after {bad + 1} to find the next one"
 
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import (
     announce_file,
     json_option,
@@ -237,7 +238,7 @@ class _Progress:
         size = ", ".join(f"{n} {what}{'s' if n > 1 else ''}" for what, n in left.items() if n)
         if size != self._shown:
             self._shown = size
-            status(f"{'1 try' if asked == 1 else f'{asked:,} tries'}: {size} left")
+            status(f"{pluralize(asked, 'try', 'tries')}: {size} left")
 
     def end(self) -> None:
         if self._shown:

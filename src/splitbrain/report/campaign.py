@@ -7,9 +7,10 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evidence_lines
-from splitbrain.report.number_format import label_with_unit, statistic, unit_of
+from splitbrain.report.number_format import label_with_unit, percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.units import format_duration
@@ -69,11 +70,11 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
         return
     verdicts = ", ".join(f"{count:,} {coloured(name)}" for name, count in counts.items() if count)
     which = seeds["which"] if len(seeds["which"]) <= 60 else f"{seeds['which'][:57]}…"
-    yield f"{summary['scenario']}: {_seeds(seeds['done'])} ({which}): {verdicts}"
+    yield f"{summary['scenario']}: {pluralize(seeds['done'], 'seed')} ({which}): {verdicts}"
     share, interval = summary["failing"]["share"], summary["failing"]["interval"]
     if interval is not None:
-        between = f"{_percent(interval['low'])} to {_percent(interval['high'])}"
-        yield f"failing: {_percent(share)}, 95 % confidence interval {between}"
+        between = f"{percent(interval['low'])} to {percent(interval['high'])}"
+        yield f"failing: {percent(share)}, 95 % confidence interval {between}"
     if auto := summary.get("auto_nemesis"):
         scale, kinds = format_duration(auto["time_scale_us"]), ", ".join(auto["faults"])
         yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
@@ -82,7 +83,8 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
 def _format_seeds(group: Mapping[str, Any], limit: int) -> str:
     """Format a seed count and the first ``limit`` seeds, such as ``3 seeds (5, 8, …)``."""
     more = ", …" if group["count"] > limit else ""
-    return f"{_seeds(group['count'])} ({', '.join(map(str, group['seeds'][:limit]))}{more})"
+    listed = ", ".join(map(str, group["seeds"][:limit]))
+    return f"{pluralize(group['count'], 'seed')} ({listed}{more})"
 
 
 def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
@@ -116,7 +118,7 @@ def _coverage_conditions(found: Mapping[str, Mapping[str, int]], seeds: int) -> 
     """
     rows = []
     for name, one in found.items():
-        share = _percent(one["seeds"] / seeds) if one["seeds"] else coloured("unused", "never")
+        share = percent(one["seeds"] / seeds) if one["seeds"] else coloured("unused", "never")
         so_far = one["steps"] > 1 and not one["seeds"]
         steps = f"{one['most_steps']} of {one['steps']} steps" if so_far else ""
         rows.append([f"{one['seeds']:,}", share, name, steps])
@@ -163,11 +165,3 @@ def _growth(states: Mapping[str, Any]) -> str:
     curve = ", ".join(f"{total:,} after {seeds:,}" for seeds, total in growth)
     word = "seed" if growth and growth[-1][0] == 1 else "seeds"
     return f"{states['distinct']:,} ({curve} {word})" if growth else "0"
-
-
-def _percent(share: float) -> str:
-    return f"{100 * share:.3g} %"
-
-
-def _seeds(count: int) -> str:
-    return "1 seed" if count == 1 else f"{count:,} seeds"

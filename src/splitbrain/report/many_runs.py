@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from textwrap import wrap
 from typing import Any
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.report.table import coloured
 
 _MAX_WARNINGS = 10
@@ -20,7 +21,7 @@ def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
     if warned:
         yield ""
     for one in warned[:_MAX_WARNINGS]:
-        runs = f"{one['count']:,} {unit}{'' if one['count'] == 1 else 's'}"
+        runs = pluralize(one["count"], unit)
         yield f"warning: {' '.join(one['message'].split())} ({runs}, first seed {one['seed']})"
     if len(warned) > _MAX_WARNINGS:
         yield f"and {len(warned) - _MAX_WARNINGS} more warnings, which --json lists"

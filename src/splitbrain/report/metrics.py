@@ -12,6 +12,7 @@ from splitbrain.report.number_format import (
     duration,
     format_timestamp,
     interval_of,
+    percent,
     probability,
 )
 from splitbrain.report.table import table
@@ -267,15 +268,11 @@ def _training(_: str, found: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _freshness(_: str, found: Mapping[str, Any]) -> Iterator[str]:
-    refused, stale = (_percent(found[key]) for key in ("refused", "stale"))
+    refused, stale = (percent(found[key]) for key in ("refused", "stale"))
     yield "availability and staleness"
     yield f"  {count(found['operations'])} operations: {refused} rejected or unanswered"
     reads = f"  {count(found['reads'])} reads: {stale} stale"
-    yield f"{reads}, {_percent(found['siblings'])} with several versions"
-
-
-def _percent(share: float | None) -> str:
-    return NOTHING if share is None else f"{100 * share:.3g} %"
+    yield f"{reads}, {percent(found['siblings'])} with several versions"
 
 
 # -- others -------------------------------------------------------------------------------------

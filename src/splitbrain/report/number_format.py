@@ -54,6 +54,11 @@ def probability(value: float | None) -> str:
     return f"{value:.{places}f}"
 
 
+def percent(share: float | None) -> str:
+    """Format a fraction as a percentage with three significant digits: ``12.5 %``."""
+    return NOTHING if share is None else f"{100 * share:.3g} %"
+
+
 def count(number: float) -> str:
     """Format a number with thousands separators: ``4,552``."""
     return f"{number:,}"

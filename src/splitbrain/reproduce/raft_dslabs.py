@@ -28,7 +28,7 @@ from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.reproduce.raft_setup import make_cluster, node_names
 from splitbrain.sim.cluster import Cluster, OperationRecord
-from splitbrain.sim.faults.faults import Partition, Target
+from splitbrain.sim.faults.faults import Partition, node_targets
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.links.latency import Uniform
 
@@ -127,7 +127,7 @@ def partitions(seed: int, start_us: int, clients: tuple[NodeId, ...]) -> list[Pa
     plan = []
     for at_us in range(start_us, start_us + LASTS_US, EVERY_US):
         chosen = (*rng.sample(node_names(SERVERS), SERVERS // 2 + 1), *clients)
-        group = tuple(Target("node", name) for name in chosen)
+        group = node_targets(chosen)
         plan.append(Partition(at_us=at_us, until_us=at_us + EVERY_US, groups=(group,)))
     return plan
 

@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.classroom.lessons.lesson import Exercise, Lesson
 from splitbrain.classroom.lessons.runner import scenario_of
 from splitbrain.classroom.lessons.scene import Scene
@@ -54,7 +55,7 @@ def rules(exercise: Exercise) -> list[str]:
     found = [f"changes to {', '.join(exercise.may)}"]
     if exercise.max_faults:
         kinds = f" ({', '.join(exercise.faults)})" if exercise.faults else ""
-        found.append(f"at most {exercise.max_faults} fault{'s' * (exercise.max_faults > 1)}{kinds}")
+        found.append(f"at most {pluralize(exercise.max_faults, 'fault')}{kinds}")
     return found
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from splitbrain._runtime.text import join_with_and
 from splitbrain.classroom.lessons.scene import Find, Scene, at_end
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.sim.check.result import Result
@@ -25,8 +26,7 @@ Facts = Mapping[str, object]
 
 def join_node_names(nodes: Sequence[str]) -> str:
     """Join node names for use in prose: "n1, n2 and n3"."""
-    *first, last = nodes or ("nobody",)
-    return f"{', '.join(first)} and {last}" if first else last
+    return join_with_and(nodes) if nodes else "nobody"
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,6 +20,7 @@ from functools import partial
 from itertools import islice
 from typing import Any
 
+from splitbrain._runtime.text import truncate
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.scenario_descriptions import DescribedFaults
 from splitbrain.classroom.live.user_actions import ActionContext, apply_action
@@ -219,7 +220,7 @@ class Session:
 
     def _unique_name(self, text: str) -> str:
         """Derive a unique branch name from ``text``."""
-        name = text if len(text) <= MAX_NAME else f"{text[: MAX_NAME - 1]}…"
+        name = truncate(text, MAX_NAME)
         number = 2
         while name in self.branches:
             name = f"{text[: MAX_NAME - 6]} ({number})"

@@ -29,6 +29,7 @@ from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.code_digest import modules_named, user_module_sources
 from splitbrain.sim.validation import FieldError
+from splitbrain.views.viewer.page import app_source
 
 __all__ = ["GROUPS", "Site", "items", "page", "site", "starter_item"]
 
@@ -97,7 +98,7 @@ def page(offered: Sequence[Item], about: Sequence[tuple[str, str]], data: str) -
     """
     given = {"version": __version__, "items": offered, "licences": about, "opening": recording()}
     filled = {
-        "style": f"{_shared('style.css')}\n{_app('site.css')}",
+        "style": f"{app_source('style.css')}\n{_app('site.css')}",
         "given": json.dumps(given, ensure_ascii=False).replace("<", "\\u003c"),
         "script": _page_script(),
         "data": data,
@@ -116,7 +117,7 @@ def _script(contents: Mapping[str, bytes]) -> str:
 
 def _page_script() -> str:
     shared, own = _SCRIPTS
-    sources = {f"{name}.js": _shared(f"{name}.js") for name in shared}
+    sources = {f"{name}.js": app_source(f"{name}.js") for name in shared}
     sources |= {f"{name}.js": _app(f"{name}.js") for name in own}
     blocks = "\n".join(f"{{ // {name}\n{text}}}" for name, text in sources.items())
     return f"(() => {{\n'use strict';\nconst sb = {{}};\nwindow.lab = sb;\n{blocks}\n}})();"
@@ -124,10 +125,6 @@ def _page_script() -> str:
 
 def _app(name: str) -> str:
     return (files("splitbrain.classroom.site") / "app" / name).read_text(encoding="utf-8")
-
-
-def _shared(name: str) -> str:
-    return (files("splitbrain.views.viewer") / "app" / name).read_text(encoding="utf-8")
 
 
 # -- menu items -----------------------------------------------------------------------------------

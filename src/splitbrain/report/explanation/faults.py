@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from splitbrain._runtime.text import join_nodes
 from splitbrain.report.number_format import in_seconds
 from splitbrain.report.trace_index import LazyEvents
-from splitbrain.report.value_summary import join_nodes
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.validate import NODE, Event

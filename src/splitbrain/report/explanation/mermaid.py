@@ -6,10 +6,10 @@ import re
 import textwrap
 from collections.abc import Iterable, Iterator
 
+from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.model import Explanation, Step, WitnessOperation
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.sanitize import one_line
-from splitbrain.report.value_summary import truncate
 
 _SYNTAX = re.compile(r"[#;%<>&$`\\\ufb02\u00b6]|:(?! )|(?<=wrap):")
 """Mermaid's syntax inside a text: entities, statement ends, comments, directives, HTML, formulas,

@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
+from splitbrain._runtime.text import join_nodes
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import Cell, canonical, type_name
 from splitbrain.report.explanation.values import ABSENT, format_payload
-from splitbrain.report.value_summary import join_nodes
 from splitbrain.sim.trace.replay import StateReplay, copy_value
 
 _MAX_CELLS, _MAX_GROUPS, _WIDTH = 4, 6, 70

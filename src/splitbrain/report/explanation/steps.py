@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from splitbrain._runtime.text import join_nodes
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import EventFacts, own_type, payload
 from splitbrain.report.explanation.faults import blocked_links
@@ -23,7 +24,6 @@ from splitbrain.report.explanation.values import (
     without_fields,
 )
 from splitbrain.report.number_format import duration, format_timestamp
-from splitbrain.report.value_summary import join_nodes
 from splitbrain.sim.trace.validate import STEPS, WIRE, Event
 
 _PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.facts import PACKET, Fact, facts_in, own_type, payload, type_name
 from splitbrain.report.sanitize import one_line
-from splitbrain.report.value_summary import truncate
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.trace.format_events import format_value
 

@@ -30,7 +30,7 @@ from splitbrain.sim.explore.model import Model, without
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.explore.steps import Envelope, Step
-from splitbrain.sim.faults.faults import Crash, Fault, Partition, Target, Targets, Twin
+from splitbrain.sim.faults.faults import Crash, Fault, Partition, Twin, node_targets
 from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan, describe
 
@@ -112,8 +112,8 @@ def _twin(scenario: Scenario, node: NodeId) -> Fault:
 
     Both copies can communicate with all other nodes.
     """
-    others = _targets(*(name for name in scenario.nodes if name != node))
-    return Twin(at_us=0, targets=_targets(node), both_talk_to=others)
+    others = node_targets(name for name in scenario.nodes if name != node)
+    return Twin(at_us=0, targets=node_targets([node]), both_talk_to=others)
 
 
 def _faults(steps: list[tuple[Step | None, EncodedState]]) -> list[Fault]:
@@ -129,15 +129,13 @@ def _faults(steps: list[tuple[Step | None, EncodedState]]) -> list[Fault]:
             faults[index] = replace(faults[index], until_us=at_us)
         elif step.kind == "partition":
             active[""] = len(faults)
-            faults.append(Partition(at_us=at_us, groups=(_targets(*step.side),)))
+            faults.append(Partition(at_us=at_us, groups=(node_targets(step.side),)))
         elif step.kind == "crash" or step.escaped is not None:
             active[step.node] = len(faults)
-            faults.append(Crash(at_us=at_us, targets=_targets(step.node), escape=step.escaped))
+            faults.append(
+                Crash(at_us=at_us, targets=node_targets([step.node]), escape=step.escaped)
+            )
     return faults
-
-
-def _targets(*nodes: NodeId) -> Targets:
-    return tuple(Target("node", node) for node in nodes)
 
 
 class _PathReplayer:
@@ -267,7 +265,7 @@ class _PathReplayer:
         now, recorder = self.cluster.now, self.cluster.recorder
         assert recorder is not None
         ends = {"fault": "at_us", "heal": "until_us"}[kind]
-        targets = _targets(about) if about else None
+        targets = node_targets([about]) if about else None
         index, fault = next(
             (n, f)
             for n, f in enumerate(self.run.plan)

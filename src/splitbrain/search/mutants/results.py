@@ -12,6 +12,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from splitbrain._runtime.text import pluralize
+
 PATH = Path(__file__).with_name("found.json")
 TOOLS: Mapping[str, str] = {"campaign": "seed", "hypothesis": "example", "explorer": "state"}
 """Maps each search tool to the unit in which its effort is counted."""
@@ -78,5 +80,4 @@ def format_effort(name: str, tool: str) -> str:
     record = stored_results(name).get(tool, {})
     if not record.get("kind"):
         return ""
-    count, unit = int(record["count"]), TOOLS[tool]
-    return f"{count:,} {unit}{'s' if count != 1 else ''}"
+    return pluralize(int(record["count"]), TOOLS[tool])

@@ -7,6 +7,7 @@ from contextlib import closing
 from dataclasses import dataclass
 from typing import Any
 
+from splitbrain._runtime.text import truncate
 from splitbrain.search.root_cause.branched_runs import FailingRun, advance
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.trace.format_events import format_value
@@ -91,5 +92,4 @@ def _type(value: Any) -> str:
 
 
 def _short(value: Any) -> str:
-    text = "" if value is None else format_value(value)
-    return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[: _MAX_VALUE_LENGTH - 1]}…"
+    return "" if value is None else truncate(format_value(value), _MAX_VALUE_LENGTH)

@@ -19,6 +19,7 @@ from splitbrain.sim.faults.faults import (
     Target,
     Targets,
     Twin,
+    node_targets,
 )
 
 GRAINS = (SECOND, 100 * MS, 10 * MS, MS)
@@ -66,9 +67,9 @@ def simpler_targets(
         if targets is None or _is_one_node(targets):
             continue
         if name == "targets" and hit and not all(t.kind == "node" for t in targets):
-            yield replace(fault, **{name: _node_targets(hit)})  # type: ignore[arg-type]
+            yield replace(fault, **{name: node_targets(hit)})  # type: ignore[arg-type]
         for node in hit if name == "targets" and hit else nodes:
-            yield replace(fault, **{name: _node_targets([node])})  # type: ignore[arg-type]
+            yield replace(fault, **{name: node_targets([node])})  # type: ignore[arg-type]
 
 
 def _simpler_partitions(fault: Partition, nodes: Sequence[NodeId]) -> Iterator[Fault]:
@@ -77,16 +78,12 @@ def _simpler_partitions(fault: Partition, nodes: Sequence[NodeId]) -> Iterator[F
     if fault.shape == "one_way" and all(_is_one_node(group) for group in fault.groups):
         return
     for node in nodes:
-        yield replace(fault, shape="isolate", groups=(_node_targets([node]),))
+        yield replace(fault, shape="isolate", groups=(node_targets([node]),))
     if fault.shape == "groups" and all(t.kind == "node" for g in fault.groups for t in g):
         return
     for index, one in enumerate(nodes):
         for other in nodes[index + 1 :]:
-            yield replace(fault, shape="groups", groups=(_node_targets([one, other]),))
-
-
-def _node_targets(nodes: Sequence[NodeId]) -> Targets:
-    return tuple(Target("node", node) for node in nodes)
+            yield replace(fault, shape="groups", groups=(node_targets([one, other]),))
 
 
 def _is_one_node(targets: Targets) -> bool:

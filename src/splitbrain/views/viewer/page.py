@@ -157,16 +157,17 @@ def _policy(*, is_live: bool) -> str:
 @cache
 def _script() -> str:
     """Concatenate the viewer's scripts, each in its own block scope."""
-    blocks = "\n".join(f"{{ // {name}.js\n{_source(f'{name}.js')}}}" for name in SCRIPTS)
+    blocks = "\n".join(f"{{ // {name}.js\n{app_source(f'{name}.js')}}}" for name in SCRIPTS)
     return f"(() => {{\n'use strict';\nconst sb = {{}};\nwindow.splitbrain = sb;\n{blocks}\n}})();"
 
 
 @cache
 def _style() -> str:
-    return "\n".join(_source(f"{name}.css") for name in STYLES)
+    return "\n".join(app_source(f"{name}.css") for name in STYLES)
 
 
-def _source(name: str) -> str:
+def app_source(name: str) -> str:
+    """Read one of the viewer's scripts or style sheets."""
     return (files("splitbrain.views.viewer") / "app" / name).read_text(encoding="utf-8")
 
 
