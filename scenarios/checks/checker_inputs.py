@@ -6,12 +6,12 @@ by kind, so any protocol that emits them can be checked.
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.contract import declaration_of, field_of, kind_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
@@ -158,10 +158,9 @@ def _declared_targets(host: Any) -> Any:
         return (nodes,) if isinstance(nodes, str) else nodes
     if "monitors" not in spec_of(cls).fields or not (nodes and isinstance(nodes, _COLLECTIONS)):
         return None
-    warnings.warn(
+    warn_user(
         f"{cls.__name__}.monitors is state, so a peer that it drops need not be detected. Make it "
-        'a parameter, or confirm this with @sb.contract(monitors="monitors")',
-        stacklevel=1,
+        'a parameter, or confirm this with @sb.contract(monitors="monitors")'
     )
     return nodes
 

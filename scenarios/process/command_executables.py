@@ -5,11 +5,11 @@ from __future__ import annotations
 import glob
 import os
 import re
-import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.command_scenarios import Raw, command_kinds, values_under
 from splitbrain.sim.programs.command.keys import Launch
@@ -84,7 +84,7 @@ def executable_changes(stored: Mapping[str, Any], current: Mapping[str, Any]) ->
 def warn_of_changed_executables(stored: Mapping[str, Any], raw: Raw) -> None:
     """Warn if a stored failure is about to be repeated with other executables."""
     for change in executable_changes(stored, describe_executables(raw)):
-        warnings.warn(f"{change}. The stored failure may not recur", stacklevel=1)
+        warn_user(f"{change}. The stored failure may not recur")
 
 
 def _identify(executable: Mapping[str, Any]) -> str:

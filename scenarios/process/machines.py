@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import sys
 from dataclasses import is_dataclass
-from warnings import warn
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.canonical import describe_mutability
 from splitbrain.protocols.machines import MACHINES, Machine
 from splitbrain.scenarios.process.class_loading import import_object
@@ -82,7 +82,7 @@ def reconcile(own: Machine, wanted: Machine, *, explicit: bool) -> Machine:
     if is_bundled(own) and (not explicit or type(own) is type(wanted)):
         if own not in (wanted, type(own)()):
             message = f"traffic replaces the servers' prefilled {machine_name(own)} machine"
-            warn(f"{message}; to keep it, set traffic.machine to its module:name", stacklevel=1)
+            warn_user(f"{message}; to keep it, set traffic.machine to its module:name")
         return wanted
     if isinstance(wanted, type(own)) and not explicit:
         return wanted

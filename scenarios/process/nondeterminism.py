@@ -8,7 +8,6 @@ run, so a constant table is not reported, and steps cost nothing extra.
 from __future__ import annotations
 
 import sys
-import warnings
 from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import asdict, dataclass, fields, is_dataclass
@@ -16,17 +15,12 @@ from enum import Enum
 from functools import lru_cache, partial
 from itertools import chain, count, islice
 from random import Random
-from types import (
-    BuiltinFunctionType,
-    FunctionType,
-    MethodType,
-    ModuleType,
-    SimpleNamespace,
-)
+from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any, Literal
 
 from splitbrain._compat.old_names import is_ours
 from splitbrain._runtime import hash_seed
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.code_references import CONTAINERS, Reference, references
 from splitbrain.sim.programs.lifecycle import ProgramNode
@@ -85,7 +79,7 @@ class Finding:
 
     def warn(self) -> None:
         """Issue a `NondeterminismWarning`."""
-        warnings.warn(self.message, NondeterminismWarning, stacklevel=1)
+        warn_user(self.message, NondeterminismWarning)
 
 
 class NondeterminismMonitor:

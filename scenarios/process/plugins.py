@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
 from typing import Any, TypeVar
-from warnings import warn
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
 T = TypeVar("T")
@@ -44,7 +44,7 @@ def installed_plugins() -> tuple[Plugin, ...]:
         try:
             points = [one for one in package.entry_points if one.group.startswith("splitbrain.")]
         except (TypeError, ValueError) as error:
-            warn(f"cannot read the entry points of {package.name}: {error}", stacklevel=1)
+            warn_user(f"cannot read the entry points of {package.name}: {error}")
             continue
         if points and package.name not in packages:  # the first on sys.path is the one imported
             packages[package.name] = [

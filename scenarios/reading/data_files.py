@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-import warnings
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.reading.graphs import inline_graph
 from splitbrain.scenarios.reading.rtt_table import inline_rtt_table
 from splitbrain.scenarios.reading.yaml import MAX_BYTES
@@ -67,9 +67,7 @@ class _RecordingInliner:
         options = parse_read_options(fields)
         fields.raise_errors()
         name = str(value["file"])
-        options = replace(
-            options, warn=lambda text: warnings.warn(f"{name}: {_as_keys(text)}", stacklevel=1)
-        )
+        options = replace(options, warn=lambda text: warn_user(f"{name}: {_as_keys(text)}"))
         try:
             if not (self._folder / name).is_file():
                 raise FieldError(name, "an existing file, relative to the scenario's file")

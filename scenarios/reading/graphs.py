@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 import sys
 import unicodedata
-import warnings
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from datetime import timedelta
@@ -19,6 +18,7 @@ from math import isfinite, isnan
 from pathlib import Path
 from typing import Any
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.reading.graph_files import SUFFIXES, read_graph_file
 from splitbrain.scenarios.reading.yaml import MAX_BYTES, MAX_VALUES
 from splitbrain.sim.links.links import LINK_KEYS, parse_link
@@ -278,8 +278,7 @@ def _note_ignored_attributes(data: Mapping[str, Any]) -> None:
         names = {name for *_, attributes in data[f"{part}s"] for name in attributes}
         derived = {"label", *["latency_us"] * ("latency" in names)}  # see `topology_graph`
         if ignored := sorted(names - {*known, *derived}):
-            warnings.warn(
+            warn_user(
                 f"topology: ignoring the {part} attributes {', '.join(ignored)}; "
-                f"only {', '.join(known)} have an effect",
-                stacklevel=1,
+                f"only {', '.join(known)} have an effect"
             )

@@ -13,7 +13,6 @@ The same function works as an invariant in the model checker, which checks every
 from __future__ import annotations
 
 import sys
-import warnings
 from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
@@ -25,6 +24,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from splitbrain._runtime.error_attribution import definition, describe_error, error_location
 from splitbrain._runtime.watchdog import one_step
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.half_updates import HalfUpdates
@@ -161,11 +161,10 @@ class _PredicateCheck:
         except Exception as error:
             # Earlier releases evaluated predicates only after steps, so a working predicate may
             # assume that some node is up.
-            warnings.warn(
+            warn_user(
                 f"an invariant was not evaluated after a crash, because it raised "
                 f"{describe_error(error)} ({error_location(error)}); let it allow for nodes that "
-                "are down",
-                stacklevel=1,
+                "are down"
             )
 
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
@@ -234,13 +233,13 @@ class _PredicateCheck:
         code = getattr(self.predicate, "__code__", None)
         if self._evaluations and not self._has_read and code and code.co_names:  # not a constant
             text = f"the invariant never read the state ({definition(self.predicate)})"
-            warnings.warn(text, stacklevel=1)
+            warn_user(text)
         nodes = self.present._nodes
         with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
         unseen = (apps.read & apps.booted) - apps.assigned
         if blind := [name for name in nodes if name in unseen and nodes[name].spec in with_app]:
             text = f"an invariant reads `app`, but {', '.join(blind)} never assigned `node.app`"
-            warnings.warn(text, stacklevel=1)
+            warn_user(text)
         return evidence
 
 

@@ -6,11 +6,11 @@ Python considers almost every object true, so only the documented answers are ac
 from __future__ import annotations
 
 import traceback
-import warnings
 from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iterator
 from typing import Any
 
 from splitbrain._runtime.error_attribution import definition
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.client import Outcome
 from splitbrain.sim.check.evidence import Evidence
@@ -61,7 +61,7 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
             if predicate is not None and (doubt := diagnose_none(predicate)) is not None:
                 if doubt.certain:
                     raise ProtocolError(doubt.message)
-                warnings.warn(doubt.message, stacklevel=1)
+                warn_user(doubt.message)
             return None
         case Outcome():
             return None if answer.kind == "ok" else str(answer.value or _FALSE)
@@ -84,7 +84,7 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
         if isinstance(answer, Collection):
             unless = "empty; combine tests with all(), and join messages into one"
         message = f"{_describe_bad_answer(answer, predicate)}. It counts as true unless {unless}"
-        warnings.warn(message, stacklevel=1)
+        warn_user(message)
     return None
 
 

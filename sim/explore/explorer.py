@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-import warnings
 from dataclasses import replace
 from typing import Literal, get_args
 
 from splitbrain._runtime.gc_tuning import rare_gc
+from splitbrain._user_warnings import warn_user
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore.counterexample_paths import (
     fingerprints_on_path_to,
@@ -79,7 +79,7 @@ def explore(
     """
     _validate_options(model, strategy, depth, reduction, symmetry, workers)
     if workers > 1 and not hasattr(os, "fork"):
-        warnings.warn("exploring with one worker, because this system cannot fork", stacklevel=2)
+        warn_user("exploring with one worker, because this system cannot fork")
         workers = 1
 
     def search(model: Model, time_s: float | None, *, continues: bool) -> Exploration:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.sim.check.predicates import (
     describe_failed_assertion,
     evaluate_predicate,
@@ -232,10 +232,9 @@ def _satisfies_reachability(one: Property, state: State) -> bool:
     """
     answer = one.predicate(state)
     if answer and type(answer) is str:
-        warnings.warn(
+        warn_user(
             f"the predicate of {one.kind}({one.name!r}) returned {answer!r}, which counts as true; "
-            "return a bool, and test a failure message with `is None`",
-            stacklevel=1,
+            "return a bool, and test a failure message with `is None`"
         )
     return bool(answer) and (
         isinstance(answer, str) or failure_message_or_none(answer, one.predicate) is None

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, fields, is_dataclass
 from enum import Enum
 from typing import Any
 
 from splitbrain._runtime.text import truncate
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.canonical import encode, to_json_data
 from splitbrain.protocols.step import CancelTimer, Fire, Invoke, Observe, Reply, Send, SetTimer
 from splitbrain.protocols.values import Log, Map, NodeId
@@ -151,14 +151,13 @@ class Exploration:
         summary = f"{combined.why}; not checked: {names}"
         return evidence.verdict(summary, getattr(combined, "evidence", ()))
 
-    def warn_if_pass_is_partial(self, stacklevel: int) -> None:
+    def warn_if_pass_is_partial(self) -> None:
         """Warn if the verdict is a pass that does not cover all of the scenario's checks."""
         if self.omitted and self.verdict.verdict == "ok":
             reasons = "; ".join(f"{one.name} ({one.why})" for one in self.omitted)
-            warnings.warn(
+            warn_user(
                 f"the model checker did not check {reasons}. Simulate the scenario too, and pass "
-                "checks=[...] with the other checks to silence this warning",
-                stacklevel=stacklevel + 1,
+                "checks=[...] with the other checks to silence this warning"
             )
 
     @property

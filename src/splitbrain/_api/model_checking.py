@@ -195,7 +195,7 @@ def explore(
         seed=seed,
         bug_depth=bug_depth,
     )
-    result.exploration.warn_if_pass_is_partial(stacklevel=2)
+    result.exploration.warn_if_pass_is_partial()
     if out is None or result.run is None:
         return result
     save_run(result.run, Path(out))

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from splitbrain._api.verdicts import CheckedResult
+from splitbrain._user_warnings import warn_user
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.result import Result
@@ -56,7 +56,7 @@ class BatchResult(CheckedResult):
 
     def __bool__(self) -> bool:
         # Earlier releases returned these results and they were true, so this must not raise.
-        warnings.warn(f"{type(self).__name__} is always true; use .passed", stacklevel=2)
+        warn_user(f"{type(self).__name__} is always true; use .passed")
         return True
 
     def __repr__(self) -> str:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -17,6 +16,7 @@ from splitbrain._api.failing_runs import RunInputs, find_failure, guarded_import
 from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import dotted
 from splitbrain._runtime.error_attribution import error_location
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -242,7 +242,7 @@ def shrink(
     if not results:
         raise NoFailureError("\n".join(("no failure of the campaign could be shrunk", *skipped)))
     for reason in skipped:
-        warnings.warn(f"not shrunk: {reason}", stacklevel=2)
+        warn_user(f"not shrunk: {reason}")
     return results
 
 

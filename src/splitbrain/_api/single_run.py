@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, Literal
@@ -11,6 +10,7 @@ from splitbrain._api.errors import ArgumentError
 from splitbrain._api.extras import require_grpc
 from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import load
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -57,10 +57,9 @@ def run(
     scenario = load(wanted, **changes)
     if "seeds" in changes and (isinstance(changes["seeds"], int) or len(scenario.seeds) > 1):
         only = scenario.seeds[0] if seed is None else seed
-        warnings.warn(
+        warn_user(
             f"run(seeds={changes['seeds']!r}) runs only seed {only}; write seed={only} for that, "
-            "or use campaign(scenario, seeds=…) for several seeds",
-            stacklevel=2,
+            "or use campaign(scenario, seeds=…) for several seeds"
         )
     if out is not None:
         check_run_folder(Path(out))

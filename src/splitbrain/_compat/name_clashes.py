@@ -11,7 +11,6 @@ silently only if it cannot work as an override.
 from __future__ import annotations
 
 import inspect
-import warnings
 from collections.abc import Collection, Sequence
 from types import FunctionType
 from typing import Any
@@ -23,6 +22,7 @@ from splitbrain._compat.inspection import (
     function_of,
     names_used,
 )
+from splitbrain._user_warnings import warn_user
 
 
 def is_own_member(
@@ -75,12 +75,11 @@ def is_own_member(
     overrides = former_names.isdisjoint(declared | inherited) and any(
         name in names_used(vars(cls).get(caller)) for caller in callers for cls in bundled_classes
     )
-    warnings.warn(
+    warn_user(
         f"{owner.__name__}.{name} is {'treated' if overrides else 'not treated'} as an override of "
         f"{bundled_classes[0].__name__}.{name}. This is a guess, because release 0.3 had no such "
         f"method. If it is an override, call super().{name} in it or mark it with "
-        "@typing.override; otherwise rename it",
-        stacklevel=1,
+        "@typing.override; otherwise rename it"
     )
     return not overrides
 

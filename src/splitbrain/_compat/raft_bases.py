@@ -6,12 +6,12 @@ was a complete server. Now each of them includes only what it depends on.
 
 from __future__ import annotations
 
-import warnings
 from importlib import import_module
 from itertools import dropwhile
 from typing import TypeGuard
 
 from splitbrain._compat.inspection import base_methods_called, function_of, names_used
+from splitbrain._user_warnings import warn_user
 
 _RAFT = "splitbrain.protocols.consensus.raft."
 _FORMER_PARTS = ("election", "serving", "membership", "staging", "transfer", "replication")
@@ -27,17 +27,15 @@ def restore_raft_extensions(cls: type) -> None:
         cls.__bases__ = (*own, import_module(f"{_RAFT}server").RaftServer)
     for name, member in vars(cls).items():
         if part := _part_called_directly(member):
-            warnings.warn(
+            warn_user(
                 f"{cls.__name__}.{name} calls a method of {part} directly, which skips the Raft "
-                "extensions that build on it; call it through super() or RaftServer",
-                stacklevel=1,
+                "extensions that build on it; call it through super() or RaftServer"
             )
     for base in dropwhile(lambda base: base.__module__ != f"{_RAFT}server", cls.__mro__):
         if not base.__module__.startswith(_RAFT) and any(map(_is_former_part, base.__mro__)):
-            warnings.warn(
+            warn_user(
                 f"{cls.__name__} lists {base.__name__} after RaftServer, where Raft's extensions "
-                "can hide its overrides; list it first",
-                stacklevel=1,
+                "can hide its overrides; list it first"
             )
 
 

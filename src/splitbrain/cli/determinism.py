@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import warnings
-
+from splitbrain._user_warnings import warn_user
 from splitbrain.cli.common import note, print_result
 from splitbrain.cli.error_handling import CommandAborted, worst_exit_code
 from splitbrain.report.table import coloured
@@ -31,7 +30,7 @@ def compare_runs(scenario: Scenario, seed: int, *, as_json: bool, quiet: bool) -
     for finding in findings:
         finding.warn()
     for message in a.warnings:
-        warnings.warn(message, stacklevel=1)
+        warn_user(message)
     identical = divergence is None and a.verdict == b.verdict
     data = {
         "schema": SCHEMA,

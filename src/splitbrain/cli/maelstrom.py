@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from math import isnan
@@ -13,6 +12,7 @@ from typing import Any, TextIO, get_args
 import click
 from click.core import ParameterSource
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.cli.common import examples, json_option, quiet_option
 from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.options import out_option, parse_overrides
@@ -240,11 +240,11 @@ def test_command(
     for word in options.args:
         if word.startswith(("\N{EN DASH}", "\N{EM DASH}", "\N{MINUS SIGN}")):
             text = f"{word} starts with a typographic dash, so it is passed to the program"
-            warnings.warn(f"{text}; for the option, write --{word[1:].lstrip('-')}", stacklevel=1)
+            warn_user(f"{text}; for the option, write --{word[1:].lstrip('-')}")
     has_interval = ctx.get_parameter_source("nemesis_interval") is ParameterSource.COMMANDLINE
     if has_interval and options.nemesis == (AUTO,):
         text = "--nemesis-interval is ignored, because --nemesis auto measures the nodes' own pace"
-        warnings.warn(f"{text}; to choose the pace, use --set time_scale=1s", stacklevel=1)
+        warn_user(f"{text}; to choose the pace, use --set time_scale=1s")
     generated = scenario_data(options)["parameters"]
     with trust_all_commands_scope():
         scenario = scenario_of(scenario_data(options), parse_overrides(changes))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -11,6 +10,7 @@ from typing import Any
 
 from splitbrain._api.single_run import check_run_folder, save_run
 from splitbrain._runtime import shell
+from splitbrain._user_warnings import warn_user
 from splitbrain.cli.common import note, print_result
 from splitbrain.cli.progress import progress
 from splitbrain.protocols.values import NodeId
@@ -97,10 +97,9 @@ def _confirm_replay(run: RunResult) -> None:
     with progress("checking that the failure replays", quiet=False) as advance:
         again = run_scenario(run.scenario, run.seed, progress=advance, raises=False)
     if again.digest != run.digest:
-        warnings.warn(
+        warn_user(
             f"a second run of seed {run.seed} differed, so replay and shrinking are unreliable; "
-            f"the program depends on {NOT_SIMULATED}",
-            stacklevel=1,
+            f"the program depends on {NOT_SIMULATED}"
         )
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import warnings
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.scenarios.checks.maelstrom import REGISTERS
 from splitbrain.scenarios.model import AUTO
@@ -131,7 +131,7 @@ def _nemesis(options: Options) -> dict[str, Any] | str | None:
     kinds: list[str] = []
     for name in options.nemesis:
         if min((kind.nodes for kind in find_kinds_by_name(name)), default=0) > len(options.nodes):
-            warnings.warn(f"--nemesis {name} needs more nodes and is ignored", stacklevel=1)
+            warn_user(f"--nemesis {name} needs more nodes and is ignored")
         else:
             kinds += _FAULTS.get(name, [name])
     if not kinds:

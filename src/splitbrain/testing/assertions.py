@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-import warnings
 from collections.abc import Mapping
 from dataclasses import fields, replace
 from pathlib import Path
@@ -12,6 +11,7 @@ from typing import Any
 from splitbrain._api.loading import load
 from splitbrain._runtime import shell
 from splitbrain._runtime.example_tally import Tally, current_tally
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_bytes
@@ -179,10 +179,9 @@ def check_regression(
         _assert_no_failure(further, f"seed {seed} passes, but seed {other} fails: ")
     for name, verdict in result.checks:
         if verdict.verdict == "unknown":
-            warnings.warn(
+            warn_user(
                 f"check {name} is inconclusive, so this run does not confirm the fix: "
-                f"{verdict.why}. Try a longer duration, or fuzz the fix with `splitbrain fixed`",
-                stacklevel=2,
+                f"{verdict.why}. Try a longer duration, or fuzz the fix with `splitbrain fixed`"
             )
     return result
 

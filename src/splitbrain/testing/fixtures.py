@@ -198,7 +198,7 @@ def assert_holds(item: pytest.Item, search: Exploration) -> Exploration:
     """Fail the test unless all properties hold. An inconclusive verdict also fails it."""
     __tracebackhide__ = True
     if search.verdict.verdict == "ok":
-        search.warn_if_pass_is_partial(stacklevel=3)
+        search.warn_if_pass_is_partial()
         return search
     broken = [name for name, result in search.results.items() if result.verdict == "violated"]
     paths = [

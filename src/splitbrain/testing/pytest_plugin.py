@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import inspect
 import sys
-import warnings
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, cast
@@ -280,7 +279,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
         fixtures -= {*getattr(getattr(item, "callspec", None), "params", ())}
         ambiguous = (inherited or bool(fixtures)) and not {"simulate", "explore"} & fixtures
     if problem and ambiguous:
-        warnings.warn(problem, stacklevel=1)
+        item.warn(UserWarning(problem))
     elif problem:
         pytest.fail(problem, pytrace=False)
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
+from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
@@ -80,7 +81,7 @@ def _or_else(compute: Callable[[], Explanation], partial_result: Explanation) ->
         return compute()
     except Exception as error:
         why = f"This explanation is incomplete because of {error!r}; please report that"
-        warnings.warn(why, RuntimeWarning, stacklevel=2)
+        warn_user(why, RuntimeWarning)
         return msgspec.structs.replace(partial_result, notes=(*partial_result.notes, why))
 
 

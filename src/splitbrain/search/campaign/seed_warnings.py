@@ -10,6 +10,8 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
+from splitbrain._user_warnings import warn_user
+
 _MAX_PER_SEED = 10
 
 
@@ -52,11 +54,16 @@ def _module_of(file: str, block: FrameType) -> str:
 
 
 def reissue(recorded: Iterable[Mapping[str, Any]]) -> None:
-    """Issue recorded warnings from their original module and line, so that filters apply."""
+    """Issue recorded warnings from their original module and line, so that filters apply.
+
+    A warning without a location is issued from the user's code that started the seeds.
+    """
     for one in recorded:
-        name = one.get("module", "splitbrain")
-        module = sys.modules.get(name)  # stored data imports nothing
         warning = _rebuild(one["category"], one["message"])
+        if not (name := one.get("module")):
+            warn_user(warning)
+            continue
+        module = sys.modules.get(name)  # stored data imports nothing
         file, line = getattr(module, "__file__", None) or name, one.get("line", 0)
         warnings.warn_explicit(
             warning, type(warning), file, line, getattr(module, "__name__", name)

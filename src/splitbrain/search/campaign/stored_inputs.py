@@ -10,10 +10,10 @@ import hashlib
 import json
 import os
 import sys
-import warnings
 from collections.abc import Mapping
 from pathlib import Path
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.runs.user_files import UNOBSERVED
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
@@ -73,11 +73,10 @@ class StoredInputs:
 
     def warn_unverifiable(self) -> None:
         """Warn that the results are discarded because they are `unverifiable`."""
-        warnings.warn(
+        warn_user(
             f"{self._path.parent}: its results are computed again, because splitbrain could not "
             "observe which files their code read at import; to resume instead, move the protocol "
-            "and the checks from the main script into an importable module",
-            stacklevel=2,
+            "and the checks from the main script into an importable module"
         )
 
     def clear(self) -> None:
