@@ -23,6 +23,7 @@ from splitbrain.sim.faults.schema import plan_entry_schema
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX, FaultSyntax, Option, field_default
 from splitbrain.sim.faults.targets import BARE_SHAPES, KEYED_SHAPES, Parts, PlanScope
 from splitbrain.sim.faults.trigger_syntax import parse_trigger, serialize_trigger
+from splitbrain.sim.faults.usage import postponed
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import (
     FieldError,
@@ -86,7 +87,7 @@ class Plan:
                 f"{format_duration(first)}, before 0; at most {format_duration(-first)} "
                 "is possible, because a fault cannot occur before the run starts"
             )
-        return Plan(tuple(_shift_fault(fault, us) for fault in self.faults))
+        return Plan(tuple(postponed(fault, us) for fault in self.faults))
 
     def without(self, index: int) -> Plan:
         """Return a copy without the fault at the 0-based ``index``, or raise IndexError."""
@@ -123,11 +124,6 @@ def _planned_end_us(fault: Fault) -> int:
         return fault.until_us
     after = fault.after
     return fault.at_us + ((after.within_us or after.delay_us) + (after.for_us or 0) if after else 0)
-
-
-def _shift_fault(fault: Fault, us: int) -> Fault:
-    until_us = None if fault.until_us is None else fault.until_us + us
-    return replace(fault, at_us=fault.at_us + us, until_us=until_us)
 
 
 # -- writing --------------------------------------------------------------------------------------

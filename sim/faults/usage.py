@@ -97,7 +97,7 @@ def format_chosen_nodes(targets: Sequence[NodeId], groups: NodeGroups) -> str:
 
 
 def postponed(fault: F, by_us: int) -> F:
-    """Return a fault that starts and ends later."""
+    """Return a fault that starts and ends ``by_us`` later, or earlier if that is negative."""
     until_us = None if fault.until_us is None else fault.until_us + by_us
     return replace(fault, at_us=fault.at_us + by_us, until_us=until_us) if by_us else fault
 
