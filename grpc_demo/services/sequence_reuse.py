@@ -33,7 +33,8 @@ class AppliedRequests:
             self._first = self._next = server.log.first
         while self._next <= server.last_applied:
             logged = server.log[self._next].command
-            if type(logged) is Request:  # of several with one id, only the first was executed
+            # If several entries have the same request id, only the first was executed.
+            if type(logged) is Request:
                 self._indexes.setdefault(_id_of(logged), self._next)
             self._next += 1
         index = self._indexes.get(_id_of(request))

@@ -15,7 +15,7 @@ from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.units import format_duration
 
 _MAX_CLIENTS = 6
-_MAX_REPEATS = 3  # times as many calls as the scenario has
+_MAX_REPEATS = 3  # the workload grows to at most this many times the scenario's calls
 
 
 @dataclass(slots=True)
@@ -111,7 +111,8 @@ class Load:
             self.traffic_changes["until"] = format_duration(end_us)
         if self.workload:
             factor = self.draw.log_uniform(0.25, 1) * end_us / max(1, self.calls_us()[-1])
-            spread_us *= self.draw.chance()  # otherwise simultaneous calls stay simultaneous
+            # Only some seeds spread the calls; the others keep simultaneous calls simultaneous.
+            spread_us *= self.draw.chance()
             self.workload = tuple(self._scaled(i, factor, spread_us, end_us) for i in self.workload)
         if self.last_us is not None:
             self.last_us = max([*self.calls_us()[-1:], end_us if traffic else 0])

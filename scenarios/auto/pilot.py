@@ -179,7 +179,8 @@ def _record_failover(scenario: Scenario) -> tuple[Cluster, list[Event], int]:
     fault = Partition(at_us=at_us, shape="isolate", groups=((Target("role", "leader"),),))
     cluster, events = _record(scenario, (fault,), is_done)
     claims = [e["t"] for e in events if e.get("delta", {}).get("role") == "leader"]
-    if not claims or claims[0] > at_us:  # that is the first election, and no failover
+    # Without a leader before the fault, the next claim is the first election, not a failover.
+    if not claims or claims[0] > at_us:
         return cluster, events, 0
     return cluster, events, next((time - at_us for time in claims if time > at_us), 0)
 

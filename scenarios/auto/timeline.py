@@ -52,7 +52,8 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
         start_us = _draw_start(load, pilot, length_us, pace_us)
     heal_us = min(start_us + length_us, _latest_heal(load, pilot, scale_us, tail_us))
     start_us = min(start_us, max(0, heal_us - 2 * pace_us))
-    if isinstance(scenario.traffic, MaelstromTraffic):  # the nodes are initialized until then
+    # Maelstrom nodes are still being initialized until the traffic starts.
+    if isinstance(scenario.traffic, MaelstromTraffic):
         start_us = max(start_us, min(load.first_us, scenario.traffic.from_us))
     if needs.final_state:  # exponential backoff waits for about as long as the faults lasted
         quiet_us = max(quiet_us, heal_us - start_us)
@@ -117,13 +118,15 @@ def _tail(load: Load, pilot: Pilot, scale_us: int) -> int:
 def _latest_heal(load: Load, pilot: Pilot, scale_us: int, tail_us: int) -> int:
     """Return a time that leaves enough of the load for the healed phase."""
     scenario, last_us = load.scenario, load.last_us
-    if last_us is None:  # but a program may finish its operations early
+    # The load has no planned end, but the pilot may show that a program finishes early.
+    if last_us is None:
         if not (load.has_own_pace and pilot.last_operation_us):
             return scenario.duration_us
         last_us = min(pilot.last_operation_us, scenario.duration_us)
     # Operations after the faults show what the faults destroyed, and keep the run conclusive.
     has_many = load.has_own_pace or scenario.traffic is not None or len(load.calls_us()) > 5
-    is_maelstrom = isinstance(scenario.traffic, MaelstromTraffic)  # it times its final reads itself
+    # Maelstrom traffic schedules its own final reads.
+    is_maelstrom = isinstance(scenario.traffic, MaelstromTraffic)
     if load.needs.late_operations or (has_many and load.draw.chance(0.7)):
         return max((load.first_us + last_us) // 2, last_us - tail_us)
     return last_us if is_maelstrom else last_us + 6 * scale_us

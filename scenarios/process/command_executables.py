@@ -33,7 +33,8 @@ def describe_executables(raw: Raw) -> dict[str, list[dict[str, Any]]]:
     for launch in _traced_launches(raw):
         from splitbrain.sim.programs.command.native.executable import find_executable
 
-        with suppress(ValueError, OSError):  # validation reports it, if some node does run it
+        # Validation reports a missing executable if a node runs it.
+        with suppress(ValueError, OSError):
             one = find_executable(launch)
             name, sha256 = launch.words[0], file_sha256(one.outside_path(one.path))
             described = {"name": name, "path": one.path, "sha256": sha256, "env": dict(one.env)}
@@ -64,7 +65,7 @@ def _in_directory(word: str) -> str:
 
 
 def executable_changes(stored: Mapping[str, Any], current: Mapping[str, Any]) -> list[str]:
-    """Say how the executables of a stored run or campaign differ from the current ones."""
+    """Describe how the executables of a stored run or campaign differ from the current ones."""
     now, changes = current.get(EXECUTABLES, ()), []
     with suppress(LookupError, TypeError, AttributeError):  # the stored file may have been edited
         for old in stored.get(EXECUTABLES, ()):

@@ -47,7 +47,7 @@ class _NoApp:
         self._node = machine.node
 
     def __getattr__(self, name: str) -> Any:
-        if name.startswith("_"):  # such as a protocol that a library tests for
+        if name.startswith("_"):  # libraries probe for special attributes with hasattr
             raise AttributeError(name)
         self._refuse("the driver")
 
@@ -95,7 +95,8 @@ class Command(CommandKeys, Program):
         check_directory(self)
         launch = launch_for(self.me)
         programs = {self._name_program(launch)}
-        # One node is validated for all that have its parameters, but each may run another script.
+        # Nodes with the same parameters are validated only once, but each may run a different
+        # script.
         for node in self.members:
             with suppress(FieldError):  # that node would fail to start
                 programs.add(self._name_program(launch_for(node)))

@@ -33,7 +33,7 @@ def unreadable(
 
 
 def text_of(data: bytes) -> str:
-    """Decode as UTF-8, or as UTF-16 if a byte order mark says so (YAML 1.2, §5.2)."""
+    """Decode as UTF-8, or as UTF-16 if it has that byte order mark (YAML 1.2, §5.2)."""
     encoding = "utf-16" if data[:2] in (BOM_UTF16_LE, BOM_UTF16_BE) else "utf-8-sig"
     try:
         return data.decode(encoding)

@@ -139,7 +139,8 @@ class AcceptorMonitor:
         crashed = self._holders.pop((node.id, field), node.process)
         if crashed is node.process:
             return False
-        recovered = copy(crashed)  # `field` may be a property, so its declaration does not tell
+        # `field` may be a property, so reset the volatile fields of a copy and read it.
+        recovered = copy(crashed)
         for name in node.spec.volatile:
             setattr(recovered, name, node.spec.defaults[name])
         return getattr(recovered, field, None) is None

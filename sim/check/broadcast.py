@@ -107,7 +107,7 @@ def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> l
 def _has_ambiguous_sends(evidence: Evidence, rule: Obligation, steps: Sequence[Step]) -> bool:
     """Leave ``rule`` undecided if a sender reused a number; return whether the content repeats too.
 
-    Equal messages cannot be told apart, so even an apparent violation then proves nothing.
+    Equal messages are indistinguishable, so even an apparent violation then proves nothing.
     """
     sent = [step.message for step in steps if step.sent]
     for (sender, number), count in Counter(message[:2] for message in sent).items():
@@ -282,8 +282,8 @@ def _describe_renamed_message(
 ) -> str:
     """Describe deliveries at two nodes that may be of one message, and so escape the comparison.
 
-    Each is unknown to the other node, they agree in part, and the sends do not tell them apart. A
-    node that merely lags behind has no such delivery.
+    Each occurs at only one of the nodes, at least one matches no ``Sent``, and they share either
+    their content or their sender and number. A node that merely lags behind has no such delivery.
     """
     for here, there in ((one, other), (other, one)):
         only_there = [step for message, step in there.items() if message not in here]

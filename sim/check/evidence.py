@@ -12,7 +12,7 @@ chooses a verdict, so a check that recognized nothing in a run cannot pass::
             return evidence.violate(OVERLAP, "n1 entered while n2 was inside", nodes, at_us, events)
     return evidence.verdict("no critical sections overlapped")
 
-Tools that judge several checks, seeds or states use the same class with obligations of their own.
+Tools that combine several checks, seeds or states use the same class with their own obligations.
 """
 
 from __future__ import annotations

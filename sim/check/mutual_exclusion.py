@@ -113,7 +113,7 @@ def _find_resumed_holder(stream: Sequence[ObservationRecord]) -> str | None:
 def _nested_exits(stream: Sequence[ObservationRecord]) -> set[int]:
     """Return the position of each ``Left`` inside another pair of ``Entered`` and ``Left``.
 
-    Only the outer ``Left`` tells a re-entrant lock from an ``Entered`` that was merely repeated.
+    Only the outer ``Left`` distinguishes a re-entrant lock from a repeated ``Entered``.
     """
     nested: set[int] = set()
     stacks: dict[str, list[list[int]]] = {}  # node → the exits since each of its open entries

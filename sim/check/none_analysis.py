@@ -22,7 +22,7 @@ from typing import Any, Literal, NamedTuple
 _BUILT_IN_METHODS = {name for cls in (dict, list, set, str, tuple) for name in dir(cls)}
 _BUILT_IN_MODULES = ("builtins", "collections", "itertools")
 _TESTS = (all, any, bool, isinstance)
-_MAX_DEPTH = 4  # of helper functions that are followed
+_MAX_DEPTH = 4  # how many levels of helper functions the analysis follows
 
 
 class Doubt(NamedTuple):

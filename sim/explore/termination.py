@@ -41,7 +41,7 @@ class Continuations:
         )
         for slot in range(len(searched.names)):  # on_start may derive parameters, which states omit
             next(self._space.locals.startup_transitions(slot))
-        self._locals: list[int] = []  # our ids, by those of the search
+        self._locals: list[int] = []  # maps the search's ids to those of our own state space
         self._messages: list[int] = []
         self._worlds: list[int] = []
         self._good: dict[str, set[int]] = {}  # by property, the states known to settle

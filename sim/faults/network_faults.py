@@ -27,8 +27,8 @@ Groups = Sequence[Sequence[NodeId]]
 class LinkRule(Rule):
     """A rule that affects whole links, where it may touch messages without changing anything.
 
-    ``effective`` tells whether it did change something. Dropping a message to a crashed node does
-    not, nor does an attempt to reorder a FIFO link.
+    ``effective`` is true once it has changed something. Dropping a message to a crashed node does
+    not count, nor does an attempt to reorder a FIFO link.
     """
 
     effective = False

@@ -179,7 +179,7 @@ class TableParser:
             builder.loss_lines += 1  # it leaves a gap between the times of its neighbours
 
     def _has_failed(self, cells: dict[str, str]) -> bool:
-        """Return whether the status or loss column says so, whatever the round trip."""
+        """Return whether the status or loss column marks the row as lost."""
         loss, status = cells.get("loss", ""), cells.get("status")
         if not _NO_LOSS.fullmatch(loss):
             if _TOTAL_LOSS.fullmatch(loss):

@@ -30,7 +30,7 @@ OBSERVED = Obligation(
     if_none="no successful operation read an object after a successful write to it, so a lost "
     "write would go unnoticed",
 )
-_EARLIER_STATES = 8  # of one object, in which a result is tried
+_EARLIER_STATES = 8  # how many earlier states of an object a result is tested against
 
 
 def measure_activity(

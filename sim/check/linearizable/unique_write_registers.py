@@ -1,6 +1,6 @@
 """An O(n log n) linearizability check for registers with unique written values.
 
-If every value is written once, a read tells which write it read from. Take each write with the
+If every value is written once, a read identifies the write it read from. Take each write with the
 reads of its value as a *cluster*. Gibbons and Korach ("Testing shared memories", SIAM J. Computing
 26(4), 1997, section 4) look at two moments of each: f, the earliest end of its operations, and s,
 the latest start. If f < s, the value must have been in the register all the time from f to s: the

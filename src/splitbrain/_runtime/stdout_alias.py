@@ -12,4 +12,4 @@ class _StderrAlias:
 
 
 STDOUT_TO_STDERR: Any = _StderrAlias()
-"""Writes to stderr. It is an object of its own, so that a trace can still tell the two apart."""
+"""Writes to stderr. It is a separate object, so that a trace can distinguish stdout from stderr."""

@@ -69,7 +69,8 @@ def scenarios(
     end_us = parse_duration(duration)
     names = _node_ids(protocol, nodes)
     is_auto = faults is None
-    if keys.get("nemesis") == AUTO:  # as a key, it would draw from the seed, which does not shrink
+    # As a scenario key, the nemesis would draw from the seed, which Hypothesis cannot shrink.
+    if keys.get("nemesis") == AUTO:
         is_auto, _ = True, keys.pop("nemesis")
     for name, strategy in (("faults", faults), ("traffic", traffic)):
         if (last_us := max_time_of_strategy(strategy)) > end_us:

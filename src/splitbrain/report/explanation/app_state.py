@@ -105,7 +105,8 @@ def _deltas(
     for number, following in zip(numbers, [*numbers[1:], -1], strict=True):
         if number in history:
             new = {name: history[number].get(name, _blank(name)) for name in start}
-        else:  # What the program has again when it restarts is not lost: it may be on disk.
+        else:
+            # A value that is back after the restart was not lost: it may have been on disk.
             restored = history.get(following, {})
             new = start | {name: old[name] for name in start if restored.get(name) == old[name]}
             old = start

@@ -27,7 +27,7 @@ from splitbrain.scenarios.process.command_executables import EXECUTABLES
 from splitbrain.sim.trace.validate import WIRE, Event
 
 DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
-# Only so many events are decoded, which bounds the cost for a long trace.
+# Limits on the events that are decoded, which bound the cost for a long trace.
 _RECENT, _AROUND_WITNESS, _PER_SEARCH = 700, 60, 100
 
 

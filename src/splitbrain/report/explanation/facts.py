@@ -14,10 +14,11 @@ Cell = tuple[str, str | None]
 """A part of a node's state: the path of a field, and a map key or log index within it."""
 
 _WORD = re.compile(r"\w+(?:[.-]\w+)*")
-_CHECKSUM = re.compile(r" #[0-9a-f]{8}\Z")  # it ends the summary of a traced command's payload
+# The checksum at the end of the summary of a traced command's payload.
+_CHECKSUM = re.compile(r" #[0-9a-f]{8}\Z")
 PACKET = "a packet"
 """The type name of a program's payload. No class can have it."""
-_MAX_ITEMS = 40  # of a list or map; the newest are at the end
+_MAX_ITEMS = 40  # the last items of a list or map are read, because they are the newest
 _OWN_FIELDS = {
     "Tcp": "port seq text",
     "Udp": "port text",
@@ -69,7 +70,8 @@ class EventFacts:
         for part in (value, *self.observed, *self.logged[:2], *self.sent[:1], *self.sent[1:][-1:]):
             _collect(part, "", self.facts)
         for field, change in event.get("delta", {}).items():
-            if field not in hidden and change != event["t"]:  # the latter is only a timestamp
+            # A field that is set to the current time is only a timestamp.
+            if field not in hidden and change != event["t"]:
                 self._add_change(field, change)
         self.signature: Hashable = (
             event["kind"],

@@ -65,7 +65,8 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         node = found.pool[found.named[-1]].event["node"]
         own = [(n, one) for n, one in found.pool.items() if one.event["node"] == node]
         yield from [n for n, one in own if _changes_offending_state(found, one)][-4:]
-        if node in found.hidden:  # what a program did on waking up answers one of its last inputs
+        # A program's state is hidden, so assume that it reacted to one of its last messages.
+        if node in found.hidden:
             inputs = [n for n, one in own if one.event["kind"] == "message" and one.trigger]
             yield from (n for n in inputs[-2:] if not found.is_routine(found.pool[n]))
     yield from _missed_chances(found)

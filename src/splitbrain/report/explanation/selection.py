@@ -18,7 +18,7 @@ from splitbrain.report.explanation.relevance import is_relay, score_events
 from splitbrain.sim.trace.validate import STEPS, Event
 
 _NEW_FAULT = 1.6  # the bonus of the first step that shows the effect of a fault
-_CONTEXT = 0.6  # the least worth of a step that the reader needs as context
+_CONTEXT = 0.6  # the minimum score of a step that the reader needs as context
 _MIN_WORTH = 0.17
 _MAX_PARTITIONS = 2
 
@@ -83,7 +83,7 @@ def _worth(found: Candidates) -> dict[int, float]:
     """Weigh each event's relevance by how unusual and informative it is, and by its topic."""
     pool, central, start = found.pool, found.central, _start_of_story(found)
     frequency = Counter(one.signature for one in pool.values())
-    # The fields that hold the violation's key or value. In other events they hold another one.
+    # The names of the fields that hold the violation's key or value in at least one event.
     names = {one.facts[fact] for one in pool.values() for fact in central & one.facts.keys()} - {""}
     # A check may notice a wrong step only at a later one. The steps in between did not cause it.
     aftermath = range(found.named[-1] + 1, max(found.named)) if found.named else ()
@@ -115,7 +115,7 @@ def _start_of_story(found: Candidates) -> int:
 
 
 def _interest(found: Candidates, one: EventFacts) -> float:
-    """Estimate how much an event tells a reader."""
+    """Estimate how informative an event is for a reader."""
     event = one.event
     kind = event["kind"]
     if kind in DISRUPTIONS:

@@ -75,7 +75,8 @@ class Campaign:
             raise _InspectionDone
 
         scenario = self.scenario
-        if scenario.nemesis == AUTO:  # which would run the pilot in this process
+        # `nemesis: auto` would run its pilot in this process.
+        if scenario.nemesis == AUTO:
             scenario = replace(scenario, nemesis=None, draw=None)
         with suppress(Exception):  # includes setup errors, which each seed will report
             run_scenario(scenario, scenario.seeds[0], trace=False, prepare=look)

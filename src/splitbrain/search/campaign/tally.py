@@ -129,7 +129,7 @@ class Tally:
 
     def __init__(self, rows: Iterable[Row] = ()) -> None:
         self.verdicts = dict.fromkeys(VERDICTS, 0)
-        self._first: dict[str, Row] = {}  # the first row that failed, and the first inconclusive
+        self._first: dict[str, Row] = {}  # the first failing and the first inconclusive row
         self._nemesis: int | None = None
         self._vacuous = 0
         self._optional_successes: Counter[str] = Counter()
@@ -181,8 +181,8 @@ class Tally:
             at_us = min((one.get("time_us", 0) for one in row.get("failures", ())), default=0)
             share = f"{counts['violated'] + counts['error']:,} of {runs:,} runs failed"
             evidence.violate(RUNS_PASS, f"{share}; {_describe(row)}", time_us=at_us)
-        # Generated faults sometimes stop all activity. Such a run shows nothing, but unlike an
-        # undecided one it hides no violation either. Many of them suggest a system that is stuck.
+        # Generated faults sometimes stop all activity. Such a run tests nothing, but it cannot
+        # hide a violation, so a few are tolerated. Many suggest that the system is stuck.
         is_rare = self._vacuous <= runs * _MAX_VACUOUS_SHARE
         if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"

@@ -167,7 +167,7 @@ def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> di
         "source": _source(run.scenario),
         "figures": [],
     }
-    if artifacts["source"] is not None:  # tells this run from a copy; see code_trust
+    if artifacts["source"] is not None:  # distinguishes this run from a copy; see code_trust
         artifacts["location"] = str(final.resolve())
     story = first_failure_summary(run)
     result = explained_result(run) | ({"story": story} if story else {}) | {"artifacts": artifacts}
