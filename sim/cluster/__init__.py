@@ -9,7 +9,8 @@
 Faults normally come from a plan, which :mod:`splitbrain.sim.faults.inject` applies by calling the
 methods of `Cluster`.
 
-* Nodes: `node`, `clocks`, `disk`, `field_types`, `startup`, and `twins` for Byzantine faults.
+* Nodes: `node`, `node_state`, `timers`, `clocks`, `disk`, `startup`, and Byzantine `twins`.
+* Steps: `step` takes an event to its handler, and `field_types` validates the process afterwards.
 * Network: `network`, `network_rules` and `corruption`.
 * Handler contexts: `context` applies effects immediately; `instrumented_step` records steps and
   holds messages in an `outbox` until fsync; `replay` re-executes recorded steps.

@@ -17,10 +17,10 @@ from splitbrain.protocols.step import check_delay, require_outcome_type, validat
 from splitbrain.protocols.values import NodeId, Signed, make_signed
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.cluster.step import deliver
 from splitbrain.sim.links.link_state import Wire
 
 T = TypeVar("T")
-_deliver = Node.deliver
 
 
 class SimContext(Context):
@@ -90,16 +90,16 @@ class DirectContext(SimContext):
             return
         engine, queue = network.engine, network.queue
         if not (wire.width or wire.low) or queue is None:
-            engine.call_later(wire.sample(), _deliver, (target, me, message))
+            engine.call_later(wire.sample(), deliver, (target, me, message))
             return
         # Uniform and constant latencies inline wire.sample() and engine.call_later().
         engine._key = key = engine._key + 1
         due = engine.now + wire.low + (int(network.chance() * wire.width) if wire.width else 0)
         later = engine.later
         if due < later.edge:
-            heappush(queue, (due, key, _deliver, (target, me, message)))
+            heappush(queue, (due, key, deliver, (target, me, message)))
         else:
-            later.slices[due // later.width][0].append((due, key, _deliver, (target, me, message)))
+            later.slices[due // later.width][0].append((due, key, deliver, (target, me, message)))
             later.count += 1
 
     def _send_over_faulty_link(self, wire: Wire | None, target: Node, message: object) -> None:
@@ -113,10 +113,10 @@ class DirectContext(SimContext):
         if wire.loss and network.chance() < wire.loss:
             return network.drop(Envelope(self._me, target.id, message), "loss")
         delay, sent = wire.sample(), (target, self._me, message)
-        network.engine.call_later(delay, _deliver, sent)
+        network.engine.call_later(delay, deliver, sent)
         if copy_after is not None:
             network.duplicated += 1
-            network.engine.call_later(delay + copy_after, _deliver, sent)
+            network.engine.call_later(delay + copy_after, deliver, sent)
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
         require_outcome_type(outcome)

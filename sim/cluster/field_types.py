@@ -1,15 +1,93 @@
-"""The check that a process's fields have immutable types, which unrecorded steps run."""
+"""The checks that a process's fields hold immutable values, which unrecorded steps run."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from functools import cache
-from typing import Any
+from typing import Any, NoReturn
 
-from splitbrain.protocols.canonical import LEAVES, describe_mutability, is_shallowly_immutable
+from splitbrain.protocols.canonical import (
+    LEAVES,
+    MUTABILITY_CHECKS,
+    describe_mutability,
+    is_shallowly_immutable,
+)
 from splitbrain.protocols.spec import ProtocolError, Spec, spec_of
+from splitbrain.protocols.step import (
+    check_new_values_immutable,
+    snapshot,
+)
 
 _IMMUTABLE = set(LEAVES)  # cache of field types known to be immutable
+_UNCHECKED = object()
+
+
+class FieldChecks:
+    """The two checks of one node's fields. Each takes the process and raises ProtocolError.
+
+    Attributes:
+        check_types: Checks the type of every field, but not the values inside it.
+        check_new_values: Also checks the values inside the fields that were assigned since its
+            last call, as a recorded run does at every step.
+    """
+
+    __slots__ = ("check_new_values", "check_types")
+
+    def __init__(self, process: Any) -> None:
+        spec = spec_of(type(process))
+        self.check_types = compile_immutability_check(spec)
+        build = _build_nested_value_check if spec.inner else _compile_value_check_builder(spec)
+        self.check_new_values: Callable[[Any], None] = build(process)
+
+
+def _build_nested_value_check(process: Any) -> Callable[[Any], None]:
+    checked, check_types = snapshot(process), compile_immutability_check(spec_of(type(process)))
+
+    def check_new_values(process: Any) -> None:
+        nonlocal checked
+        check_types(process)
+        before, checked = checked, snapshot(process)
+        check_new_values_immutable(process, before, checked)
+
+    return check_new_values
+
+
+_VALUE_CHECK = """
+def build(p):
+    {initial}
+    def check_new_values(p):
+        {tests}
+    return check_new_values
+"""
+_INITIAL_VALUE = "{checked} = p.{name} if type(p.{name}) in immutable else unchecked(p.{name})"
+_VALUE_TEST = """nonlocal {checked}
+        if p.{name} is not {checked}:
+            {checked} = v = p.{name}
+            if type(v) not in leaves and checks[type(v)](v): reject(p, {name!r})"""
+
+
+@cache
+def _compile_value_check_builder(spec: Spec) -> Callable[[Any], Callable[[Any], None]]:
+    """Generate a function that builds a process's `FieldChecks.check_new_values`.
+
+    The check remembers the value that it last saw in each field. A short run validates every step,
+    and most steps assign few fields, so an unchanged field must cost only one comparison.
+    """
+    rows = [{"name": name, "checked": f"checked_{name}"} for name in spec.fields]
+    source = _VALUE_CHECK.format(
+        initial="\n    ".join(map(_INITIAL_VALUE.format_map, rows)),
+        tests="\n        ".join(map(_VALUE_TEST.format_map, rows)) or "pass",
+    )
+    scope: dict[str, Any] = {
+        "immutable": _IMMUTABLE,
+        "unchecked": lambda value: value if _has_immutable_type(value) else _UNCHECKED,
+        "leaves": LEAVES,
+        "checks": MUTABILITY_CHECKS,
+        "reject": _reject_field,
+    }
+    exec(source, scope)
+    build: Callable[[Any], Callable[[Any], None]] = scope["build"]
+    return build
 
 
 @cache
@@ -36,9 +114,18 @@ def compile_immutability_check(spec: Spec) -> Callable[[Any], object]:
 
 def _check_fields_immutable(process: Any) -> None:
     for name in spec_of(type(process)).fields:
-        value = getattr(process, name)
-        if not is_shallowly_immutable(type(value)):
-            raise ProtocolError.for_field(
-                type(process), name, f" = {value!r}: {describe_mutability(value)}"
-            )
+        if not _has_immutable_type(getattr(process, name)):
+            _reject_field(process, name)
+
+
+def _has_immutable_type(value: object) -> bool:
+    if is_shallowly_immutable(type(value)):
         _IMMUTABLE.add(type(value))
+    return type(value) in _IMMUTABLE
+
+
+def _reject_field(process: Any, name: str) -> NoReturn:
+    value = getattr(process, name)
+    raise ProtocolError.for_field(
+        type(process), name, f" = {value!r}: {describe_mutability(value)}"
+    )

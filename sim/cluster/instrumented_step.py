@@ -13,7 +13,7 @@ from typing import Any
 from msgspec import UNSET, structs
 
 from splitbrain._runtime.watchdog import one_step
-from splitbrain.protocols.api import Delay
+from splitbrain.protocols.api import Delay, Inner
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.step import (
     Event,
@@ -29,7 +29,8 @@ from splitbrain.protocols.step import (
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster.context import SimContext
 from splitbrain.sim.cluster.network_rules import Envelope
-from splitbrain.sim.cluster.node import Kernel, Node, Sent, Timer
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.cluster.node_state import Kernel, Sent, TimerState
 from splitbrain.sim.cluster.outbox import Outbox
 from splitbrain.sim.cluster.recorder import (
     BLOCK,
@@ -115,11 +116,21 @@ class InstrumentedContext(SimContext):
 
     # -- a step ---------------------------------------------------------------------------
 
+    def try_handle_envelope(self, envelope: Envelope) -> bool:
+        """Handle a message for a ready node, or return False if it needs the general path."""
+        e, kind = envelope, type(envelope.message)
+        has_handler = kind in self.node.spec.handlers and kind is not Inner
+        if e.shown is None or not has_handler or self.escapes or self.listener:
+            return False
+        self.handle_message((e.src, e.message, e.cause, e.index, e.shown), True)
+        return True
+
     @one_step
-    def handle_message(self, sent: Sent) -> None:
+    def handle_message(self, sent: Sent, judged: bool = False) -> None:
         """Run the handler for an arriving message and record the step.
 
-        This is a faster special case of ``run`` for links that keep no state between messages.
+        This is a faster special case of ``run`` for a message that its sender has already converted
+        to the trace format. ``judged`` means that the network rules have allowed its delivery.
         """
         node = self.node
         src, message, cause, index, value = sent
@@ -128,7 +139,7 @@ class InstrumentedContext(SimContext):
             handler is None
             or not node.ready
             or self.escapes
-            or self._network.rules
+            or (self._network.rules and not judged)
             or self.listener
         ):
             self._network.try_deliver(Envelope(src, node.id, message, cause, index, value))
@@ -144,7 +155,7 @@ class InstrumentedContext(SimContext):
             before = self._values or self._changed(process, None)[0]
             if value is None:  # sent while the recorder was silent
                 value = VALUE_CONVERTERS[type(message)](message)
-            if len(recorder.pending) >= BLOCK:
+            if len(recorder.pending) >= BLOCK:  # `record_step`, inlined
                 recorder.flush()
             now, name = self._network.engine.now, node.id
             line = Step(
@@ -153,7 +164,7 @@ class InstrumentedContext(SimContext):
             recorder.pending.append(line)
         try:
             handler(process, self, src, message)
-            if node.spec.validate_every_step:
+            if judged or node.spec.validate_every_step:
                 check_attributes_declared(process)
             compare = self._compare
             self._values = None if line is None else compare(process, before, line)
@@ -164,7 +175,7 @@ class InstrumentedContext(SimContext):
         if node.watch is not None:
             node.watch(node)
 
-    def handle_timer(self, timer: Timer) -> None:
+    def handle_timer(self, timer: TimerState) -> None:
         """Run the handler for a timer and record the step.
 
         This is a faster special case of ``run`` for a node that can handle the timer immediately.
@@ -181,14 +192,12 @@ class InstrumentedContext(SimContext):
         self._effects = effects
         process = node.process
         before = self._values or self._changed(process, None)[0]
-        if len(recorder.pending) >= BLOCK:
-            recorder.flush()
         cause = timer.cause if timer.cause >= 0 else None
         now, shown = self._network.engine.now, VALUE_CONVERTERS[type(value)](value)
         line = Step(
             number, now, node.id, "timer", cause, UNSET, UNSET, UNSET, shown, UNSET, effects
         )
-        recorder.pending.append(line)
+        recorder.record_step(line)
         try:
             handler(process, self, value)
             if node.spec.validate_every_step:
@@ -213,11 +222,8 @@ class InstrumentedContext(SimContext):
         before = self._values or self._changed(process, None)[0]
         line = None
         if recorder is not None and self._writes:
-            if len(recorder.pending) >= BLOCK:
-                recorder.flush()
-            line = build_step_event(event, number, self._network.engine.now, node.id, cause, index)
-            line.effects = self._effects
-            recorder.pending.append(line)
+            line = self._build_step_event(event, cause, index)
+            recorder.record_step(line)
         try:
             if self.listener is not None and type(event) is Receive:
                 self._notify_fault_triggers("receives", event.message)
@@ -242,17 +248,19 @@ class InstrumentedContext(SimContext):
         self._held, self._effects = None, []
         self._number = node.step_cause = -1 if recorder is None else recorder.allocate_event_id()
         if recorder is not None and self._writes:
-            if len(recorder.pending) >= BLOCK:
-                recorder.flush()
-            now = self._network.engine.now
-            line = build_step_event(event, self._number, now, node.id, cause, index)
-            line.effects = self._effects
-            recorder.pending.append(KernelStep(*structs.astuple(line), kernel=True))  # type: ignore[misc]
+            line = self._build_step_event(event, cause, index)
+            recorder.record_step(KernelStep(*structs.astuple(line), kernel=True))  # type: ignore[misc]
         listener, self.listener = self.listener, None
         try:
             kernel.handle(self, event)
         finally:
             self.listener = listener
+
+    def _build_step_event(self, event: Event, cause: int, index: int) -> Step:
+        now = self._network.engine.now
+        line = build_step_event(event, self._number, now, self.node.id, cause, index)
+        line.effects = self._effects
+        return line
 
     def unsent_messages(self) -> list[Envelope]:
         """Return the messages that wait for an fsync, or that a crash in their step holds back."""
@@ -305,15 +313,14 @@ class InstrumentedContext(SimContext):
         value, number = self._shown, self._number
         effects = self._effects
         index = len(effects)
+        effects.append(SendEffect(dst, value))
         if target is None or self._held is not None:
-            effects.append(SendEffect(dst, value))
             envelope = Envelope(self._me, dst, message, number, index, value)
             if self._held is not None and (target or dst in self.node.cluster.departed):
                 self._held.append(envelope)
             else:  # dropped if the node has left, an error if it never existed
                 network.transmit(self.node, envelope)
             return
-        effects.append(SendEffect(dst, value))
         wire = network.uniform
         if wire is None or dst == me:
             wires = self.node.wires

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from types import FrameType
 
 from splitbrain._runtime.error_attribution import definition, event_of, handler_of, is_user_code
+from splitbrain._runtime.watchdog import is_step_frame
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.context import SimContext
 from splitbrain.sim.cluster.node import Node
@@ -36,6 +37,8 @@ def _describe_frames(frames: Iterable[tuple[FrameType, int]]) -> str:
     for frame, line in frames:
         owner = frame.f_locals.get("self")
         around = frame.f_locals.get("cluster", owner)  # a caller that advances it in increments
+        if owner is None and is_step_frame(frame):
+            owner = frame.f_locals.get("node")
         if isinstance(around, Cluster):
             cluster = around
         elif isinstance(owner, Node | SimContext):
@@ -49,5 +52,5 @@ def _describe_frames(frames: Iterable[tuple[FrameType, int]]) -> str:
     if node is None:
         return time
     if not location:
-        location = definition(handler_of(node.process, event_of(inmost, node, node.stepping)))
+        location = definition(handler_of(node.process, event_of(inmost, node)))
     return f"{time}, node {node.id}" + (f", at {location}" if location else "")

@@ -60,7 +60,7 @@ class LivelockDetector:
         node.watch = count_step_and_check_limit
 
     def _livelock_error(self, node: Node) -> RunHung:
-        event = event_of(sys._getframe(2), node, node.stepping)
+        event = event_of(sys._getframe(2), node)
         what = f"simulated time stands still: {self._limit:,} events of one node at one instant"
         place = definition(handler_of(node.process, event) or type(node.process))
         return node.build_run_error(RunHung, what, event, place)  # type: ignore[return-value]

@@ -127,6 +127,12 @@ class Recorder:
         self.next_id = number + 1
         return number
 
+    def record_step(self, step: Step) -> None:
+        """Append the event of a step whose handler is about to run."""
+        if len(self.pending) >= BLOCK:
+            self.flush()
+        self.pending.append(step)
+
     def discard_failed_step(self, step: Step) -> None:
         """Remove the trace event of a step whose handler raised an exception.
 

@@ -52,6 +52,8 @@ def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
     if keys is None:  # not versions of one map: any key can differ
         keys = (*(k for k, _ in old.raw_items()), *(k for k, _ in new.raw_items()))
     earlier, later = old._map.get, new._map.get
+    if len(keys) == 1 and type(now := later(keys[0])) is int is type(was := earlier(keys[0])):
+        return UNSET if now == was else {"~set": {to_json_key(keys[0]): {"~": now}}}  # a counter
     altered, gone, equal = {}, [], True
     for key in keys if len(keys) == 1 else dict.fromkeys(keys):
         was, now = earlier(key, _NOTHING), later(key, _NOTHING)

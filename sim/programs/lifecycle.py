@@ -14,7 +14,8 @@ from splitbrain._runtime.error_attribution import RunError
 from splitbrain.protocols.api import Context, ProtocolError
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.context import SimContext
-from splitbrain.sim.cluster.node import Guest, Node
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.cluster.node_state import Guest
 
 G = TypeVar("G", bound=Guest)
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from types import CodeType, FrameType, FunctionType, TracebackType
 from typing import Any, NamedTuple
 
-from splitbrain._runtime.watchdog import Overrun, TimeUp
+from splitbrain._runtime.watchdog import Overrun, TimeUp, is_step_frame
 from splitbrain.protocols.api import Context, Inner, ProtocolError
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Event, Fire, Invoke, Receive, Start
@@ -233,17 +233,16 @@ def event_of(frame: FrameType | None, *owners: object) -> Event:
     """Return the event that a node was handling when an error occurred.
 
     The event is reconstructed from the call stack above ``frame``, by inspecting the local
-    variables of methods whose ``self`` is one of ``owners``.
+    variables of the `one_step` functions whose ``node`` is one of ``owners``.
     """
     while frame is not None:
-        known = frame.f_locals
-        if known.get("self") in owners:
+        if is_step_frame(frame) and (known := frame.f_locals).get("node") in owners:
             if "event" in known:
                 event: Event = known["event"]
                 return event
             if "message" in known:
                 return Receive(known["src"], known["message"])
-            if "value" in known:
-                return Fire(known["value"])
+            if "timer" in known:
+                return Fire(known["timer"].value)
         frame = frame.f_back
     return Start()

@@ -67,6 +67,11 @@ def one_step(function: F) -> F:
     return function
 
 
+def is_step_frame(frame: FrameType) -> bool:
+    """Return whether ``frame`` is a call of a function marked with `one_step`."""
+    return frame.f_code in _steps
+
+
 def untimed(function: F) -> F:
     """Exempt a function from the handler time limit, for one-off work such as compilation."""
     _untimed.add(function.__code__)

@@ -10,7 +10,7 @@ import splitbrain as sb
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain.protocols.api import Map, ProtocolError, process, volatile
 from splitbrain.protocols.spec import spec_of
-from splitbrain.sim.cluster.field_types import compile_immutability_check
+from splitbrain.sim.cluster.field_types import FieldChecks, compile_immutability_check
 
 
 @process
@@ -42,6 +42,20 @@ def test_mutable_default_is_rejected() -> None:
 
     with pytest.raises(ProtocolError, match="a Box is mutable"):
         compile_immutability_check(spec_of(Boxed))(Boxed())
+    with pytest.raises(ProtocolError, match="a Box is mutable"):
+        FieldChecks(boxed := Boxed()).check_new_values(boxed)
+
+
+@pytest.mark.parametrize("name", spec_of(Fields).fields)
+@pytest.mark.parametrize("mutable", [set(), (1, ([],))])
+def test_check_of_new_values_looks_inside_each_assigned_field(name: str, mutable: object) -> None:
+    fields = Fields()
+    check = FieldChecks(fields).check_new_values
+    setattr(fields, name, (1, ((),)))
+    check(fields)
+    setattr(fields, name, mutable)
+    with pytest.raises(ProtocolError, match=rf"Fields\.{name} = .* is mutable"):
+        check(fields)
 
 
 def test_only_a_class_that_assigns_undeclared_attributes_is_validated_at_every_step() -> None:

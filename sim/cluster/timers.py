@@ -1,0 +1,65 @@
+"""A node's timers: setting, postponing, cancelling and listing them."""
+
+from __future__ import annotations
+
+from splitbrain.sim.cluster.node_state import NodeState, TimerState
+from splitbrain.sim.cluster.step import FIRING, on_timer_due
+
+
+class Timer(TimerState):
+    """A timer as an entry of the event queue."""
+
+    __slots__ = ()
+    ring = staticmethod(on_timer_due)
+
+
+def set_timer(node: NodeState, value: object, after_us: int) -> None:
+    """Set a timer that fires with ``value`` after ``after_us`` on the node's local clock.
+
+    A pending timer with an equal value is replaced.
+    """
+    engine = node.cluster.engine
+    if node.clock is not None:
+        after_us = node.clock.to_global_delay(after_us)
+    due = engine.now + after_us
+    timer = node.timers.get(value)
+    if timer is not None and timer.due != FIRING:
+        if due > timer.entry_at and not timer.queued:
+            # Postponed: reuse the queue entry, which `on_timer_due` reschedules when it comes up.
+            timer.due, timer.key = due, engine.reserve_ordering_key()
+            timer.cause, timer.moved = node.step_cause, True
+            return
+        timer.due, timer = -1, None
+    if timer is None:
+        timer = node.timers[value] = Timer(node, value)
+    timer.cause = node.step_cause
+    engine.schedule_alarm(timer, after_us)
+
+
+def cancel_timer(node: NodeState, value: object) -> None:
+    """Cancel the timer equal to ``value``, if it is set."""
+    timer = node.timers.pop(value, None)
+    if timer is not None:
+        timer.due = -1
+
+
+def timers_by_deadline(node: NodeState, kind: str = "") -> list[TimerState]:
+    """List pending timers by deadline, optionally only those whose class name is ``kind``."""
+    kinds = (t for t in node.timers.values() if kind in ("", type(t.value).__name__))
+    waiting = (t for t in kinds if t.due >= 0 and not t.queued)
+    return sorted(waiting, key=lambda timer: (timer.due, timer.key))
+
+
+def fire_timer_early(node: NodeState, kind: str = "", skip: int = 0) -> bool:
+    """Fire a pending timer early, and return False if no timer matches.
+
+    The pending timers are sorted by deadline and, if ``kind`` is given, filtered by class name.
+    The first ``skip`` timers are passed over, and the next one fires.
+    """
+    timers = timers_by_deadline(node, kind)[skip : skip + 1]
+    for timer in timers:
+        timer.due, engine = -1, node.cluster.engine
+        again = node.timers[timer.value] = Timer(node, timer.value)
+        again.cause = timer.cause
+        engine.schedule_alarm(again, 0)
+    return bool(timers)
