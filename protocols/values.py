@@ -325,7 +325,10 @@ class Map(Mapping[K, V], Generic[K, V]):
         A key may repeat, and may have its old value again. Returns None if this map is not derived
         from ``older`` or the change history no longer reaches it.
         """
-        wanted, change, keys = older._change, self._change, []
+        wanted, change = older._change, self._change
+        if change[1] is wanted:  # the common case: one update
+            return (change[0],)
+        keys = []
         while change is not wanted:
             if change[1] is None or change[2] <= wanted[2]:
                 return None
@@ -345,15 +348,17 @@ class Map(Mapping[K, V], Generic[K, V]):
             return True
         if not isinstance(other, Map):
             return NotImplemented
-        keys = self.changed_since(other)
-        if keys is None:
-            keys = other.changed_since(self)
-        if keys is None:
-            return self._map == other._map
         one, two = self._map, other._map
-        return len(one) == len(two) and all(
-            one.get(k, _ABSENT) == two.get(k, _ABSENT) for k in keys
-        )
+        if len(one) != len(two):
+            return False
+        is_newer = self._change[2] >= other._change[2]
+        keys = self.changed_since(other) if is_newer else other.changed_since(self)
+        if keys is None:
+            return one == two
+        for key in keys:  # noqa: SIM110 (a generator would cost more than the rest)
+            if one.get(key, _ABSENT) != two.get(key, _ABSENT):
+                return False
+        return True
 
     def __hash__(self) -> int:
         return hash(self._map)
