@@ -12,6 +12,7 @@ parameters to classes that declare them. A class, or its module, may define thes
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Mapping
+from functools import lru_cache
 from itertools import chain
 from typing import Any, TypeVar, get_type_hints
 
@@ -81,8 +82,13 @@ def start_parameters(cls: type) -> dict[str, Any]:
     """Return the keyword-only arguments of the ``scenario_start`` hook and their annotations."""
     hook = hook_of(cls, "scenario_start")
     names = getattr(hook, "__kwdefaults__", None) or ()
-    hints = get_type_hints(hook) if names else {}
+    hints = _hook_hints(hook) if names else {}
     return {name: hints.get(name, Any) for name in names}
+
+
+@lru_cache(maxsize=256)  # every run of a scenario reads its parameters again
+def _hook_hints(hook: Callable[..., Any]) -> Mapping[str, Any]:
+    return get_type_hints(hook)
 
 
 def has_custom_parser(protocol: Protocol) -> bool:

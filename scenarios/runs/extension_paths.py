@@ -17,6 +17,7 @@ _SETTINGS = re.compile(
     r"|(?P<machines>(traffic|parameters|node_parameters)(\.[^.]+)?\.machine)"
 )
 """The paths of the settings that name an extension, by entry point group."""
+_INDEX = re.compile(r"\.\d+\b|\[\d+]")
 _SECTIONS = (
     *("protocol", "mistake", "checks", "metrics", "traffic", "parameters", "node_parameters"),
     "simpy",
@@ -50,14 +51,15 @@ def _path(group: str, name: str) -> str | None:
 
 def _names(value: object, setting: str) -> Iterator[tuple[str, str]]:
     """Yield (group, name) pairs. ``setting`` is the dotted path of ``value``, without indexes."""
-    if isinstance(value, Mapping):
-        for key, one in value.items():
-            if setting == "checks":
-                yield "checks", key
-            nested = re.sub(r"\.\d+\b|\[\d+]", "", f"{setting}.{key}").lstrip(".")
-            yield from _names(one, "" if key == "one_of" else nested)
+    if isinstance(value, str):
+        if match := _SETTINGS.fullmatch(setting):
+            yield str(match.lastgroup), value
     elif isinstance(value, list | tuple):
         for one in value:
             yield from _names(one, setting)
-    elif isinstance(value, str) and (match := _SETTINGS.fullmatch(setting)):
-        yield str(match.lastgroup), value
+    elif isinstance(value, Mapping):
+        for key, one in value.items():
+            if setting == "checks":
+                yield "checks", key
+            nested = _INDEX.sub("", f"{setting}.{key}").lstrip(".")
+            yield from _names(one, "" if key == "one_of" else nested)

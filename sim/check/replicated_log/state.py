@@ -253,6 +253,9 @@ class Rule:
     def __str__(self) -> str:
         return f"{self.name} ({self.source})"
 
+    def __hash__(self) -> int:
+        return hash(self.name)  # every run looks up every rule several times
+
     @property
     def obligation(self) -> Obligation:
         """The rule as results report it."""
