@@ -323,7 +323,8 @@ def _freeze_layout(figure: Figure) -> None:
 
     The low-order bits of the layout solver's result depend on memory addresses.
     """
-    figure.draw_without_rendering()
+    if figure.axes and (engine := figure.get_layout_engine()):
+        engine.execute(figure)
     figure.set_layout_engine(None)  # "none" would lay it out again before each file
     for axes in figure.axes:
         box = axes.get_position()

@@ -123,8 +123,9 @@ def event_flags(event: Line, line: bytes) -> int:
     The flags come from a substring search in the event's JSON, so false positives are possible.
     """
     marks = 0 if event.delta is None else CHANGES
-    for effect in _EFFECT.findall(line):
-        marks |= _EFFECT_FLAGS[effect]
+    if (effects := line.find(b'"effects"')) >= 0:
+        for effect in _EFFECT.findall(line, effects):
+            marks |= _EFFECT_FLAGS[effect]
     return marks
 
 
