@@ -46,6 +46,22 @@ def test_only_the_command_without_foreign_code_skips_collection(
 
 
 @pytest.mark.slow
+def test_the_real_command_skips_collection_after_drawing_a_plot(tmp_path: Path) -> None:
+    # Handlers run in reverse order, so this one sees what the command's handler did.
+    script = (
+        "import atexit, gc, runpy, matplotlib.figure\n"
+        "atexit.register(lambda: print(gc.get_freeze_count() > 10_000))\n"
+        "runpy.run_module('splitbrain', run_name='__main__')"
+    )
+    (tmp_path / "splitbrain").write_text(script)
+    (tmp_path / "raft.yaml").write_text("name: r\ntitle: R\nprotocol: raft\nnodes: 1\nduration: 1s")
+    command = [sys.executable, "-P", "splitbrain", "run", "raft.yaml"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert "roles.png" in done.stdout
+    assert done.stdout.splitlines()[-1] == "True"
+
+
+@pytest.mark.slow
 def test_a_file_that_a_protocol_leaves_open_is_flushed(tmp_path: Path) -> None:
     (tmp_path / "idle.py").write_text(LOGGING_PROTOCOL)
     (tmp_path / "idle.yaml").write_text(

@@ -9,7 +9,15 @@ import sys
 _OWN_PACKAGES = frozenset(
     {"splitbrain", "click", "immutables", "msgspec", "ruamel", "simpy", "typing_extensions"}
 )
-_HELPER_MODULES = ("__", "_distutils_hack", "_editable", "_sysconfigdata", "_virtualenv")
+_PLOTTING_PACKAGES = frozenset(
+    {"matplotlib", "mpl_toolkits", "numpy", "PIL", "contourpy", "cycler", "dateutil", "defusedxml"}
+    | {"fontTools", "kiwisolver", "packaging", "pyparsing", "six"}
+)
+"""matplotlib and its dependencies. Plots are rendered in memory, so they leave no file open."""
+_HELPER_MODULES = (
+    *("__", "_distutils_hack", "_editable", "_sysconfigdata", "_virtualenv"),
+    "_splitbrain_old_names",
+)
 """Name prefixes of the modules that Python and package installers add to a process."""
 
 
@@ -21,7 +29,7 @@ def skip_final_collection() -> None:
     """
     package = getattr(sys.modules["__main__"], "__package__", None)
     is_command = package == "splitbrain" or sys.argv[0].rpartition(os.sep)[2] == "splitbrain"
-    known = _OWN_PACKAGES | sys.stdlib_module_names
+    known = _OWN_PACKAGES | _PLOTTING_PACKAGES | sys.stdlib_module_names
     if is_command and all(
         name.partition(".")[0] in known or name.startswith(_HELPER_MODULES)
         for name in list(sys.modules)
