@@ -130,8 +130,9 @@ class Host:
             return
         self.ctx, due_us, progress.has_stepped = ctx, None, True
         step = self.machine.node.step_cause
+        is_traced = step in self._acting.wanted
         try:
-            if step in self._acting.wanted:
+            if is_traced:
                 with self._acting.tracing(step, self.process, lambda: self.app):
                     due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
             elif not may_be_idle or (self._has_probe and self.app is not None):
@@ -144,7 +145,7 @@ class Host:
             pass
         finally:
             self.ctx = None
-        if step in self._acting.wanted:
+        if is_traced:
             self._acting.threads.record_stacks(self, step)
         if self._snapshots.recording:
             self._record_app()

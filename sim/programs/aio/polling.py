@@ -38,13 +38,12 @@ class Selector(_BaseSelector):
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         active, ready = self._net.active, []
-        if active:
-            for fd, sock in list(active.items()):
-                key = self._fd_to_key.get(fd)
-                if key and (events := key.events & sock.ready_events()):
-                    ready.append((key, events))
-                else:
-                    del active[fd]
+        for fd, sock in list(active.items()):
+            key = self._fd_to_key.get(fd)
+            if key and (events := key.events & sock.ready_events()):
+                ready.append((key, events))
+            else:
+                del active[fd]
         return ready
 
 

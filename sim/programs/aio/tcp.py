@@ -222,10 +222,13 @@ class Connection:
 
     def _buffer_and_ack_segment(self, kind: str, seq: int, data: bytes) -> None:
         duplicate = seq < self._expected
-        is_handshake = type(data) is HandshakeBytes
-        self.has_received_tls |= is_handshake
-        is_large = len(data) > _FIRST_BYTES and not is_handshake
-        if not duplicate:
+        if type(data) is HandshakeBytes:
+            self.has_received_tls, is_large = True, False
+        else:
+            is_large = len(data) > _FIRST_BYTES
+        if seq == self._expected and not self._early and len(self.received) < BUFFER_BYTES:
+            self._deliver(kind, data)
+        elif not duplicate:
             self._early[seq] = kind, data
             self._deliver_in_order_segments()
         if self._expected in self._early:
@@ -239,11 +242,13 @@ class Connection:
         """Accept segments in order. Those that do not fit stay unacknowledged: back-pressure."""
         before = self._expected
         while self._expected in self._early and len(self.received) < BUFFER_BYTES:
-            kind, data = self._early.pop(self._expected)
-            self._expected += 1
-            self.received += data
-            self.eof = kind == "fin"
+            self._deliver(*self._early.pop(self._expected))
         return self._expected > before
+
+    def _deliver(self, kind: str, data: bytes) -> None:
+        self._expected += 1
+        self.received += data
+        self.eof = kind == "fin"
 
     def _on_ack(self, ack: int) -> None:
         unacked = self._unacked
