@@ -61,8 +61,9 @@ Delay = int | tuple[int, int]
 class Context(ABC):
     """The interface through which a handler sends messages, sets timers and replies to clients.
 
-    Every handler receives a context as its ``ctx`` argument. Its effects are applied in order after
-    the handler returns. Do not keep a context beyond the handler call.
+    Every handler receives a context as its ``ctx`` argument. Sends, timers and replies take effect
+    after the handler returns, in the order of the calls. Do not keep a context beyond the handler
+    call.
     """
 
     __slots__ = ()
@@ -136,8 +137,9 @@ class Context(ABC):
     def observe(self, observation: object, /) -> None:
         """Emit an observation, such as a decision or a suspicion, for checks and plots.
 
-        Other nodes do not see it. An observation of an :func:`inner` process goes to the outer
-        process instead if that has an :func:`on_observation` handler for it.
+        Other nodes do not see observations. If this is an :func:`inner` process, and its outer
+        process has a matching :func:`on_observation` handler, the observation goes to that handler
+        instead of the checks and plots.
 
         Args:
             observation: An instance of an :func:`observation` class.
@@ -211,7 +213,8 @@ def observation(cls: C) -> C:
 def durable(default: T, *, init: Literal[False] = False) -> T:
     """Declare a state field that survives crashes.
 
-    A new value reaches stable storage (fsync) before any message of the same step is sent::
+    When a handler assigns it, the value reaches stable storage (fsync) before any of that handler's
+    messages is sent::
 
         term: int = durable(0)
 
@@ -239,10 +242,14 @@ def volatile(default: T, *, init: Literal[False] = False) -> T:
 def inner(make: Callable[[Any], T], *, init: Literal[False] = False) -> T:
     """Declare a field that embeds another process, such as a failure detector.
 
-    The inner process starts after the outer one and crashes with it. Its messages are delivered to
-    the inner process in the same field of the destination node or, without such a field, to the
-    process there that handles their class. Handle its observations with :func:`on_observation`; to
-    call one of its methods, pass it an ``inner_context``::
+    The inner process starts after the outer one and crashes with it.
+
+    A message that it sends goes to its counterpart: the inner process in the same field of the
+    destination node. If the destination has no such field, the message goes to whichever process
+    there has a handler for it.
+
+    The outer process can handle the inner one's observations with :func:`on_observation`, and call
+    its methods with an ``inner_context``. Declare the field like this::
 
         detector: Detector = inner(lambda outer: Detector(me=outer.me, peers=outer.peers))
 
@@ -279,18 +286,20 @@ def process(
 def process(cls: Any = None, /, *, clock: bool = False, client: type | None = None) -> Any:
     """Declare a process class: the state and event handlers of one node.
 
-    **Parameters** are plain annotated fields. They are passed by keyword, as in ``Replica(me="n1",
-    peers=("n2", "n3"))``, and are constant during a run. A scenario fills in these if the class
-    declares them:
+    **Parameters** are plain annotated fields. They are passed by keyword, as in
+    ``Replica(me="n1", peers=("n2", "n3"))``, and handlers cannot change them. A scenario fills in
+    the following parameters if the class declares them:
 
     * ``me``: the node's own id.
     * ``peers``: the other nodes that it can reach, as a tuple.
     * ``members`` or ``nodes``: all nodes, including this one.
     * ``neighbours``: the nodes adjacent to it in the topology.
 
-    Other parameters come from the scenario's ``parameters`` key, where a parameter named
-    ``timeout_us`` is written ``timeout: 1s``. ``on_start`` may assign a parameter, to compute it
-    from others. A crash resets all parameters to the values that the constructor was given.
+    Other parameters come from the scenario's ``parameters`` key. A duration is written there
+    without its suffix: ``timeout: 1s`` sets the parameter ``timeout_us``.
+
+    ``on_start``, unlike a handler, may assign a parameter, to compute it from others. A crash
+    resets all parameters to the values that the constructor was given.
 
     **State** is declared with :func:`durable` or :func:`volatile`; handlers may assign no other
     attribute. Values must be immutable: ``None``, ``bool``, ``int``, ``float``, ``str``, ``bytes``,
@@ -303,8 +312,9 @@ def process(cls: Any = None, /, *, clock: bool = False, client: type | None = No
     They must be deterministic: use ``ctx.choose`` for randomness, ``ctx.now`` for time and
     ``in_order`` to iterate over a set.
 
-    A subclass of a process is a process, and an overriding handler needs no decorator. Decorate the
-    subclass if it adds fields, so that type checkers see them.
+    A subclass of a process is a process too, and a method that overrides a handler needs no
+    decorator. If the subclass adds fields, decorate it with ``@process`` so that type checkers see
+    them.
 
     Example:
         A grow-only set that is replicated by periodic gossip::
@@ -351,8 +361,9 @@ def process(cls: Any = None, /, *, clock: bool = False, client: type | None = No
     Args:
         cls: The class, when the decorator is used without arguments.
         clock: Whether handlers may call ``ctx.now()``.
-        client: The process class of this protocol's clients, if the default ``SessionClient`` does
-            not suit it. It must take the parameters ``me``, ``servers`` and ``options``.
+        client: The process class of the clients that a scenario's ``traffic`` adds, if the default
+            ``SessionClient`` does not suit this protocol. It must take the parameters ``me``,
+            ``servers`` and ``options``.
 
     Raises:
         TypeError: If a state field has no type annotation, a default is mutable, or ``client`` does

@@ -74,8 +74,9 @@ def assumes(**assumptions: Any) -> Callable[[C], C]:
 
     Args:
         **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
-            ``duplicates``, ``loss``, ``max_delay`` (µs) and ``max_failures``; see
-            docs/fuzzing.md. A value that depends on parameters is a function of the process.
+            ``duplicates``, ``loss``, ``max_delay`` (µs) and ``max_failures``; see docs/fuzzing.md.
+            If a value depends on the protocol's parameters, pass a function that takes the process
+            and returns the value.
 
     Raises:
         TypeError: If a name or a value is not one of those.

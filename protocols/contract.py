@@ -69,23 +69,26 @@ def contract(
     emits: Iterable[str] = (),
     **fields: str | None,
 ) -> Callable[[C], C]:
-    """Declare which roles a class and its fields play for the built-in checks.
+    """Tell the built-in checks which of your names correspond to the ones that they expect.
 
-    Without a declaration, checks look for the documented names. Put this decorator above
+    Checks find observations and fields by the names that docs/contracts.md documents, such as
+    ``Suspect`` or ``current_term``. Use this decorator if yours are named differently. Put it above
     ``@process`` or ``@observation``.
 
     Args:
-        kind: For an observation class, the documented observation that it stands for.
+        kind: For an observation class, the documented observation that it stands for, such as
+            ``"Suspect"``.
         membership: For a process class, whether the set of voting servers is ``"fixed"`` or
             ``"changing"``.
-        emits: For a process class, documented observations that it emits whenever they apply. If
-            one is absent from a run, checks then conclude that its event did not happen.
-        **fields: For each documented field, the name of the field that plays its role; or None if
-            the class has a field of that name that means something else.
+        emits: For a process class, the documented observations that it always emits when their
+            event happens. If a run has no such observation, a check can then conclude that the
+            event did not happen, rather than that it went unreported.
+        **fields: Maps a documented field name to your own, as in ``current_term="term"``. Pass
+            None, as in ``members=None``, if your class uses a documented name for something else.
 
     Raises:
-        TypeError: If a kind or role is not documented, a field does not exist, or the documented
-            name is already in use.
+        TypeError: If an observation or field name is not a documented one, your field does not
+            exist, or the class already has another field with the documented name.
 
     Example:
         ::

@@ -32,7 +32,10 @@ def restore(process: Any, state: Snapshot) -> None:
 
 
 def durable_state(process: Any) -> dict[str, Any]:
-    """Return the durable fields by name. Those of an inner process are named ``part.field``."""
+    """Return the values of a process's durable fields, by name.
+
+    A field of an inner process has a dotted name, such as ``detector.epoch``.
+    """
     spec = spec_of(type(process))
     stored = {name: getattr(process, name) for name in spec.durable}
     for part in spec.inner:

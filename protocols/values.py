@@ -46,10 +46,10 @@ def _raise_mutable_value_error(value: object) -> None:
 class Log(Generic[T]):
     """An immutable sequence for replicated logs, indexed from 1 as in the Raft paper.
 
-    Updates return a new log: ``self.log = self.log.append(entry)``. Indexes and slices are log
-    indexes, which compaction does not shift. Negative indexes do not count from the end; the last
-    entry is ``log[log.last_index]``. ``append`` and ``log[i]`` take effectively constant time;
-    ``truncate`` and ``discard`` take one step per 32 entries removed.
+    Updates return a new log: ``self.log = self.log.append(entry)``. An entry keeps its index when
+    earlier entries are discarded, and slices use the same indexes. Negative indexes do not count
+    from the end; the last entry is ``log[log.last_index]``. ``append`` and ``log[i]`` take
+    effectively constant time; ``truncate`` and ``discard`` take one step per 32 entries removed.
 
     >>> log = Log("abc")
     >>> log[1], log.last_index, log.append("d")[4]
@@ -322,8 +322,9 @@ class Map(Mapping[K, V], Generic[K, V]):
     def changed_since(self, older: Map[K, V]) -> tuple[K, ...] | None:
         """Return the keys set or deleted since version ``older``, most recent first.
 
-        A key may repeat, and may have its old value again. Returns None if this map is not derived
-        from ``older`` or the change history no longer reaches it.
+        A key may be listed more than once, and is listed even if it was changed back to its old
+        value. Returns None if this map is not derived from ``older``, or if ``older`` is too many
+        updates ago: a map remembers only its recent changes.
         """
         wanted, change = older._change, self._change
         if change[1] is wanted:  # the common case: one update

@@ -60,8 +60,9 @@ class Scenario:
     Attributes:
         name: Identifier, in lowercase words joined by hyphens.
         title: One-line description.
-        right: The node kinds and their correct protocols, before any seeded bug is applied.
-        nodes: Ids of the nodes, excluding traffic clients.
+        right: The kinds of node, such as servers and clients, each with its correct protocol. The
+            property ``kinds`` is the same with the seeded bug applied.
+        nodes: Ids of the nodes, excluding the clients that ``traffic`` adds.
         topology: The network's links and failure domains.
         duration_us: Simulated length of a run, in microseconds.
         raw: The file's content as plain data. Traces embed it so that they can be replayed.
@@ -77,20 +78,23 @@ class Scenario:
         faults: Faults injected in every run.
         nemesis: Settings for additional random faults drawn from the seed, or ``"auto"``.
         checks: The properties to check.
-        sometimes: Coverage conditions by name, which some runs should reach.
+        sometimes: Coverage conditions by name: situations that at least some runs should reach.
         metrics: Names of the metric families to compute.
         seeds: The default seeds.
         random_ties: Whether simultaneous events run in random order.
         mistake: Name of the seeded bug to enable, if any.
         source: Path of the scenario's file, or None if it was built in memory.
-        draw: Set if each seed draws its own configuration; see `for_seed`. The other attributes
-            then describe the base configuration.
-        drawn: In the scenario of one seed, the values of the drawn settings by path.
-        unavailable_after_us: The longest gap between successful operations that is not an outage;
-            None derives it from each run's latencies.
-        assumptions: The assumptions that override those of the protocols, by name.
-        time_scale_us: The unit of time of ``nemesis: auto``; None lets a pilot run estimate it.
-        from_auto_nemesis: Whether this is what ``nemesis: auto`` generated for one seed.
+        draw: The function that picks a seed's settings, if the scenario has a ``draw`` section; see
+            `for_seed`. The other attributes then hold the settings before any are drawn.
+        drawn: In a scenario that ``for_seed`` returned, the value that was drawn for each setting,
+            by the setting's path.
+        unavailable_after_us: A gap between successful operations counts as an outage if it is
+            longer than this. With None, the threshold is derived from each run's latencies.
+        assumptions: Overrides of what the protocols declare with ``assumes``, by name.
+        time_scale_us: The time scale to which ``nemesis: auto`` fits the timing of its faults. With
+            None, it is estimated from trial runs.
+        from_auto_nemesis: Whether ``for_seed`` generated this scenario from one that has
+            ``nemesis: auto``.
         simpy: The SimPy processes that run beside the nodes, as ``module:function``.
     """
 
@@ -132,9 +136,9 @@ class Scenario:
     def for_seed(self, seed: int) -> Scenario:
         """Return the concrete scenario to run with ``seed``.
 
-        If the scenario randomizes some settings (its ``draw`` section), their values are chosen
-        from the seed. ``nemesis: auto`` becomes a list of faults and a variation of the load.
-        Otherwise the scenario is returned unchanged.
+        If the scenario has a ``draw`` section, the seed picks a value for each setting in it. If it
+        has ``nemesis: auto``, the seed picks a list of faults and varies the load. A scenario with
+        neither is returned unchanged.
 
         Raises:
             ScenarioError: If the seed draws an invalid combination of settings.
@@ -146,12 +150,15 @@ class Scenario:
 
     @property
     def has_optional_faults(self) -> bool:
-        """Whether some faults may miss in one run, so that only many runs can show an effect."""
+        """Whether some faults may have no effect: those of a nemesis, or marked ``optional``."""
         generated = self.nemesis is not None or self.from_auto_nemesis
         return generated or any(fault.optional for fault in self.faults)
 
     def requires(self, fault: Fault) -> bool:
-        """Return whether a fault must take effect for a run to pass: it is listed, not optional."""
+        """Return whether ``fault`` must take effect for a run to pass.
+
+        This is true of the faults that the scenario lists, unless they are marked ``optional``.
+        """
         return not fault.optional and fault in self.faults.faults
 
     @property

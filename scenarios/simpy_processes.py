@@ -32,9 +32,11 @@ from splitbrain.sim.validation import FieldError, unknown_name_error
 
 
 class ClusterHandle:
-    """What a scenario's SimPy process gets as its second argument, after the environment.
+    """The interface through which a SimPy process observes and controls the cluster.
 
-    An operation or a fault begins at the current time, as soon as the process yields.
+    The process receives it as its second argument, after the SimPy environment. An operation or a
+    fault that the process requests begins as soon as the process next yields, without simulated
+    time passing.
 
     Attributes:
         nodes: The ids of the scenario's nodes.
@@ -65,9 +67,10 @@ class ClusterHandle:
         return nodes_with_role(self._cluster, self.nodes, role)
 
     def watch(self, *observations: type) -> Store:
-        """Return a store that gets a (node, value) pair for each later observation of these types.
+        """Return a SimPy store that receives all later observations of these types.
 
-        The store keeps what arrives while the process waits for something else.
+        Each item is a (node, value) pair. Items queue up in the store, so the process misses none
+        while it waits for something else.
         """
         if not observations or not all(isinstance(one, type) for one in observations):
             raise FieldError(observations, "one or more classes of observations")
@@ -101,7 +104,9 @@ class ClusterHandle:
         return reply
 
     def inject(self, fault: Mapping[str, Any]) -> Event:
-        """Inject a fault, and return an event for its end, or for its start if it has no end.
+        """Inject a fault, and return a SimPy event that occurs when the fault ends.
+
+        If the fault is permanent, the event occurs when it starts.
 
         Args:
             fault: An entry of a scenario's ``faults`` without ``at`` and ``after``, such as

@@ -26,7 +26,8 @@ _MAX_VALUE_LENGTH = 100
 class FieldError(ValueError):
     """An invalid input value: its `path`, what was `given`, what is `allowed`, and a `hint`.
 
-    `path` is relative to the value being parsed, such as ("normal", "mean") or ("edges", 3, 0).
+    `path` holds the keys and indexes that lead from the input being parsed to the invalid value,
+    such as ("normal", "mean") or ("edges", 3, 0).
     """
 
     def __init__(self, given: object, allowed: str, *, path: Path = (), hint: str = "") -> None:

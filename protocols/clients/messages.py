@@ -39,8 +39,9 @@ TRY_AGAIN: Final = (NOT_LEADER, NO_QUORUM, OVERLOADED, SHUTTING_DOWN, STEPPED_DO
 class Request:
     """A request to apply ``command`` once, identified by client, session and sequence number.
 
-    ``session`` and ``sequence`` count from 1. The client will not retry sequence numbers up to
-    ``acked``, so servers may discard those responses and must reject late duplicates.
+    ``session`` and ``sequence`` count from 1. With ``acked``, the client promises not to retry any
+    request up to that sequence number. A server may therefore discard its saved responses to those
+    requests, and must reject a delayed duplicate of one.
     """
 
     client: NodeId

@@ -56,11 +56,12 @@ class ClientOptions:
         attempts_max: Maximum requests per operation, or None to retry until the deadline.
         hedge_us: The delay before a hedged request to a second server, or None for no hedging.
         queue_limit: Maximum operations queued behind the current one. Further ones fail at once.
-        queue_us: Maximum queueing time, after which an operation fails without being sent. With
-            None it may be sent just before its deadline and end indeterminate.
-        network_duplicates: Whether the network may duplicate requests. If so, the duplicate of a
-            rejected request may be accepted, so a write that was sent never ends as *fail*. Use
-            False for TCP-like links.
+        queue_us: How long an operation may wait in the client's queue before it fails without being
+            sent. With None, it may be sent just before its deadline, and then time out with an
+            indeterminate outcome.
+        network_duplicates: Whether the network may duplicate requests. If so, a rejection does not
+            prove that a write had no effect, since a duplicate may still be accepted. A write that
+            was sent then never ends as *fail*. Use False for TCP-like links.
 
     Raises:
         ValueError: If a value is out of range.

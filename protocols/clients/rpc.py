@@ -37,7 +37,8 @@ class RpcRequest:
     Attributes:
         body: The request that the caller passed.
         part: The field that holds the caller's ``Rpc``; a dotted path if it is nested.
-        id: The same in all retries of a call. Deduplicate by ``(src, part, id)``.
+        id: The call's id, which is the same in all retries. To detect a duplicate, compare
+            ``(src, part, id)``, where ``src`` is the sender.
     """
 
     body: Any
@@ -87,7 +88,8 @@ class Rpc(Component):
     """An inner process that sends requests, retries them and matches the responses.
 
     Declare it as ``rpc: Rpc = inner(lambda outer: Rpc())``. A server may receive a request several
-    times, so make it idempotent. A crash drops the pending calls without a callback.
+    times, so make its handler idempotent. If the calling node crashes, its pending calls are
+    dropped, and their callbacks never run.
 
     Attributes:
         timeout_us: How long each attempt waits.
@@ -126,7 +128,8 @@ class Rpc(Component):
         """Send ``request`` to all ``nodes``, and wait for responses from ``need`` distinct ones.
 
         ``need`` defaults to a majority. Retries go only to nodes that have not responded. ``then``
-        is as for :meth:`call`; the value of ``ok`` is a ``Map`` of the responses by node.
+        is called as it is for :meth:`call`, but with ``ok(responses)``, where ``responses`` is a
+        ``Map`` from node to response.
 
         Raises:
             ProtocolError: If ``need`` is not between 1 and the number of nodes.

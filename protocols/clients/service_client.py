@@ -24,8 +24,8 @@ class ServiceClient(Component, SessionClient):
 
         client: ServiceClient = inner(lambda w: ServiceClient(me=w.me, servers=w.store))
 
-    Commands run one at a time, in order. A crash drops the pending ones without a callback. The
-    parameter ``options`` takes `ClientOptions`.
+    Commands run one at a time, in order. If the calling node crashes, its pending commands are
+    dropped, and their callbacks never run. The parameter ``options`` takes `ClientOptions`.
     """
 
     callbacks: Map[int, tuple[str, Any]] = volatile(Map())

@@ -18,8 +18,8 @@ from typing import Any, ClassVar, NoReturn, Self, cast
 class Machine(ABC):
     """A deterministic state machine. Subclasses are frozen dataclasses with slots.
 
-    ``commands`` lists the command classes that ``apply`` accepts. ``reads`` lists the read-only
-    ones, which clients and servers may repeat or abandon.
+    ``commands`` lists the command classes that ``apply`` accepts. ``reads`` lists those that are
+    read-only. Since they change nothing, clients and servers may safely repeat or abandon them.
     """
 
     __slots__ = ()

@@ -42,16 +42,17 @@ def _latest_requests(machine: Machine) -> dict[NodeId, tuple[int, int]]:
 
 @process(client=ProgramClient)
 class Program(AsyncioProcess):
-    """The base class of a Python program that serves ``traffic`` or exposes state in fields.
+    """The base class for a Python program that runs as a node.
 
-    Override `main`, and optionally `call` and `probe`. A program that needs neither of those can
-    be a plain ``async def``. docs/programs.md describes the parameters.
+    Override `main` to start the program, `call` to serve the scenario's ``traffic``, and `probe` to
+    expose its state in fields. A program that needs only `main` can be a plain ``async def``
+    instead of a class. docs/programs.md describes the parameters.
     """
 
     async def call(self, node: NodeHandle, command: Any) -> Any:
         """Perform a command of the scenario's ``traffic``, once ``node.app`` is set.
 
-        A plain ``def`` runs in a thread of its own, and may block.
+        If you override it with a plain ``def``, each call runs in its own thread, and may block.
 
         Args:
             node: The handle that ``main`` received.

@@ -75,8 +75,9 @@ def _new_probe_errors(machine: Machine) -> StartupErrors:
 class Command(CommandKeys, Program):
     """Runs a command line, such as ``python server.py {index}`` or ``redis-server``, as a node.
 
-    A subclass is a *driver*. It may give defaults to the parameters, and define `call` and `probe`
-    as any `Program` does. docs/programs-commands.md describes the parameters and ``app``.
+    A subclass for one particular server is called a *driver*. A driver may set defaults for the
+    parameters, and define `call` and `probe` as any `Program` does. docs/programs-commands.md
+    describes the parameters and ``app``.
     """
 
     preemption: float = 0.01
@@ -154,7 +155,10 @@ class Command(CommandKeys, Program):
         return host
 
     async def main(self, node: NodeHandle) -> None:
-        """Run the command. An override can prepare its files first, and must then await this."""
+        """Run the command.
+
+        To prepare files first, override this method and end with ``await super().main(node)``.
+        """
         interpreter, machine = interpreter_of(self._host), self._host.machine
         if interpreter is None:
             if self._host.app is None:  # an override may have assigned its own
@@ -169,7 +173,10 @@ class Command(CommandKeys, Program):
 
     @property
     def app(self) -> Any:
-        """The variables of a Python command that runs in process; None while it is down."""
+        """The global variables of a Python command that runs inside the simulator's process.
+
+        It is None while the command is down.
+        """
         host = getattr(self, "_host", None)
         is_traced = host is not None and host.alive and interpreter_of(host) is None
         # Until the boot, it is not known whether an override of `main` will assign an app.

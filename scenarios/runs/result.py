@@ -59,16 +59,20 @@ class RunResult:
         wall_s: Wall-clock duration in seconds, excluding the final checks and metrics.
         checks: A (name, result) pair for each check, in the scenario's order.
         metrics: The requested metrics by family name, as JSON-serializable data.
-        situations: For each coverage condition: steps reached, total steps, and the time (µs) at
-            which the last step was reached, or None.
-        unstored: Indexes of the observations whose steps never became durable.
+        situations: The run's progress towards each of the scenario's ``sometimes`` conditions, by
+            name. A condition can be a sequence of stages, so each value is a list: the stages
+            reached, the total stages, and the time (µs) of the last stage or None.
+        unstored: Indexes into ``observations``. They mark the observations of steps that never
+            became durable, which ``settled`` leaves out.
         attached: The checks' runtime monitors and analyses, by check name.
         error: The exception raised by protocol code, if any. It is then the only violation.
         known: Internal cache shared by the checks while they are evaluated.
         nondeterminism: The protocol's uses of unseeded randomness, the wall clock and mutable
             global state, each with ``kind``, ``name``, ``location`` and ``message``.
-        skipped_metrics: The fields or observations that each incomplete metric needs.
-        replayable: Whether a failed program repeated exactly; None if it was not rerun.
+        skipped_metrics: For each metric that could not be fully computed, the fields or
+            observations that the protocol would have to provide.
+        replayable: A failed run of a program is run again to confirm the failure. This says whether
+            the second run was identical, and is None if there was no second run.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -100,16 +104,21 @@ class RunResult:
 
     @property
     def initial_plan(self) -> Plan:
-        """The plan with which to repeat the run: SimPy processes inject their faults again."""
+        """The faults to schedule when repeating the run.
+
+        It is ``plan`` without the faults that SimPy processes injected, since they will inject them
+        again.
+        """
         injected = {usage.index for usage in self.usage if usage.is_injected}
         return Plan(tuple(one for at, one in enumerate(self.plan) if at not in injected))
 
     def topology_graph(self) -> nx.Graph[str]:
-        """Return the links between the nodes as a networkx graph, which can be a ``topology``.
+        """Return the network as a networkx graph, which a scenario accepts as its ``topology``.
 
-        The graph is undirected, unless some link differs from its reverse. Each node has its
-        failure domains as attributes, and the ``label`` that it had in the imported graph. Each
-        edge has the keys of ``link``, and its mean latency as the number ``latency_us``.
+        The graph is undirected, unless some link differs from its reverse. A node's attributes are
+        its failure domains and, if the topology was imported from a graph, its ``label`` there. An
+        edge's attributes are the keys of a scenario's ``link``, and the mean latency as the number
+        ``latency_us``.
         """
         written = self.scenario.raw.get("topology")
         labels = written.get("labels", {}) if isinstance(written, Mapping) else {}
@@ -118,9 +127,10 @@ class RunResult:
     def happened_before_graph(self) -> nx.DiGraph[int]:
         """Return the happened-before relation of the run's events as a networkx graph.
 
-        Nodes are event ids, with ``time_us``, ``kind`` and, where they apply, ``node``, ``src``,
-        ``type`` and ``text``. An edge's ``kind`` is ``cause``, as from a send to its receipt, or
-        otherwise ``process``, from a node's event to its next.
+        The graph's nodes are event ids. Their attributes are ``time_us``, ``kind`` and, where they
+        apply, ``node``, ``src``, ``type`` and ``text``. An edge's ``kind`` is ``"cause"`` if one
+        event caused the other, as a send causes its receipt. Otherwise it is ``"process"``: the
+        edge joins consecutive events of one node.
 
         Raises:
             ValueError: If the run was made with ``trace=False``.
@@ -138,7 +148,10 @@ class RunResult:
 
     @property
     def startup_us(self) -> int:
-        """The time from which the scenario's times count: 0, unless the run waited for servers."""
+        """How long the run waited for its servers to become ready; 0 if it did not wait.
+
+        The scenario's times, such as those of its faults, count from the end of this wait.
+        """
         return self.cluster.startup.offset_us
 
     @property
@@ -168,9 +181,10 @@ class RunResult:
 
     @property
     def stream(self) -> list[Observation]:
-        """The `settled` observations and the nodes' crashes and recoveries, in execution order.
+        """The `settled` observations and the nodes' lifecycle events, in execution order.
 
-        The value of a crash, recovery, join, departure, pause or resumption is a `NodeEvent`.
+        A lifecycle event is a crash, recovery, join, departure, pause or resumption. Its value is a
+        `NodeEvent`.
         """
         order = self.cluster.get_or_create_shared_state(StreamOrder)
         return order.merge(self.observations, omit=self.unstored)
@@ -189,11 +203,11 @@ class RunResult:
     def verdict(self) -> Result:
         """The combined result of all checks.
 
-        A run whose checks hold is still inconclusive if a fault that the scenario lists or a SimPy
-        process injects had no effect, if some type of administrative operation never succeeded, or
-        if a program did not run as it would in reality. Faults drawn by the nemesis and those
-        marked ``optional`` may miss (such as crashing the leader when there is none); they are
-        reported as unused and do not change the verdict.
+        Even if they all hold, the verdict is ``Unknown`` when the run did not test what it was
+        meant to: a fault had no effect, some type of administrative operation never succeeded, or a
+        program did not run as it would in reality. The nemesis's faults and those marked
+        ``optional`` are exempt. If one has no effect, such as a crash of the leader when there is
+        none, it is only listed in ``unused``.
         """
         checks = combine_results(found for _, found in self.checks)
         evidence = Evidence()

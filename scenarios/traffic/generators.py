@@ -129,14 +129,16 @@ class Commands:
 class CommandGenerator:
     """Generates one client's commands. A scenario selects a subclass with ``traffic.workload``.
 
-    Define one method per name in ``mix`` that returns a command. Draw only from ``self.rng``;
-    ``self.client`` is the client's id.
+    For each name in ``mix``, define a method of that name that returns a command. Take all
+    randomness from ``self.rng``, so that runs are reproducible. ``self.client`` is the client's id.
 
     Attributes:
         mix: The default probability of each method; they add up to 1.
-        commands: The command classes, if they are not those of the machine.
-        machine: The default of ``traffic.machine``.
-        model: The default ``model`` of history checks.
+        commands: The classes of the generated commands, if they differ from the state machine's
+            ``commands``.
+        machine: The state machine to use if the scenario does not set ``traffic.machine``.
+        model: The data type that history checks, such as ``linearizable``, use if the scenario
+            gives them no ``model``.
     """
 
     mix: ClassVar[Mapping[str, float]] = {}

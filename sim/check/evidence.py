@@ -43,13 +43,15 @@ _MAX_EVIDENCE_REASONS = 20  # distinct reasons that it keeps as facts
 
 
 class Evidence:
-    """A check's record of the rule instances that it evaluated, and of those that failed.
+    """A check's record of how often it evaluated each of its rules, and of any violation.
 
-    Each rule is an `Obligation`. The method `verdict` turns the record into a result.
+    Each rule is an `Obligation`. An *instance* of a rule is one case in which it could have been
+    violated: for the rule that no operation fails, each completed operation is an instance. The
+    method `verdict` turns the record into a result.
 
     Args:
-        *obligations: The rules to evaluate. If several lack their minimum of activity, the first
-            one explains the verdict.
+        *obligations: The rules to evaluate. If several required rules end up with no instance, the
+            verdict gives the ``if_none`` text of the first.
     """
 
     def __init__(self, *obligations: Obligation) -> None:
@@ -63,7 +65,7 @@ class Evidence:
         return self._counts.get(obligation, 0)
 
     def count(self, obligation: Obligation, instances: int = 1) -> None:
-        """Record that instances of an obligation were evaluated, so that they could have failed."""
+        """Record that the check evaluated a rule on ``instances`` more cases."""
         self._counts[obligation] = self._counts.get(obligation, 0) + instances
 
     def violate(
@@ -82,26 +84,28 @@ class Evidence:
         values: Iterable[object] = (),
         summary: str = "",
     ) -> Result:
-        """Record a violation, and return the verdict. The earliest violation is the one kept.
+        """Record a violation, and return the verdict. Only the earliest violation is kept.
 
-        The explanation of a failure shows the steps that concern the given events, operations,
-        fields, keys and values, so name both sides of a conflict.
+        The explanation of the failure shows the steps that concern the events, operations, fields,
+        keys and values that you pass here. So pass everything that is part of the conflict. For a
+        stale read, for example, pass the write that it missed as well as the read.
 
         Args:
             obligation: The rule that was violated.
             detail: What happened, without the rule's title.
             nodes: The nodes involved.
             time_us: The simulated time at which the violation became certain.
-            events: The trace events that witness it, the decisive one last. Negative ids (no
-                trace) are omitted.
-            operations: The client operations that witness it, such as entries of ``run.history``,
-                the offending one last.
+            events: The ids of the trace events that show the violation, with the decisive one last.
+                Negative ids, which a run without a trace has, are ignored.
+            operations: The client operations that show the violation, such as entries of
+                ``run.history``, with the offending one last.
             explanation: A longer description, if ``detail`` does not say everything.
             roles: A few words on each operation's part, such as ``"added 3"``.
             fields: The names of the state fields whose values are wrong.
             keys: The keys, transactions, log indexes or ballots concerned.
             values: The values that were lost, duplicated or disputed.
-            summary: What the explanation says happened, if ``detail`` lacks the values concerned.
+            summary: What happened, with the actual values. If given, the explanation shows it in
+                place of ``detail``.
         """
         why, ids = obligation.render(detail), tuple(event for event in events if event >= 0)
         witness = Counterexample(
@@ -123,9 +127,10 @@ class Evidence:
     def undecided(self, obligation: Obligation, why: str, needs: str = "") -> Result:
         """Record that an instance arose but could not be evaluated, and return the verdict.
 
-        Examples are an exhausted budget, a deadline after the end of the run, and unreadable state.
-        The verdict is then ``unknown``, unless there is a violation. With ``needs``, the obligation
-        is also listed as skipped.
+        For example, a search ran out of budget, a deadline lies after the end of the run, or a
+        node's state could not be read. The verdict is then ``Unknown``, unless there is a
+        violation. If an input was missing, describe it in ``needs``; the rule is then also listed
+        in the result's ``skipped``.
         """
         self.count(obligation, 0)
         if needs:
@@ -135,10 +140,11 @@ class Evidence:
         return self.verdict()
 
     def lacks(self, obligation: Obligation, why: str) -> Result:
-        """Return the verdict for a run without the activity that ``obligation`` requires.
+        """Return the verdict for a run in which too little happened to test ``obligation``.
 
-        Use this if the check can say more exactly what was lacking than the obligation's
-        ``if_none`` does. ``why`` then replaces that text.
+        The verdict is ``Unknown``, with ``why`` as its reason, unless a violation or an undecided
+        instance was recorded. Use this to give a more exact reason than the obligation's
+        ``if_none``.
         """
         self.count(obligation, 0)
         result = self.verdict()
@@ -148,16 +154,18 @@ class Evidence:
         return replace(lacking, evaluated=result.evaluated, skipped=result.skipped)
 
     def skip(self, obligation: Obligation, needs: str) -> None:
-        """Report that a rule does not apply, or lacks the optional input that ``needs`` describes.
+        """List a rule as skipped, because it does not apply or an optional input is missing.
 
-        This does not change the verdict, and does not excuse a required obligation.
+        ``needs`` says what the rule would need. Skipping does not change the verdict: a required
+        rule without any instance still makes it ``Unknown``.
         """
         self._skipped.setdefault(obligation.id, needs)
 
     def include(self, result: Result, obligation: Obligation) -> None:
         """Add another check's result as one instance of ``obligation``.
 
-        A plain `Ok`, as a plugin may return, counts as evaluated.
+        Any `Ok` counts as an evaluated instance, even one from a plugin that keeps no counts of its
+        own.
         """
         if isinstance(result, Violated):
             self._keep_earliest(result)
@@ -166,10 +174,11 @@ class Evidence:
         self.count(obligation, int(not isinstance(result, Unknown)))
 
     def verdict(self, summary: str = "", facts: Facts = ()) -> Result:
-        """Derive the verdict. This is the only place where a check can pass.
+        """Derive the verdict from everything that was recorded.
 
         It is `Violated` if there is a violation. Otherwise it is `Unknown` if an instance was left
-        undecided, if a required obligation has no instance, or if nothing at all was evaluated.
+        undecided, if a required obligation has no instance, or if nothing at all was evaluated. In
+        all other cases it is ``Ok``.
 
         Args:
             summary: What a pass means, in one line. The default lists the counts.

@@ -22,20 +22,26 @@ Facts: TypeAlias = Mapping[str, object] | tuple[tuple[str, object], ...]
 
 
 class Obligation(NamedTuple):
-    """A rule that a check evaluates.
+    """A rule that a check evaluates, such as that no operation fails.
+
+    The check counts the rule's *instances* in an ``Evidence``. An instance is one case in which the
+    rule could have been violated, such as one completed operation.
 
     Attributes:
-        id: The rule's stable name, as in JSON, ``skipped`` and an assignment's ``may_skip``.
-        unit: What one instance of the rule is, in the plural, such as ``"commits"``; empty if
-            only its violations are counted.
-        if_none: If set, the check cannot pass without evaluating an instance of this rule. The
-            verdict is then ``unknown``, with this text as the reason.
-        title: What precedes the colon in the message of a violation; empty for no prefix.
+        id: The rule's name, such as ``"no-failure"``. Results and JSON output identify the rule by
+            it, and so do grading assignments, so keep it stable.
+        unit: A plural noun for the rule's instances, such as ``"commits"``, which reports print
+            with their number. Leave it empty if the check records only violations.
+        if_none: The reason to report if a run has no instance of this rule, such as
+            ``"no operation completed"``. Setting it makes the rule *required*: the verdict of such
+            a run is ``Unknown`` rather than ``Ok``.
+        title: A prefix for the message of a violation, which then reads ``title: detail``.
         kind: If set, campaigns report this rule's violations as a separate kind of failure, under
             this name. Otherwise they group them with the check's other violations.
         text: The property in one sentence, for reports. The default is the check's description.
         liveness: Whether the rule demands that something happen, by a deadline or by the end of the
-            run. A correct protocol violates such a rule too if it gets no input or too little time.
+            run. Even a correct protocol violates such a rule if it gets no input or too little
+            time.
     """
 
     id: str
@@ -137,11 +143,13 @@ class Counterexample:
         event_ids: The trace events that show it; empty if the checked data had none.
         explanation: A one-sentence description.
         operations: The client operations that show it, if a history was checked.
-        roles: The part that each of those operations plays, such as ``"added 3"``; may be shorter.
+        roles: The part that each of ``operations`` plays, such as ``"added 3"``, in the same order.
+            The last operations may have no entry.
         fields: The names of the state fields whose values are wrong.
         keys: The keys, transactions, log indexes or ballots concerned, as JSON data.
         values: The values that were lost, duplicated or disputed, as JSON data.
-        summary: What happened, with the values concerned, if the verdict only names the anomaly.
+        summary: What happened, with the actual values. It is set if the verdict's message gives
+            only the name of the anomaly.
     """
 
     nodes: tuple[str, ...]
@@ -181,12 +189,15 @@ class Counterexample:
 
 @dataclass(frozen=True, slots=True)
 class Ok(_ResultBase):
-    """The property held, and the check was not vacuous.
+    """The property held, and the run did enough to test it.
 
-    ``evidence`` records how much was checked, as named facts (a mapping or pairs, stored as pairs
-    in the order given). Values may be str, int, float, bool, None, and lists or tuples of those;
-    anything else raises TypeError. ``counts`` gives the number of instances evaluated of each rule.
-    ``skipped`` lists the rules that did not apply, as pairs of ``invariant`` and ``needs``.
+    ``evidence`` holds named facts about how much was checked. Pass a mapping or (name, value)
+    pairs; they are stored as pairs, in the order given. Values may be str, int, float, bool, None,
+    and lists or tuples of those; anything else raises TypeError.
+
+    A check consists of rules (see ``Obligation``). ``counts`` says how often each rule was
+    evaluated. ``skipped`` lists the rules that were not evaluated, each with its id (``invariant``)
+    and the input that it lacked (``needs``).
     """
 
     verdict: ClassVar[Verdict] = "ok"
@@ -238,7 +249,9 @@ class Violated(_ResultBase):
 class Unknown(_ResultBase):
     """The check was inconclusive, for the reason in ``why``. This never counts as a pass.
 
-    It is ``vacuous`` if nothing was left undecided, and only the required activity was lacking.
+    ``vacuous`` is True if the only reason is that too little happened, for example that no
+    operation completed. It is False if there was something to check that could not be decided, for
+    example because a search ran out of budget.
     """
 
     verdict: ClassVar[Verdict] = "unknown"

@@ -53,8 +53,9 @@ def linearizable(
     Args:
         model: The data type; inferred from the operation names by default.
         name: The property's name.
-        read: Extracts invocations and responses from a step. Override it if they are not the
-            model's operations but, for example, messages of a client process.
+        read: A function that extracts invocations and responses from a step. The default finds
+            those of ``Model.operations``. Pass your own if they take another form, such as the
+            messages of a client process.
     """
     from splitbrain.sim.check.linearizable import analyse_history
 

@@ -50,12 +50,13 @@ class Model:
     Attributes:
         nodes: A newly constructed process for each node id. The search begins once all of them have
             run ``on_start``, in this order.
-        operations: Node → client operations. Each is invoked after the previous one completes or
-            the node crashes.
-        network: "multiset" delivers each message at most once, in any order; "set" any number of
-            times; "fifo" once, in order per link.
-        keep_ignored: Leave a message in flight if delivering it has no effect, as Stateright does.
-            This gives fewer transitions and more non-terminal states.
+        operations: The client operations to invoke at each node, by node id. Each is invoked after
+            the previous one completes or the node crashes.
+        network: "multiset" delivers each message at most once, in any order. "set" delivers it any
+            number of times. "fifo" delivers it once, in order on each link.
+        keep_ignored: If delivering a message would have no effect, leave it in flight instead, as
+            Stateright does. The search then has fewer transitions, but fewer states count as
+            terminal, since a message is still pending in them.
         crashes: Maximum crashes per execution. A crash may happen mid-step, after any prefix of the
             step's messages was sent.
         crashable: The nodes that may crash; all by default.
@@ -64,24 +65,30 @@ class Model:
         duplicates: Maximum duplicated messages per execution.
         partitions: Maximum partitions per execution.
         lose_unsynced: How many of the latest durable writes a crash may lose (unreliable fsync).
-        timeouts: How many timers may fire per node; None for no limit. If given by node, omitted
-            nodes get 0.
+        timeouts: How many timers may fire per node; None for no limit. If this maps node ids to
+            numbers, no timer fires at the nodes that it omits.
         messages: Maximum messages in flight. Steps that would exceed it are skipped.
-        limits: Field → maximum value. Steps that would exceed it are skipped.
-        start: Node → initial values of durable fields, overriding the defaults.
+        limits: The maximum values of process fields, by field name. Steps that would exceed one are
+            skipped.
+        start: By node id, initial values of durable fields, which override their defaults.
         properties: The properties to check.
-        history: The initial value of an immutable history variable. It is part of the state, and
-            invariants may read it.
-        record: ``record(history, step)`` returns the next history. It also gets "start" steps.
+        history: The initial value of a history variable: an immutable value in which ``record``
+            keeps facts about the execution so far. It is part of the state, and invariants read it
+            as ``state.history``.
+        record: ``record(history, step)`` returns the next history. It is called for every step,
+            including the "start" steps in which the nodes boot.
         history_commutes: Whether steps of different nodes give the same history in either order, as
             partial-order reduction requires.
-        view: Maps a process or message to the part that distinguishes states; see :func:`without`.
-            Sound only if the omitted parts are irrelevant (see docs/model-checking.md).
-        prune: States for which this returns true are checked but not expanded.
+        view: A function that reduces a process or message to the part that matters when states are
+            compared; see :func:`without`. If the rest can affect a property, the search may miss
+            violations (see docs/model-checking.md).
+        prune: A predicate on states. A state for which it is true is checked, but the search does
+            not continue from it.
         symmetric: Interchangeable nodes, for symmetry reduction.
-        twins: Second copy of a node → the node whose identity it shares; both are in ``nodes``. A
-            message may reach either copy or both. Both are Byzantine: global predicates do not see
-            them, and their decisions are ignored.
+        twins: Byzantine nodes, each modelled as two copies with one identity. It maps the id of the
+            second copy to the id of the first, and both must be in ``nodes``. A message may reach
+            either copy or both. ``State.processes`` omits both copies, and checks ignore their
+            decisions.
         clock: With "still", ``ctx.now()`` is always 0. With "earliest", a timer advances its node's
             clock to the earliest time at which it could fire.
         omitted: The checks of the model's scenario that ``properties`` does not cover.

@@ -51,9 +51,12 @@ def always(
 ) -> Property:
     """Require ``predicate(state)`` to hold in every reachable state.
 
-    Set ``stable`` if the predicate stays false once it is false; partial-order reduction can verify
-    only such invariants. If you pass a history variable as ``memory``, the predicate receives that
-    variable's entries instead of the state.
+    Set ``stable`` if a violation is permanent: once the predicate is false, it stays false.
+    Partial-order reduction can verify only such invariants.
+
+    To check what has happened so far rather than the current state, pass a ``HistoryVariable`` as
+    ``memory``. It records entries from each step, and the predicate receives those entries instead
+    of the state.
     """
     return Property(name, "always", predicate, stable=stable, memory=memory)
 
@@ -61,8 +64,9 @@ def always(
 def at_end(name: str, predicate: Predicate) -> Property:
     """Require ``predicate(state)`` to hold in every terminal state.
 
-    A state is terminal if only faults are enabled: no timer is pending and no message in flight.
-    The verdict is Unknown if some execution neither terminates nor makes the predicate true.
+    A state is terminal if nothing but a fault can still happen: no timer is pending, and no message
+    is in flight. An execution that retries forever never reaches such a state. If it never makes
+    the predicate true either, the verdict is ``Unknown``.
     """
     return Property(name, "always", predicate, stable=True, at_end=True)
 
@@ -97,7 +101,8 @@ def witness(name: str, predicate: Predicate) -> Property:
 def eventually(name: str, predicate: Predicate, *, fair: bool = False) -> Property:
     """Require every execution to reach a state that satisfies ``predicate`` (liveness).
 
-    An execution that terminates or loops forever without reaching one is a violation. ``fair``
-    assumes weak fairness: no message, timer or operation is delayed forever.
+    An execution that terminates or loops forever without reaching one is a violation. With
+    ``fair``, the search assumes weak fairness: it ignores loops in which a message, timer or
+    operation is postponed forever.
     """
     return Property(name, "eventually", predicate, fair=fair)

@@ -96,17 +96,20 @@ class Exploration:
     Attributes:
         generated: The number of transitions taken.
         unique: The number of distinct states.
-        depth: Steps to the deepest state; its shortest distance in a breadth-first search.
+        depth: The number of steps to the deepest state. In a breadth-first search, this is the
+            length of the shortest path to that state.
         exhausted: Whether every state within the model's bounds was visited.
         results: The verdict for each property, by name.
-        paths: The counterexample or example for each property that has one.
+        paths: The executions that the search found, by property name, as in
+            ``ExploreResult.paths``.
         time_s: Wall-clock time.
         bytes_per_state: Measured memory retained per expanded state.
         timers_left: Whether the bound on timeouts may have prevented a timer from firing.
-        completed: If the search is incomplete, the largest smaller bound that it did complete.
+        completed: If the search was stopped while trying increasing bounds on timeouts, the largest
+            bound that it had searched completely, with the verdict for that bound.
         interrupted: Whether Ctrl-C stopped the search.
         omitted: The scenario's checks that were not model-checked.
-        handled: The transitions that handled a message, a timer or an operation.
+        handled: The number of transitions that handled a message, a timer or an operation.
     """
 
     strategy: str

@@ -20,8 +20,10 @@ NODES, WORLD, MESSAGES = 0, 1, 2
 class State:
     """A read-only view of one global state. Do not modify or retain the objects it returns.
 
-    Indexing by node id, `processes` and `items` also work on the state that invariants receive in
-    simulated runs and campaigns. All other members exist only during model checking.
+    The model checker passes a ``State`` to each invariant. A simulated run passes a different
+    object, but both support ``state["n1"]``, ``state.processes``, ``state.values()`` and
+    ``state.items()``. An invariant that uses only these four can therefore be both model-checked
+    and simulated.
     """
 
     __slots__ = ("_code", "_space", "read")
@@ -78,14 +80,17 @@ class State:
 
     @property
     def operations(self) -> NoReturn:
-        """Unavailable: a state of the model does not record how it was reached."""
+        """Raises ``ProtocolError``: only simulated runs have the client history so far.
+
+        A state of the model does not record how it was reached.
+        """
         raise ProtocolError(
             "an invariant reads state.operations, which the model checker does not have; use a "
             "history check such as linearizable, or a history variable and state.history"
         )
 
     def local_time(self, node: NodeId) -> NoReturn:
-        """Unavailable: the model has no real time."""
+        """Raise ``ProtocolError``: local time can be read only in simulated runs."""
         raise ProtocolError(
             f"an invariant calls state.local_time({node!r}), which the model checker does not "
             "have; check this invariant in a simulated run or a campaign"

@@ -74,7 +74,7 @@ def serialize_history_lines(history: History) -> Iterator[str]:
 
 
 def write_history(path: str | os.PathLike[str], history: Iterable[Operation | Record]) -> None:
-    """Write a `History` or ``run.history`` to a JSON Lines file, or raise OSError."""
+    """Write a `History` or ``run.history`` to a JSON Lines file. Raise OSError on failure."""
     lines = "".join(serialize_history_lines(as_history(history)))
     with open(path, "w", encoding="utf-8", newline="\n") as file:
         file.write(lines)

@@ -119,15 +119,17 @@ class History:
     Attributes:
         unit: The time unit, "us" or "event".
         model: The data type to check against, or "" if the source does not name one.
-        initial: ``(True, value)`` to override the model's initial value.
+        initial: ``(True, value)`` if the objects start with ``value``; ``(False, None)`` to use the
+            data type's initial value.
         source: The file name, for messages.
         notes: One sentence for each thing that the parser ignored or assumed.
-        unclear: The arguments of :func:`~splitbrain.read_history` that the source
-            leaves ambiguous. If another value of one of them would avoid a violation, checkers
-            return Unknown and name it. "padded" stands for zero-padded numbers such as ``007``;
-            checkers then also return Unknown if reading them as numbers would cause a violation.
-        missing: "invocations" or "processes" if the source omits them, as Elle's may. Checks that
-            need real time or sessions are then inconclusive.
+        unclear: What the source leaves ambiguous, as names of arguments of ``read_history``, such
+            as "nil". If another reading would avoid a violation, checkers return ``Unknown`` and
+            name the argument to set. The extra name "padded" means that cells such as ``007`` could
+            be text or numbers; checkers return ``Unknown`` if the two readings give different
+            verdicts.
+        missing: What the source does not record: "invocations", "processes" or both. Histories for
+            Elle may omit them. Checks that need real-time order or sessions are then inconclusive.
         event_times_ns: The time of each event, if the unit is "event" and the source has times.
     """
 

@@ -77,8 +77,9 @@ def read_history(
 ) -> History:
     """Read a history from a plain or gzipped file.
 
-    If ``initial``, ``nil`` or ``untyped`` is unspecified and would change a verdict, checkers
-    return ``Unknown`` and name the option.
+    A file does not always say how it should be read. If you omit ``initial``, ``nil`` or
+    ``untyped`` and the verdict depends on it, checkers return ``Unknown`` and name the argument to
+    set.
 
     Args:
         path: The file to read.

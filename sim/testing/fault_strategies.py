@@ -168,8 +168,9 @@ def fault_plans(
         nodes: The node ids that faults may target.
         until: End of the fault window, as a duration such as "10s" or in µs.
         start: Earliest start of a fault.
-        kinds: Names from `FAULT_WORDS`; a bare keyword selects all its variants. The default
-            excludes clock, disk and twin faults, which few protocols are designed to tolerate.
+        kinds: Names from `FAULT_WORDS`; a name without a colon includes its variants, so ``"link"``
+            includes ``"link:loss"``. The default excludes clock, disk and twin faults, which few
+            protocols are designed to tolerate.
         roles: Roles that may be targeted in addition to nodes, such as ``("leader",)``.
         max_faults: Maximum number of faults in a plan.
         heal: Whether every fault ends by ``until``. If false, faults may be permanent.

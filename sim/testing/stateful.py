@@ -66,9 +66,12 @@ def step_invariant(method: F) -> F:
     """Check a method of a `ClusterMachine` after every simulator step, and after every rule.
 
     Hypothesis's ``@invariant()`` runs only between rules, so it misses a violation that begins and
-    ends while time passes. The method asserts, or returns a value as any invariant does. It may run
-    in the middle of a rule, so it must not advance the cluster or rely on the rule's bookkeeping.
-    Like ``@invariant()``, it waits for all ``@initialize()`` rules and respects ``@precondition``.
+    ends within one rule.
+
+    The method can use ``assert``, or return False or a message to report a violation. It may run in
+    the middle of a rule, so it must not advance the cluster, or rely on variables that the rule has
+    yet to update. Like ``@invariant()``, it waits for all ``@initialize()`` rules and respects
+    ``@precondition``.
     """
 
     @wraps(method)
@@ -96,12 +99,16 @@ class TracedExample(NamedTuple):
 
 
 class ClusterMachine(RuleBasedStateMachine):
-    """A state machine whose rules advance time and crash, recover, partition and heal a cluster.
+    """A Hypothesis state machine that runs a cluster and injects faults into it.
 
-    Set ``node_count`` and ``latency_us``, define :meth:`process`, and add rules that invoke
-    operations and ``@invariant()`` methods that inspect ``self.cluster``; a `step_invariant` also
-    sees the states between rules. Faults and operations are logged with ``hypothesis.note`` and
-    appear in the failure report. A test that evaluates no invariant or assertion does not pass.
+    Its built-in rules advance time, crash and recover nodes, and create and heal partitions.
+
+    In a subclass, set ``node_count`` and ``latency_us``, and define :meth:`process`. Then add rules
+    that invoke operations, and ``@invariant()`` methods that inspect ``self.cluster``. To check a
+    property after every simulator step, use `step_invariant` instead.
+
+    Faults and operations are logged with ``hypothesis.note``, so they appear in the failure report.
+    A test that evaluates no invariant or assertion has verified nothing, and does not pass.
     """
 
     node_count: ClassVar[int] = 3

@@ -56,7 +56,8 @@ def workloads(
 ) -> st.SearchStrategy[Raw]:
     """Return a strategy for a scenario's ``traffic``; it shrinks to fewer and earlier calls.
 
-    Most calls are clustered just after whole seconds, so that they overlap.
+    Most calls start just after a whole second of simulated time, so that they overlap with each
+    other.
 
     Args:
         commands: Maps each command name to one strategy per argument. Defaults to the standard

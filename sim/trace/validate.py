@@ -38,7 +38,8 @@ class TraceError(ValueError):
     It holds the offending value (``given``), a description of valid values (``allowed``) and a
     suggested fix (``hint``).
 
-    ``line`` is 1-based, or 0 if the error has no specific line. ``field`` is a dotted path or "".
+    ``line`` is 1-based, or 0 if the error has no specific line. ``field`` is the dotted path of the
+    offending field, or "" if there is none.
     """
 
     def __init__(

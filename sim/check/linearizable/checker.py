@@ -48,10 +48,12 @@ class Budget:
     Attributes:
         steps: Total search steps.
         seconds: Wall-clock limit. With None, the verdict is the same on every machine.
-        explain: Steps for each extra search that explains a violation. None means twice the steps
-            that the verdict took; 0 reports only where the search got stuck.
+        explain: The step limit for each of the extra searches that explain a violation once it is
+            found. None allows twice the steps that finding it took. With 0, the explanation says
+            only where the search got stuck.
         defer_after: Raise ``SearchDeferred`` if a search needs more than about this many steps.
-            Campaigns use it to check hard histories last. It never changes a result.
+            Campaigns use this to postpone hard histories until the easy ones are checked. It never
+            changes a verdict.
     """
 
     steps: int = 2_000_000

@@ -62,22 +62,25 @@ class Model:
 
     Attributes:
         initial: The initial state of each object.
-        step: ``step(state, call, result)`` returns whether ``call`` may return ``result`` in
-            ``state``, and the next state. A result of :data:`PENDING` matches anything. The
-            function must be pure, because it is memoized.
+        step: ``step(state, call, result)`` returns a pair: whether ``call`` may return ``result``
+            in ``state``, and the next state. If ``result`` is :data:`PENDING`, the real result is
+            unknown, so accept any. The function must be pure, because it is memoized.
         answer: ``answer(state, call)`` returns the expected result, for explanations.
         ops: The valid operation names; empty to allow any.
         reads: The operations that never change the state.
-        register: The names of the plain read (returns the state) and write (replaces it), if any.
-            An object that uses only these, with unique values, is checked in near-linear time.
-        partition: ``partition(call)`` returns the object that a call accesses; None for a single
-            object. Objects are checked independently, since linearizability is local (Herlihy and
-            Wing, TOPLAS 12(3), 1990, Theorem 1).
+        register: The names of two operations, if the data type has them: a read that returns the
+            whole state, and a write that replaces it. An object that uses only these operations,
+            and whose writes all have different values, is checked in near-linear time.
+        partition: ``partition(call)`` returns the object that a call accesses, such as its key.
+            Omit it if there is only one object. Objects are checked independently, since
+            linearizability is local (Herlihy and Wing, TOPLAS 12(3), 1990, Theorem 1).
         by_client: Whether behaviour depends on the calling client.
         check: ``check(call, result)`` raises ValueError for a malformed operation. The result may
             be PENDING.
-        succeeds: The operations that return a success flag. If given, all other booleans are data,
-            passed to the model as values that do not equal 1 and 0.
+        succeeds: The operations whose result is a success flag, such as a compare-and-set. Python
+            considers ``True == 1``, which could hide a wrong value. So if you set this, all
+            booleans other than those flags are passed to ``step`` as special values that do not
+            equal 1 or 0.
     """
 
     name: str
@@ -122,7 +125,8 @@ class Model:
     ) -> Model:
         """Build a model from a deterministic ``apply(state, call) -> (next state, result)``.
 
-        Recorded results must equal the computed ones, except for operations listed in ``silent``.
+        The result that a history records for an operation must equal the one that ``apply``
+        returns. The results of the operations named in ``silent`` are not compared.
         """
 
         def step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:

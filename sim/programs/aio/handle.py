@@ -81,7 +81,7 @@ def _outcome_of_result(result: Any) -> Outcome:
 
 
 class NodeHandle:
-    """The ``node`` argument of a program. Each incarnation gets a new one.
+    """The ``node`` argument of a program. The program gets a new one at every boot.
 
     Attributes:
         name: The node's id, such as ``"n1"``, which is also its host name.
@@ -98,7 +98,10 @@ class NodeHandle:
 
     @property
     def app(self) -> Any:
-        """The live object that invariants read as ``state[name].app``; None until assigned."""
+        """The live object that holds the program's state; None until the program assigns it.
+
+        Invariants read it as ``state["n1"].app``.
+        """
         return self._host.app
 
     @app.setter
@@ -144,8 +147,8 @@ class NodeHandle:
     ) -> Any:
         """Perform ``call`` and record it as an operation for the history checkers.
 
-        In a coroutine, pass a coroutine and await the result. In a thread, pass a function without
-        arguments; this then blocks.
+        From a coroutine, pass a coroutine as ``call``, and await what ``record`` returns. From a
+        thread, pass a function without arguments; ``record`` then blocks until the operation ends.
 
         Args:
             op: The operation's name in the checker's model, such as ``"get"`` or ``"put"``.

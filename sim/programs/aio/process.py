@@ -72,14 +72,18 @@ class AsyncioProcess(_HostSlot):
     file_changes: int = durable(0)
 
     async def main(self, node: NodeHandle) -> None:
-        """Start the program, at every boot. A plain ``def`` runs as the node's main thread.
+        """Start the program. This is called at every boot.
 
-        Tasks, threads and servers live on when this returns.
+        If you override it with a plain ``def``, it runs as the node's main thread. The tasks,
+        threads and servers that it starts keep running after it returns.
         """
         raise ProtocolError(f"{type(self).__name__} must define `async def main(self, node)`")
 
     def probe(self, app: Any) -> None:
-        """Copy state into declared fields. This runs after every step once ``node.app`` is set."""
+        """Copy state from ``app`` into this class's declared fields.
+
+        It is called after every step, once the program has set ``node.app``.
+        """
 
     def _has_probe(self) -> bool:
         return type(self).probe is not AsyncioProcess.probe
@@ -96,7 +100,10 @@ class AsyncioProcess(_HostSlot):
         return self._host.app if self._host.alive else None
 
     def read(self, function: Callable[[Any], T]) -> T | None:
-        """Return ``function(app)`` under the node's clocks and globals; None if there is no app."""
+        """Return ``function(app)``, or None if the program has not set ``node.app``.
+
+        The function runs as if inside the node, so it sees that node's clocks and global variables.
+        """
         if self.app is None:
             return None
         host: Host = self._host

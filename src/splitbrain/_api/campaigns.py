@@ -91,7 +91,7 @@ class CampaignResult(BatchResult):
         """What ``nemesis: auto`` chose, or None if the scenario does not use it.
 
         The keys include ``time_scale_us``, ``assumptions``, ``faults`` (the possible kinds) and
-        ``pilot`` (the measurements).
+        ``pilot`` (what the trial runs measured to find the time scale).
         """
         return self.summary.get("auto_nemesis")
 
@@ -150,9 +150,10 @@ def campaign(
     """Fuzz a scenario: run it with many seeds and group the failures by kind.
 
     Each seed gives different latencies, losses and timeouts, and different faults if the scenario
-    has a ``nemesis``. A run that raises an exception counts as a failure. Each warning that
-    seeds raise is issued once, at the end. One seed of each kind of failure is run again with a
-    trace, for `CampaignResult.explanations`.
+    has a ``nemesis``. A run that raises an exception counts as a failure.
+
+    Warnings from the runs are collected, and each is issued once when the campaign ends. To fill in
+    `CampaignResult.explanations`, one seed of each kind of failure is run again with a trace.
 
     Args:
         wanted: The scenario, in any form that `load` accepts.
@@ -160,12 +161,14 @@ def campaign(
         metrics: Metrics to plot, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per core. With more than one, a
             script needs an ``if __name__ == "__main__"`` guard.
-        stop_after: Stop after this many failing seeds. About five make `fixed` efficient.
+        stop_after: Stop after this many failing seeds. If you will test a fix with `fixed`, use
+            about five: with fewer, the failure rate is so uncertain that `fixed` needs many more
+            seeds.
         time: Start no new seeds after this wall-clock time: seconds, or a string like ``"10m"``.
         seed_time: Count a seed as hung after this wall-clock time; 0 disables the limit.
         on: ``"dask"`` for a local Dask cluster, or ``"dask://HOST:PORT"`` for an existing one.
         out: A new folder for the results, which `fixed` can read in a later process.
-        resume: Continue the campaign in ``out``, skipping the seeds that it has.
+        resume: Continue the campaign in ``out``, skipping the seeds that have already run.
         **changes: Scenario overrides, as for `load`.
 
     Returns:

@@ -18,13 +18,13 @@ def explain(
 ) -> Explanation | None:
     """Explain why a run failed: the property, the conflicting operations and the causal steps.
 
-    A run without a trace is repeated with one.
+    Explaining needs a trace, so a run that has none is first repeated with tracing on.
 
     Args:
-        run: A run, the result of `campaign` or `shrink`, or the folder of any of these. A
-            campaign's folder gives the shrunk form of a failure, if it has one.
-        kind: Which kind of failure to explain. The default is a campaign's most frequent one, and a
-            run's earliest, which is the only one that a run's folder stores.
+        run: A run, the result of `campaign` or `shrink`, or the folder of any of these. For a
+            campaign's folder, the shrunk failure is explained if the folder contains one.
+        kind: Which kind of failure to explain. For a campaign, the default is the most frequent
+            kind. For a run, it is the earliest failure; a run's folder stores no other explanation.
 
     Returns:
         The explanation, or None if the run did not fail.

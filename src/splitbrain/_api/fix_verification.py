@@ -57,17 +57,19 @@ class FixResult(CheckedResult):
         confidence: The requested confidence level.
         seeds: The number of new seeds that were run.
         needed: The number of new seeds that must pass to reach that confidence.
-        inconclusive: The number of new seeds that could not have shown the failure, because they
-            ended with an error, or some check did not hold. They do not count towards ``needed``.
-        inconclusive_why: What happened in the first of those.
+        inconclusive: The number of new seeds that say nothing about the fix, for example because
+            they raised an exception or a check's verdict was ``Unknown``. They do not count towards
+            ``needed``.
+        inconclusive_why: What happened in the first inconclusive seed.
         changed: Whether the code differs from the campaign's, or overrides were given.
-        scenario_changed: Whether the scenario was edited since the campaign, or overridden in
-            anything but the protocol, its parameters and the seeded bug.
+        scenario_changed: Whether the scenario differs from the campaign's, through an edit or an
+            override. Overriding the protocol, its parameters or the seeded bug does not count.
         failing_seed: A known or new seed that failed, or None.
         failures: The failures of that seed, as dicts with ``kind`` and ``why``.
-        passes_if_halved: The probability that a fix which only halves the failure rate passes.
+        passes_if_halved: The probability that this test would pass a partial fix, one that only
+            halves the failure rate.
         known_seeds: The seeds that had the failure in the campaign. They are run first.
-        known_seeds_run: How many of those were run.
+        known_seeds_run: How many of ``known_seeds`` were run.
     """
 
     kind: str
@@ -86,13 +88,16 @@ class FixResult(CheckedResult):
 
     @property
     def outcome(self) -> Literal["passes", "fails", "unknown"]:
-        """The result of the seeds alone; "unknown" if too few could have shown the failure."""
+        """The verdict if ``caveat`` is ignored; "unknown" if too few seeds were conclusive."""
         verdict = self._verdict(None).verdict
         return "passes" if verdict == "ok" else "fails" if verdict == "violated" else "unknown"
 
     @property
     def caveat(self) -> str | None:
-        """The reason why passing seeds would not prove that the bug is fixed, or None."""
+        """The reason why passing seeds would not prove that the bug is fixed, or None.
+
+        For example, the code has not changed since the campaign, or the scenario has.
+        """
         if self.inconclusive and self.seeds - self.inconclusive < self.needed:
             why = self.inconclusive_why or "no fault of the nemesis took effect"
             return f"{self.inconclusive:,} new seeds were inconclusive: {why}"
@@ -153,8 +158,9 @@ def fixed(
     would very likely appear again. A seed that could not have shown the failure, such as one that
     raised an exception, is replaced by another.
 
-    The test stops at the first seed that has this failure, or one of a kind that the campaign did
-    not have. A pass is evidence that the failure rate dropped, not a proof of correctness.
+    The test fails, and stops, as soon as a seed has the same failure, or a new kind of failure that
+    the campaign never saw. A pass is evidence that the failure rate dropped, not a proof of
+    correctness.
 
     Python does not notice edits to an imported module. Call ``importlib.reload`` first, or pass
     the corrected class as ``protocol=``, or pass the campaign's folder in a new process.
@@ -166,7 +172,8 @@ def fixed(
         workers: The number of processes, or ``"auto"`` for one per core.
         time: Start no new seeds after this wall-clock time: seconds, or a string like ``"10m"``.
         out: A folder for the new seeds' results. Repeating the call resumes an unfinished test.
-        trust: If a stored campaign was started in another directory, allow running the code there.
+        trust: Allow importing code from the directory in which a stored campaign was started, if
+            that is not the current one.
         **changes: Scenario overrides, such as ``protocol=FixedLock`` or ``mistake=None``.
 
     Returns:

@@ -51,7 +51,8 @@ class HistoryResult(CheckedResult):
     def verdict(self) -> Result:
         """The combined verdict of all checked consistency models.
 
-        An inconclusive result for one model is ignored if the history satisfies a stronger model.
+        An inconclusive result for one model is ignored if the history satisfies a stronger model,
+        since that implies the weaker one.
         """
         holding = set(self._holding())
         return combine_results(
@@ -89,28 +90,31 @@ def check_history(
 
     Args:
         history: A history file (JSON Lines, CSV, or Jepsen or Porcupine output, optionally
-            gzipped), a run, a `History`, a list of `Operation`, or ``run.history``. Prefer the run
-            itself, which also supplies the data type and omits administrative operations.
+            gzipped), a run, a `History`, a list of `Operation`, or ``run.history``. Prefer a run to
+            its ``history``: with the run, the data type is known, and administrative operations
+            such as membership changes are left out.
         model: The data type: ``"register"``, ``"cas-register"``, ``"kv"``, ``"append"``,
             ``"queue"``, ``"set"``, ``"lock"``, ``"counter"``, ``"txn"``, ``"bank"``,
             ``"unique-ids"`` or a `SequentialSpec`. Inferred by default.
-        consistency: One or more names, such as ``"sequential"`` or ``"serializable"``, or
-            ``"all"`` for every model that applies. Jepsen's workload checkers are ``"set"``,
-            ``"counter"``, ``"bank"``, ``"bank-total"``, ``"total-queue"`` and ``"unique-ids"``. The
-            default is ``"linearizable"``, or the workload's checker for a bank, unique ids or a
-            queue with drains.
+        consistency: One or more consistency models, such as ``"sequential"`` or ``"serializable"``,
+            or ``"all"`` for every one that applies. You can also name one of Jepsen's workload
+            checkers: ``"set"``, ``"counter"``, ``"bank"``, ``"bank-total"``, ``"total-queue"`` or
+            ``"unique-ids"``. The default is ``"linearizable"``, except that a history of a bank, of
+            unique ids or of a queue with drain operations gets its workload checker.
         budget: The search limit: a number of steps (default 2,000,000) or a time like ``"30s"``.
         within: For eventual consistency, how soon after the last update reads must agree: a time
             like ``"5s"``, or an integer in the history's unit (µs or events).
         format: The file's format. Detected by default.
         keyed: Whether the file's values are ``[key value]`` pairs. Detected by default.
         initial: The initial value of every object; for a bank, its total or balances.
-        nil: Whether a read of nil in the file found no value, or carries no information.
+        nil: What it means if a read in the file returned nil: that the object was empty
+            (``"value"``), or that the result was not recorded (``"unread"``).
         untyped: Whether to read a string such as ``"3"`` in the file as a number.
 
     Returns:
-        The verdicts. One is `Unknown` if the budget ran out, the history is ambiguous, or no
-        result tests the state, as in a history without reads.
+        A verdict for each consistency model. A verdict is `Unknown` if the budget ran out, if the
+        history is ambiguous, or if no operation's result reveals the state, as in a history without
+        reads.
 
     Raises:
         HistoryError: If the file cannot be read or parsed.

@@ -23,16 +23,18 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario, /, **changes: Any)
     Where a file says ``module:name``, a dict may hold the module-level class or function itself.
     Modules are imported from ``sys.path``, the current folder and the scenario file's folder.
 
-    An invariant takes the global state, in which ``state.processes`` lists the live processes and
-    ``state["n1"]`` is one of them (None while it is down). It returns True or None if it holds,
-    and False or an error message if it is violated. The check ``"linearizable"`` needs no model
-    of your own if the operations are named ``Read`` and ``Write``, or ``Get`` and ``Put``. An
-    operation that never completes violates no safety check, so add ``progress`` to detect one.
+    An invariant is a function of the global state: ``state.processes`` lists the live processes,
+    and ``state["n1"]`` is n1's process, or None while n1 is down. The invariant returns True or
+    None if it holds, and False or an error message if it is violated.
+
+    The check ``"linearizable"`` needs no model of your own if the operations are named ``Read`` and
+    ``Write``, or ``Get`` and ``Put``. An operation that never completes violates no safety check,
+    so add the check ``"progress"`` to detect one.
 
     Args:
         scenario: The name of a bundled scenario, the path of a YAML file, a dict or a `Scenario`.
-        **changes: Values to override, with ``__`` for the dots of a path: ``link__loss="5%"``.
-            ``mistake="votes-twice"`` selects a seeded bug.
+        **changes: Scenario keys to override. Write ``__`` for each dot of a nested key:
+            ``link__loss="5%"`` sets ``link.loss``. ``mistake="votes-twice"`` selects a seeded bug.
 
     Returns:
         The validated scenario.

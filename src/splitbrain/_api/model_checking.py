@@ -70,7 +70,11 @@ class ExploreResult(CheckedResult):
 
     @property
     def paths(self) -> Mapping[str, StatePath]:
-        """Counterexamples and witnesses by property name. Print one to see its steps."""
+        """The executions that the search found, by property name. Print one to see its steps.
+
+        For a violated property, the execution leads to the violation. For a ``sometimes`` or
+        ``witness`` property, it leads to a state that satisfies the predicate.
+        """
         return self.exploration.paths
 
     def __repr__(self) -> str:
@@ -118,8 +122,9 @@ def explore(
     occur. The search stops at the first violation. Ctrl-C stops it with the verdict `Unknown`.
 
     Args:
-        system: A scenario; a protocol (class, bundled name or ``module:Class``), run on three
-            nodes; or a `Model`, which carries its own bounds (``crashes`` to ``clock``).
+        system: What to check: a scenario, a protocol or a `Model`. A protocol is a class, a bundled
+            name or ``module:Class``, and runs on three nodes. A `Model` has its own bounds, so do
+            not pass the arguments from ``crashes`` to ``clock`` with it.
         invariants: Functions that must hold in every `State`, or properties such as `eventually`.
             They are checked in addition to the scenario's checks.
         crashes: The maximum number of crashes per execution.
@@ -127,16 +132,19 @@ def explore(
         duplicates: The maximum number of duplicated messages per execution.
         partitions: The maximum number of partitions per execution.
         lose_unsynced: The maximum number of durable writes that a crash may undo.
-        timeouts: The maximum number of timers that fire per node, or a maximum by node name.
-            By default, breadth-first search tries 0, 1, 2 and then any number.
+        timeouts: How many timers may fire at each node: one number, or a number for each node id.
+            By default, ``"bfs"`` searches four times, allowing 0, 1, 2 and then any number.
         messages: The maximum number of messages in flight.
         limits: Upper bounds on process fields, such as ``{"current_term": 2}``.
         ignore: Fields to ignore when comparing states.
         twins: Byzantine nodes: each runs as two copies under one identity.
-        calls: The operations per client. Defaults to all listed ones, or 2 generated ones.
+        calls: The maximum number of operations per client. By default, every operation that the
+            scenario lists is invoked, but repeated or generated ones stop at two per client.
         clients: The number of clients for generated traffic.
-        network: Deliver once in any order, any number of times (``"set"``), or once in order.
-        clock: Whether ``ctx.now()`` stays at 0 or returns the earliest possible time.
+        network: How messages are delivered: once and in any order (``"multiset"``), any number of
+            times (``"set"``), or once and in order on each link (``"fifo"``).
+        clock: With ``"still"``, ``ctx.now()`` is always 0. With ``"earliest"``, it is the earliest
+            time that is consistent with the timers that have fired.
         symmetry: Merge states that differ only by a permutation of the nodes.
         reduction: Use partial-order reduction.
         strategy: ``"bfs"`` finds a shortest counterexample; ``"walk"`` and ``"pct"`` are random.
@@ -144,11 +152,13 @@ def explore(
         states: The maximum number of distinct states.
         time: A wall-clock limit: seconds, or a string like ``"10m"``.
         walks: The number of executions for the random strategies.
-        bug_depth: For ``"pct"``, the number of ordering constraints that a bug may need.
+        bug_depth: For ``"pct"`` (probabilistic concurrency testing), the depth of the bugs to look
+            for: how many pairs of events must occur in a particular order to trigger one.
         seed: The seed for generated operations and the random strategies.
         workers: The number of processes for ``"bfs"``, or ``"auto"`` for one per core.
         out: A folder in which to store a counterexample as a replayable run.
-        **changes: Scenario overrides, as for `load`. A protocol takes ``nodes`` and ``mistake``.
+        **changes: Scenario overrides, as for `load`. If ``system`` is a protocol, you can set
+            ``nodes`` and ``mistake``.
 
     Returns:
         The verdict, with a counterexample if a property is violated.

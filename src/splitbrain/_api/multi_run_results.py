@@ -22,8 +22,9 @@ class BatchResult(CheckedResult):
     Attributes:
         many: The per-run data in the form that `plot` reads.
         metrics: The paths of the metrics that tables and plots show.
-        summary: Aggregate statistics, as the command prints them with ``--json``.
-        complete: False if a time or failure limit stopped it before all runs were done.
+        summary: Aggregate statistics, as ``splitbrain campaign`` or ``splitbrain sweep`` prints
+            them with ``--json``.
+        complete: False if a limit on time or failures stopped the batch before all runs were done.
         folder: The folder that stores the results, or None.
     """
 
@@ -43,9 +44,12 @@ class BatchResult(CheckedResult):
 
     @property
     def verdict(self) -> Result:
-        """`Violated` if a run failed or raised; else `Unknown` if one was inconclusive; else `Ok`.
+        """The combined verdict of all runs.
 
-        The verdict is also `Unknown` if there are no runs, or if a nemesis never took effect.
+        It is ``Violated`` if a run violated a check or raised an exception. Otherwise it is
+        `Unknown` if a run was inconclusive, if there are no runs, or if a nemesis never took
+        effect. There is one exception: the faults of ``nemesis: auto`` sometimes leave a run with
+        nothing to check. Such runs are tolerated if they are at most a quarter of all runs.
         """
         return Tally(self.rows).verdict()
 

@@ -86,7 +86,7 @@ def plot(
 ) -> PlotResult:
     """Plot a run, a campaign or a sweep as an image in splitbrain's style. Requires matplotlib.
 
-    The image does not depend on your rcParams. For a plot that does, use `figure`.
+    The image ignores your matplotlib settings (rcParams). To apply them, use `figure`.
 
     Args:
         what: The result or folder of a run, campaign or sweep; a trace file; a scenario to run;
@@ -94,7 +94,8 @@ def plot(
         kind: The kind of plot, such as ``"timeline"``, ``"spacetime"``, ``"cdf"`` or ``"sweep"``.
             Defaults to the most informative. ``splitbrain plot --help`` lists them all.
         window: The time range to show, such as ``"5s..10s"``.
-        pairs: The ``"MONITOR:TARGET"`` node pairs of a suspicion plot.
+        pairs: For a plot of a failure detector's suspicions, the node pairs to show, each as
+            ``"MONITOR:TARGET"``.
         only: A filter for the messages to show, such as ``"type=RequestVote"``.
         metrics: The metrics to show for a campaign or a sweep.
         seed: The seed to use with a scenario. Defaults to its first.
@@ -102,7 +103,7 @@ def plot(
         size: The width and height in inches.
         dpi: The resolution in dots per inch.
         title: A title in place of the usual one, or False for none.
-        footer: A footer in place of the scenario, seed and digest, or False for none.
+        footer: A footer in place of the scenario, seed and trace digest, or False for none.
         **changes: Overrides to use with a scenario, as for `load`.
 
     Returns:
@@ -149,18 +150,21 @@ def figure(
     Args:
         what: What to plot, as for `plot`.
         kind: The kind of plot, as for `plot`.
-        ax: The axes to draw a single-panel plot into. Faults appear only as bands.
+        ax: Existing axes to draw into, for a plot that has a single panel. Faults then appear only
+            as shaded bands.
         fig: An empty figure or subfigure to draw any plot into.
         window: The time range to show, such as ``"5s..10s"``.
-        pairs: The ``"MONITOR:TARGET"`` node pairs of a suspicion plot.
+        pairs: For a plot of a failure detector's suspicions, the node pairs to show, each as
+            ``"MONITOR:TARGET"``.
         only: A filter for the messages to show, such as ``"type=RequestVote"``.
         metrics: The metrics to show for a campaign or a sweep.
         seed: The seed to use with a scenario. Defaults to its first.
         size: The width and height of a new figure in inches.
         dpi: The resolution of a new figure in dots per inch.
-        title: A title, True for the usual one, or False for none, the default with ``ax`` or
-            ``fig``.
-        footer: The same for the footer, which usually gives the scenario, seed and digest.
+        title: A title, True for the usual one, or False for none. With ``ax`` or ``fig``, the
+            default is no title.
+        footer: A footer, True or False, as for ``title``. The usual footer gives the scenario, seed
+            and trace digest.
         **changes: Overrides to use with a scenario, as for `load`.
 
     Returns:

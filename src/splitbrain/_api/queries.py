@@ -50,8 +50,9 @@ class QueryResult:
 def ask(run: RunResult | str | Path, sql: str) -> QueryResult:
     """Query the events, messages, states and operations of a run with read-only SQL (SQLite).
 
-    ``splitbrain ask --schema`` describes the tables. Those of a stored run are kept in the user's
-    cache folder, so later queries are fast. No code that a stored run names is imported.
+    ``splitbrain ask --schema`` describes the tables. For a stored run, the tables are built once
+    and kept in your cache folder, so later queries are fast. A query never imports the run's
+    protocol or any other code of its scenario.
 
     Args:
         run: A run with a trace, a run folder or a trace file.

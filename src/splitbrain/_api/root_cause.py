@@ -38,9 +38,10 @@ class RootCauseResult:
     def conclusion(self) -> str:
         """The conclusion of the analysis.
 
-        ``"event"``: one event decided the failure. ``"bound to fail"``: it was likely from the
-        start. ``"shared"``: a few events decided it together. ``"gradual"``: many events each
-        contributed a little. ``"stopped"``: the budget ran out, so the analysis is inconclusive.
+        ``"event"``: one event decided the failure. ``"bound to fail"``: the failure was likely from
+        the start of the run. ``"shared"``: a few events decided it together. ``"gradual"``: many
+        events each contributed a little. ``"stopped"``: the budget ran out, so the analysis is
+        inconclusive.
         """
         return self.decision.conclusion
 
@@ -86,8 +87,9 @@ def decided(
 ) -> RootCauseResult:
     """Find the event that made a run's failure inevitable (root-cause analysis).
 
-    Replays the run up to many points and continues from each with fresh randomness. The deciding
-    event is the one at which the fraction of failing continuations jumps.
+    Replays the run up to some point, and lets it continue from there several times with fresh
+    randomness. The fraction of these *continuations* that fail is measured at many points. The
+    deciding event is the one at which that fraction jumps.
 
     Args:
         failing: A failing run, a campaign result, a run folder, a trace file or a scenario.
@@ -96,10 +98,12 @@ def decided(
         time: A wall-clock limit: seconds, or a string like ``"1m"``.
         seed: The seed to use with a scenario or campaign. Defaults to the first that fails.
         kind: The failure kind to explain. Defaults to the run's earliest failure.
-        other_faults: Also replace the scenario's listed faults by random ones of the same kinds.
+        other_faults: In each continuation, replace the faults that the scenario lists by random
+            ones of the same kinds. Without this, a hand-written scenario is often bound to fail
+            from the start.
         out: A folder for the result. Repeating the call resumes an analysis that was stopped.
         trust: Allow importing Python modules from the stored run's own folder.
-        **changes: Scenario overrides, as for `load`. Not allowed with a finished run.
+        **changes: Scenario overrides, as for `load`. Not allowed if ``failing`` is a run.
 
     Returns:
         The conclusion, with the deciding event if there is one.

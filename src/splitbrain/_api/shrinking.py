@@ -70,8 +70,8 @@ class ShrinkResult:
         candidates: The number of candidates considered, including cached ones.
         files: The paths of the files written to ``out``, by file name.
         test_source: The source code of the pytest file that `save_test` writes.
-        explanation: Why the minimized scenario fails; None if the failure does not recur in a
-            recorded run.
+        explanation: Why the minimized scenario fails; None if the failure did not recur when the
+            scenario was run again with a trace.
         original_seed: The seed of the run that was shrunk. ``seed`` differs from it if a smaller
             scenario failed only with another seed.
     """
@@ -108,8 +108,9 @@ class ShrinkResult:
     def save_test(self, path: str | Path, *, overwrite: bool = False) -> Path:
         """Write a pytest file that fails for as long as the minimized scenario violates a check.
 
-        The test imports the protocol and the invariants by module name. If they are defined in
-        the calling script, put the script's own work under ``if __name__ == "__main__"``.
+        The test imports the protocol and the invariants by module name. If they are defined in the
+        calling script, the test imports that script, so guard its top-level code with
+        ``if __name__ == "__main__"``.
 
         Args:
             path: The file to write, such as ``"test_lock.py"``.
@@ -196,16 +197,18 @@ def shrink(
         time: A wall-clock limit: seconds, or a string like ``"10m"``.
         seed: The seed to use with a scenario or campaign. Defaults to the first that fails.
         kind: The failure kind to preserve. Defaults to the run's earliest failure.
-        each_kind: Shrink one failure of each kind that a campaign found, as the command does. Each
-            gets its own budget and its own subfolder of ``out``. A kind that cannot be shrunk is
-            left out with a warning.
-        other_seeds: The number of other seeds to try when a change shifts the random draws.
+        each_kind: Shrink one failure of each kind that a campaign found, as ``splitbrain shrink``
+            does. Each kind gets its own budget and its own subfolder of ``out``. A kind that cannot
+            be shrunk is left out with a warning.
+        other_seeds: The number of other seeds with which to retry a smaller scenario that passes.
+            Removing something shifts the random draws, which can hide the failure by chance.
         out: A folder for ``minimal.yaml``, ``test_minimal.py``, ``story.txt`` and
             ``explanation.json``. Repeating the call resumes a search that was stopped.
         fresh: Ignore the progress stored in ``out``.
-        trust: Allow importing Python modules from the stored run's own folder, or from the other
-            directory in which a stored campaign was started.
-        **changes: Scenario overrides, as for `load`. Not allowed with a finished run.
+        trust: Allow importing the Python modules that a stored result needs: from a run's own
+            folder, or from the directory in which a campaign was started, if that is not the
+            current one.
+        **changes: Scenario overrides, as for `load`. Not allowed if ``failing`` is a run.
 
     Returns:
         The smallest failing scenario found. `ShrinkResult.save_test` saves it as a pytest file.

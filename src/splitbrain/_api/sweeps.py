@@ -73,7 +73,8 @@ def sweep(
         seeds: A count N for seeds 1 to N, or the seeds themselves.
         metrics: Metrics to summarize, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per core.
-        time: Stop when a run ends after this wall-clock time: seconds, or a string like ``"10m"``.
+        time: A wall-clock limit: seconds, or a string like ``"10m"``. It is checked whenever a run
+            ends.
         seed_time: Count a run as hung after this wall-clock time; 0 disables the limit.
         out: A new folder that receives each run's result as it completes.
         resume: Continue the sweep in ``out``.

@@ -49,8 +49,8 @@ class RunError(Exception):
     """A protocol raised an exception or misused the process API.
 
     The message names the node, time, event and seed. ``place`` is the responsible line of user
-    code, as ``file:line, in function``. If `splitbrain.run` raised the error, ``explanation``
-    has the steps that led to it, which Python also prints as a note.
+    code, as ``file:line, in function``. If the error came from `splitbrain.run`, ``explanation``
+    holds the steps that led to it, and Python prints them below the traceback.
     """
 
     place: str = ""

@@ -36,11 +36,12 @@ def events_at_once() -> int:
 
 
 def set_limits(*, handler_s: float | None = None, events_at_once: int | None = None) -> None:
-    """Set the limits that detect a hung run, for this process and for children started later.
+    """Set the limits that detect a hung run, in this Python process and its future children.
 
     Args:
-        handler_s: Wall-clock seconds per handler call; 0 for no limit.
-        events_at_once: Events at one node and one instant of simulated time; 0 for no limit.
+        handler_s: The maximum wall-clock seconds per handler call; 0 for no limit.
+        events_at_once: The maximum number of events that one node may handle without simulated time
+            advancing; 0 for no limit.
     """
     given = {HANDLER_TIME: handler_s, EVENTS_AT_ONCE: events_at_once}
     for name, limit in given.items():

@@ -57,17 +57,22 @@ def run(scenario: Mapping[str, Any], seed: int = 0) -> RunResult:
 def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = None) -> RunResult:
     """Run a generated scenario and assert that no check is violated.
 
-    A failure's message is its explanation. Under Hypothesis, only the minimal example is explained,
-    and its scenario is added to the report as YAML.
-    One inconclusive run does not fail the test, since generated faults may have no effect;
-    ``--hypothesis-show-statistics`` shows how often that happened. If no check holds in any of
-    a test's runs, the pytest plugin fails it, unless the test reads their verdicts itself.
+    If a check is violated, the assertion's message explains the failure. Under Hypothesis, only the
+    minimal example is explained, and its scenario is added to the report as YAML.
+
+    One inconclusive run does not fail the test, since a generated fault may have no effect;
+    ``--hypothesis-show-statistics`` shows how many runs were inconclusive. But if every check is
+    inconclusive in every run, the test has verified nothing, so the pytest plugin fails it.
+    docs/testing.md lists the exceptions, such as a test that reads the returned ``verdict`` itself.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.
-        seed: The simulator's seed. Keep it fixed: faults and operations shrink, seeds do not.
-        target: A quantity for Hypothesis to maximize: ``"divergence"`` (the number of distinct
-            values across nodes, summed over fields) or ``"latency"`` (the longest operation, ms).
+        seed: The simulator's seed. Do not let Hypothesis generate it: Hypothesis can shrink faults
+            and operations, but a smaller seed is not a simpler run.
+        target: A quantity for Hypothesis to maximize, to steer it towards failures.
+            ``"divergence"`` measures how much the nodes disagree: it counts the distinct values
+            that each field has across the nodes, and adds up the counts. ``"latency"`` is the
+            duration of the longest operation, in ms.
 
     Returns:
         The run. Its verdict is `Ok` or `Unknown`.
@@ -149,17 +154,18 @@ def check_regression(
 ) -> RunResult:
     """Run a minimized scenario and assert that no check is violated. Generated tests call this.
 
-    An inconclusive check gives a warning rather than a failure, because a correct protocol may
-    complete no operation in a scenario that ends at the moment of the original violation. To be
-    strict, assert the result's ``passed``.
+    A minimized scenario ends at the moment of the original violation, and by then a correct
+    protocol may not have completed any operation. An inconclusive check therefore gives only a
+    warning. To make it a failure, assert the result's ``passed``.
 
     Args:
         scenario: The scenario as YAML text.
         seed: The seed with which the scenario failed.
         more_seeds: The number of further seeds to run, since an edit that only shifts the timing
-            can make ``seed`` pass. They run only the safety checks: in a minimized scenario, a
-            correct protocol may miss a deadline.
-        file: The test's ``__file__``, to which the ``directory`` of a command is relative.
+            can make ``seed`` pass. These seeds run only the safety checks, because even a correct
+            protocol may miss a deadline in a minimized scenario.
+        file: The test's ``__file__``. If the scenario runs a command, its ``directory`` is resolved
+            relative to this file.
 
     Returns:
         The run. Its verdict is `Ok` or `Unknown`.

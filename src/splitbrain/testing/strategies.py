@@ -56,12 +56,15 @@ def scenarios(
         duration: Simulated length of the run.
         checks: The checks to run, as in a scenario file.
         parameters: The protocol's parameters.
-        faults: Defaults to the faults of ``nemesis: auto``, which follow the protocol's time scale
-            and assumptions. They end by the middle of the run, and shrink one by one.
-        traffic: Defaults to no traffic.
-        link: Defaults to `networks`; with the default faults, only those within the assumptions.
-        **keys: Copied into the scenario unchanged, such as ``time_scale`` and ``assumptions``.
-            ``nemesis="auto"`` instead adds the default faults to ``faults``.
+        faults: A strategy such as ``fault_plans``. The default generates faults as
+            ``nemesis: auto`` does, to suit the protocol's time scale and assumptions. Those faults
+            end by the middle of the run, and Hypothesis shrinks them by removing one at a time.
+        traffic: A strategy such as ``workloads``. The default is no traffic.
+        link: A strategy for the network. The default is ``networks()``. If the faults are the
+            default ones too, it omits any loss or latency that the protocol's assumptions rule out.
+        **keys: Further scenario keys, such as ``time_scale`` and ``assumptions``, which are copied
+            unchanged. The exception is ``nemesis="auto"``, which generates the default faults in
+            addition to your ``faults``.
 
     Raises:
         FieldError: If ``nodes`` is invalid, or a fault or call could fall after the run's end.

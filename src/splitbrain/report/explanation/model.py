@@ -109,7 +109,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         check: The check that failed, as in ``RunResult.checks``.
         kind: The failure kind, by which campaigns group failures.
         property: What should have held, as a sentence without a final period.
-        happened: What happened instead, likewise.
+        happened: What happened instead, in the same form.
         time_us: When the violation became certain.
         nodes: The nodes that the check named.
         operations: The client operations that conflict, in order of invocation.
@@ -147,7 +147,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
     def lines(self, *, wrap: bool = False) -> Iterator[str]:
         """Yield the explanation as plain text, with one event per line.
 
-        With ``wrap``, a line that is too long for the terminal continues below its start.
+        With ``wrap``, a line that is too long for the terminal is split into several.
         """
         yield from _sentences(f"Property: {self.property}")
         yield from _sentences(f"Violated at {format_timestamp(self.time_us)}: {self.happened}")
