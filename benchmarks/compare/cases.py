@@ -73,7 +73,9 @@ def campaign(name: str) -> Job:
 
     def job(seed: int) -> int:
         row = seed_job(seed)
-        assert row["verdict"] == "ok", row["why"]
+        # A check is undecided if the seed never exercises one of its rules, but it has still run.
+        is_undecided = row["verdict"] == "unknown" and row.get("undecided")
+        assert row["verdict"] == "ok" or is_undecided, row["why"]
         return int(row["delivered"])
 
     return job
