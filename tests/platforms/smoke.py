@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import pkgutil
+import platform
 import re
 import subprocess
 import sys
@@ -26,6 +27,7 @@ from splitbrain._runtime import shell
 SCENARIOS = ("ping-ack", "raft-split-brain", "counter-partition", "two-phase-participant-crash")
 BUGGY = ("two-phase-participant-crash", "--mistake", "vote-not-forced")
 EXTRAS = ("cryptography", "distributed", "google", "grpc", "matplotlib", "numpy", "opentelemetry")
+LINUX_ONLY = r"command\.native\.|external\.ptrace\."  # imported only to trace a process
 # Windows delivers Ctrl-C on a new thread.
 SERVE = """
 import signal, sys, threading, time, os
@@ -37,6 +39,12 @@ def press_ctrl_c():
 threading.Thread(target=press_ctrl_c, daemon=True).start()
 main(["serve", "ping-ack"])
 """
+
+
+@pytest.fixture(autouse=True, scope="module")
+def wine_services() -> None:
+    """Make Wine start its COM services now. Started by a child, they would keep its pipes open."""
+    platform.machine()
 
 
 @pytest.fixture(autouse=True)
@@ -69,7 +77,7 @@ def test_digests_match_the_other_platform() -> None:
 
 def test_modules_lack_nothing_but_extras() -> None:
     for module in pkgutil.walk_packages(sb.__path__, "splitbrain."):
-        if not re.search("__main__|_old_names|skeleton", module.name):
+        if not re.search(f"__main__|_old_names|skeleton|{LINUX_ONLY}", module.name):
             try:
                 import_module(module.name)
             except ModuleNotFoundError as error:
@@ -140,6 +148,13 @@ def test_windows_uses_every_core_and_refuses_real_clusters() -> None:
     assert worker_count("auto") == os.cpu_count()
     assert "WSL" in cli("run", "ping-ack", "--on", "grpc", status=2)
     assert "WSL" in cli("cluster", "up", status=2)
+
+
+@pytest.mark.skipif(sys.platform == "linux", reason="Linux traces executables")
+def test_a_real_server_is_refused_with_advice() -> None:
+    cli("new", "server", "etcd")
+    (scenario,) = Path().glob("*.yaml")
+    assert "needs Linux x86-64" in cli("run", str(scenario), "--trust", status=2)
 
 
 if __name__ == "__main__":
