@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -11,7 +12,6 @@ from pathlib import Path
 import pytest
 
 from splitbrain.sim.programs.command.native import namespaces
-from splitbrain.sim.programs.lifecycle import CannotRun
 
 
 def test_nodes_have_their_own_writable_directories_and_no_others(traced):
@@ -84,7 +84,15 @@ def test_nothing_outlives_a_simulator_that_is_killed(traced, tmp_path):
     assert not Path("/dev/shm", mark).exists()
 
 
-def test_system_without_user_namespaces_gives_the_reason_and_the_remedy(traced, monkeypatch):
-    monkeypatch.setattr(namespaces, "_NEW_NAMESPACES", -1)
-    with pytest.raises(CannotRun, match=r"\(unshare: Invalid argument\).*user namespaces"):
-        traced.shell("true")
+def test_system_without_user_namespaces_gives_the_reason_and_the_remedy(traced):
+    # In a new process: once a test has used gRPC, containers start in an interpreter of their own,
+    # which would not have the patch.
+    program = (
+        f"import {namespaces.__name__} as namespaces; namespaces._NEW_NAMESPACES = -1\n"
+        "from splitbrain.cli import main; main(['run', 'a.yaml', '--no-trace'])"
+    )
+    traced.write({"a.yaml": json.dumps(traced.scenario("true"))})
+    command = [sys.executable, "-c", program]
+    result = subprocess.run(command, cwd=traced.folder, capture_output=True, text=True)
+    assert re.search(r"\(unshare: Invalid argument\).*user namespaces", result.stderr, re.DOTALL)
+    assert result.returncode == 2
