@@ -72,10 +72,16 @@ class ModuleState:
 
     def discard_host_values(self) -> None:
         """Restore the originals and drop the host's values. Call this while the host runs."""
+        self._values.clear()
+        self._copier.forget_copies()
+        # Empty the variables first, as Python does at exit. If the values died after the originals
+        # are back, their finalizers would change the state that the next incarnation starts from.
+        for variable, original in zip(self._variables.found, self.originals, strict=False):
+            if variable.get() is not original:
+                variable.set({} if type(original) is dict else None)  # a __dict__ cannot be None
         self.restore_originals()
         self._getters.clear()
         self._values.clear()
-        self._copier.forget_copies()
 
     def _copy_variable(self, variable: Variable) -> Any:
         if variable.name == "os.environ":

@@ -95,6 +95,25 @@ def load(tmp_path, monkeypatch):
         sys.modules.pop(name, None)
 
 
+FINALIZED = """
+closed, LOG, OPEN = 0, [], []
+class Connection:
+    def __del__(self):
+        global closed
+        closed += 1
+        LOG.append("closed")
+def connect():
+    OPEN.append(Connection())
+    return closed, len(LOG)
+"""
+
+
+def test_finalizers_of_a_dead_incarnation_change_no_other_globals(load):
+    module = load(FINALIZED, "connect()")
+    assert set(apps_after_restart(module.main)) == {(0, 0)}
+    assert (module.closed, module.LOG) == (0, [])
+
+
 WAITING = """
 STATE = library.Meter()
 STATE.jobs, STATE.done, STATE.slots = queue.Queue(), threading.Event(), threading.Semaphore(0)
