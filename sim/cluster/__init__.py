@@ -25,12 +25,12 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
-from warnings import warn
 
 from splitbrain._runtime.error_attribution import RunError, RunHung, error_location
 from splitbrain._runtime.example_tally import record_simulation
 from splitbrain._runtime.limits import events_at_once
 from splitbrain._runtime.watchdog import Overrun, start_watchdog
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster.context import DirectContext
@@ -164,7 +164,7 @@ class Cluster:
         self.cleanup.close()
         issued, self._issued_warnings = self._issued_warnings, len(self.warnings)
         for message in self.warnings[issued:]:
-            warn(message, stacklevel=1)
+            warn_user(message)
 
     # -- running --------------------------------------------------------------------------
 

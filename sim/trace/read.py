@@ -17,6 +17,7 @@ from typing import Any
 
 import msgspec
 
+from splitbrain._runtime.text import printable_path
 from splitbrain.sim.trace.compressed_events import PackedEvents
 from splitbrain.sim.trace.validate import (
     KINDS,
@@ -83,7 +84,7 @@ def read_trace(path: PathLike) -> Trace:
         TraceError: For any failure to open, decompress, decode or validate the file.
     """
     with _open_trace_file(path) as file:
-        return _Reader(_iter_file_lines(file), _printable_path(path)).read_all()
+        return _Reader(_iter_file_lines(file), printable_path(path)).read_all()
 
 
 def parse_trace(lines: Iterable[bytes], name: str = "") -> Trace:
@@ -97,7 +98,7 @@ def iter_events(path: PathLike) -> Iterator[Event]:
     The digest is verified at the end, so TraceError may be raised after the last event.
     """
     with _open_trace_file(path) as file:
-        yield from _Reader(_iter_file_lines(file), _printable_path(path)).iter_events()
+        yield from _Reader(_iter_file_lines(file), printable_path(path)).iter_events()
 
 
 def iter_raw_lines(path: PathLike) -> Iterator[bytes]:
@@ -115,11 +116,7 @@ def _open_trace_file(path: PathLike) -> BufferedReader:
     except (OSError, ValueError) as why:
         hint = "give the path of a .jsonl or .jsonl.gz file"
         error = TraceError(f"cannot open the trace ({_error_reason(why)})", hint=hint)
-        raise error.with_location(0, _printable_path(path)) from None
-
-
-def _printable_path(path: PathLike) -> str:
-    return "".join(c if c.isprintable() else "?" for c in str(path))
+        raise error.with_location(0, printable_path(path)) from None
 
 
 def _iter_file_lines(file: BufferedReader) -> Iterator[bytes]:

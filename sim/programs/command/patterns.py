@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-import warnings
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Literal
 
+from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import volatile
 from splitbrain.sim.programs.command.keys import CommandKeys, driver_default
 from splitbrain.sim.validation import FieldError
@@ -47,7 +47,7 @@ def check_patterns(keys: CommandKeys) -> None:
     for key, kind, field in (("ready", str, "ready_pattern"), ("roles", Mapping, "role_patterns")):
         if driver_default(keys, key, kind) and not getattr(keys, field):
             text = f"{type(keys).__name__}.{key} is the driver's own attribute; to give the "
-            warnings.warn(f"{text}command's `{key}` a default, name it `{field}`", stacklevel=1)
+            warn_user(f"{text}command's `{key}` a default, name it `{field}`")
     targets = {*_OTHER_TARGETS, *keys.members, *keys._kinds}
     for role, pattern in sorted(keys.role_patterns.items()):
         if not _ROLE_NAME.fullmatch(role) or role in targets:
