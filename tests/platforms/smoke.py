@@ -152,9 +152,10 @@ def test_windows_uses_every_core_and_refuses_real_clusters() -> None:
 
 @pytest.mark.skipif(sys.platform == "linux", reason="Linux traces executables")
 def test_a_real_server_is_refused_with_advice() -> None:
-    cli("new", "server", "etcd")
-    (scenario,) = Path().glob("*.yaml")
-    assert "needs Linux x86-64" in cli("run", str(scenario), "--trust", status=2)
+    scenario = {"name": "etcd", "title": "One member", "protocol": "command", "nodes": 1}
+    scenario |= {"parameters": {"command": "etcd"}, "duration": "1s"}
+    Path("etcd.yaml").write_text(json.dumps(scenario), encoding="utf-8")
+    assert "needs Linux x86-64" in cli("run", "etcd.yaml", "--trust", status=2)
 
 
 if __name__ == "__main__":
