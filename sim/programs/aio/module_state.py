@@ -49,12 +49,12 @@ class ModuleState:
             originals[:] = map(call, self._getters)
             for index in compress(count(), map(is_not, values, originals)):
                 found[index].set(values[index])
+            values.clear()  # a value that the program replaces must be finalized inside the host
 
     def restore_originals(self) -> None:
         """Put the originals back, also if this call or `install_host_values` was interrupted."""
         values, originals, found = self._values, self.originals, self._variables.found
         if originals:
-            values.clear()  # first, as the finalizer of a replaced value may assign a variable
             values[:] = map(call, self._getters)
             for index in compress(count(), map(is_not, values, originals)):
                 found[index].set(originals[index])
@@ -72,16 +72,20 @@ class ModuleState:
 
     def discard_host_values(self) -> None:
         """Restore the originals and drop the host's values. Call this while the host runs."""
-        self._values.clear()
         self._copier.forget_copies()
         # Empty the variables first, as Python does at exit. If the values died after the originals
         # are back, their finalizers would change the state that the next incarnation starts from.
-        for variable, original in zip(self._variables.found, self.originals, strict=False):
-            if variable.get() is not original:
-                variable.set({} if type(original) is dict else None)  # a __dict__ cannot be None
+        for _ in range(3):  # a finalizer may assign a variable that has been emptied
+            self._empty_variables()
         self.restore_originals()
         self._getters.clear()
         self._values.clear()
+
+    def _empty_variables(self) -> None:
+        originals, found = self.originals, self._variables.found
+        for index in compress(count(), map(is_not, map(call, self._getters), originals)):
+            is_dict = issubclass(type(originals[index]), dict)
+            found[index].set({} if is_dict else None)  # a __dict__ cannot be None
 
     def _copy_variable(self, variable: Variable) -> Any:
         if variable.name == "os.environ":

@@ -114,6 +114,53 @@ def test_finalizers_of_a_dead_incarnation_change_no_other_globals(load):
     assert (module.closed, module.LOG) == (0, [])
 
 
+REASSIGNED = """
+EARLIER, LATER, LOG = [], [], []
+class Connection:
+    def __del__(self):
+        LOG.append("closed")
+class Reconnecting:
+    def __del__(self):
+        global EARLIER
+        EARLIER = [Connection()]
+def connect():
+    EARLIER.clear()
+    LATER.append(Reconnecting())
+    return len(LOG)
+"""
+
+
+def test_what_a_dead_incarnations_finalizer_assigns_is_finalized_in_it_too(load):
+    module = load(REASSIGNED, "connect()")
+    assert apps_after_restart(module.main) == [0, 0]
+    assert module.LOG == []
+
+
+REPLACED = """
+import time
+CURRENT, CLOSED_AT = None, []
+class Connection:
+    def __del__(self):
+        CLOSED_AT.append(time.time())
+def connect():
+    global CURRENT
+    CURRENT = Connection()
+    time.sleep(0.1)
+    CURRENT = None
+    return CLOSED_AT == [time.time()]
+"""
+
+
+def test_the_old_value_of_a_global_is_finalized_at_once_on_the_nodes_clock(load):
+    assert apps_after_restart(load(REPLACED, "connect()").main) == [True, True]
+
+
+def test_a_library_object_may_have_a_subclass_of_dict_as_its_attributes(load):
+    setup = "STATE = library.Meter(); STATE.__dict__ = collections.OrderedDict(samples=[])"
+    module = load(setup, "STATE.samples.append(1) or len(STATE.samples)")
+    assert apps_after_restart(module.main) == [1, 1]
+
+
 WAITING = """
 STATE = library.Meter()
 STATE.jobs, STATE.done, STATE.slots = queue.Queue(), threading.Event(), threading.Semaphore(0)
