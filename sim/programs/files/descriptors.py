@@ -130,7 +130,8 @@ class Descriptors:
                 inode, len(inode.data) if file.flags & os.O_APPEND else offset, data
             )
             if file.flags & _SYNC_FLAGS:
-                self.fsync(fd)
+                # It must not block: a buffered file holds a real lock, which threads cannot await.
+                self.storage.apply_change(self.host, Sync(inode))
         elif inode.real.startswith("/dev/std"):
             getattr(sys, os.path.basename(inode.real)).write(data.decode(errors="replace"))
         return len(data)
@@ -154,7 +155,7 @@ class Descriptors:
         self.ftruncate(fd, max(offset + length, self.get(fd).inode.size()))
 
     def fsync(self, fd: Any) -> None:
-        self.storage.apply_change(self.host, Sync(self.get(fd).inode))
+        self.storage.sync(self.host, self.get(fd).inode)
 
     fdatasync = fsync
 

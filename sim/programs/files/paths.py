@@ -18,7 +18,7 @@ from splitbrain.sim.programs.files.inodes import (
     Inode,
     Symlink,
 )
-from splitbrain.sim.programs.files.volume import Relink, Sync
+from splitbrain.sim.programs.files.volume import Relink
 
 _MAX_SYMLINKS = 40
 _MAX_NAME_BYTES = 255
@@ -302,7 +302,7 @@ class FileSystem:
     fstatvfs = statvfs
 
     def sync(self) -> None:
-        self.descriptors.storage.apply_change(self._host, Sync(None))
+        self.descriptors.storage.sync(self._host, None)
 
     def chdir(self, path: Any) -> None:
         self._cwd = self._resolve_path(path).directory_chain()

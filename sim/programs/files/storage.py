@@ -6,13 +6,24 @@ delays a step's messages by the disk's latency, and its faults apply to files.
 
 from __future__ import annotations
 
+from functools import partial
+
+from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.programs.aio.host import Host
 from splitbrain.sim.programs.aio.machine import Machine
-from splitbrain.sim.programs.files.inodes import Write
-from splitbrain.sim.programs.files.volume import Change, Relink, Volume
+from splitbrain.sim.programs.files.inodes import Inode, Write
+from splitbrain.sim.programs.files.volume import Change, Relink, Sync, Volume
 from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
 
 HALT_PROBABILITY = 1 / 3
+DEFAULT_SYNC_US = 1000
+
+
+def draw_sync_latency_us(disk: Disk | None) -> int:
+    """Draw how long an fsync blocks its thread. Some time must pass, or no race could show."""
+    if disk is None:
+        return DEFAULT_SYNC_US
+    return disk.draw_fsync_latency_us() + (DEFAULT_SYNC_US if disk.sync_us is None else 0)
 
 
 class Storage:
@@ -52,6 +63,12 @@ class Storage:
         host.observe(change_to_observation(change))
         if host.is_crash_pending and not was_pending:  # this change triggered the crash
             host.crash_mid_step()
+
+    def sync(self, host: Host, inode: Inode | None) -> None:
+        """Let other threads run, and then sync the changes that were made before the call."""
+        change = Sync(inode, self.volume.changes)
+        host.threads.wait_for_disk(partial(draw_sync_latency_us, self._machine.node.disk))
+        self.apply_change(host, change)
 
     def _mark_changes_complete(self) -> None:
         disk = self._machine.node.disk

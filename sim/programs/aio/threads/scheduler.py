@@ -94,6 +94,7 @@ class Scheduler:
         self.reports: Any = None
         self.exit_waiters: Waiters = {}
         self.busy_loops = BusyLoops(self, host.clock)
+        self._syncing: Waiters = {}
         self._runnable: list[Fiber] = []
         self._first: Fiber | None = None
         self._is_scheduled = False
@@ -258,6 +259,16 @@ class Scheduler:
         if seconds or (self.current is not None and fibers.greenlet is not None):
             self.wait_until(bool, (), max(seconds, 1e-5), "time.sleep()")
 
+    def wait_for_disk(self, draw_latency_us: Callable[[], int]) -> None:
+        """Block the running thread for one fsync. Outside a thread, an fsync takes no time."""
+        if (fiber := self.current) is None or fibers.greenlet is None:
+            return
+        self._syncing[fiber], fiber.iterations = None, 0
+        try:
+            self.block(fiber, "fsync()", draw_latency_us() / 1e6)
+        finally:
+            del self._syncing[fiber]
+
     def block(self, fiber: Fiber, what: str, timeout_s: float | None) -> None:
         """Suspend the running thread until it is woken or the timeout has passed."""
         self._unwind_if_dead(fiber)
@@ -272,11 +283,14 @@ class Scheduler:
         self._unwind_if_dead(fiber)
 
     def _wait_on_loop(self, ready: Callable[[], T], what: str) -> T:
-        """Wait only for threads that need no time: the host's loop is also its network stack."""
+        """Wait only for threads that need no time: the host's loop is also its network stack.
+
+        Preemptions and fsyncs end early, because they would end without anyone's help.
+        """
         if running.host is not self.host or not self.host.alive:  # a finalizer
             raise Killed
         for _ in range(0 if self.is_observing else FREE_ITERATIONS):
-            for fiber in self.preempted:
+            for fiber in (*self.preempted, *self._syncing):
                 self.wake(fiber)
             if not self._runnable:
                 break

@@ -28,12 +28,12 @@ from splitbrain.sim.programs.external.program import Unsupported
 from splitbrain.sim.programs.files.storage import (
     HALT_PROBABILITY,
     change_to_observation,
+    draw_sync_latency_us,
     escape_surrogates,
 )
 from splitbrain.sim.programs.files.volume import Change, Volume
 from splitbrain.sim.programs.lifecycle import CannotRun
 
-DEFAULT_SYNC_US = 1000
 _CHANGES_PER_SYNC = 10  # on a disk with a latency, this many changes take as long as an fsync
 _MAX_WARNINGS = 3  # per node
 
@@ -126,9 +126,10 @@ class NodeStorage(Storage):
 
     def draw_latency_ns(self, *, is_sync: bool) -> tuple[int, int]:
         disk = self._node.disk
-        latency_us = 0 if disk is None else disk.draw_fsync_latency_us()
-        if is_sync and (disk is None or disk.sync_us is None):
-            latency_us += DEFAULT_SYNC_US
+        if is_sync:
+            latency_us = draw_sync_latency_us(disk)
+        else:
+            latency_us = 0 if disk is None else disk.draw_fsync_latency_us()
         return _share_ns(latency_us, is_sync), self.fault_latency_ns(is_sync=is_sync)
 
     def fault_latency_ns(self, *, is_sync: bool) -> int:
