@@ -44,6 +44,46 @@ def test_fixed_fails_before_the_fix_and_passes_after(
     assert again["now"] == result["now"]  # no seeds are added
 
 
+def test_edited_scenario_is_named_although_the_code_is_unchanged(splitbrain, tmp_path):
+    file = tmp_path / "half.yaml"
+    file.write_text(SCENARIO.replace("LOSS", "100%"))
+    splitbrain("campaign", "half.yaml", "--stop-after", 3, "--workers", 1, "--out", "before")
+    file.write_text(SCENARIO.replace("LOSS", "0%"))
+    done = splitbrain("fixed", "before", "--workers", 1)
+    assert "will not show a fix: link.loss" in done.stderr and "nothing has" not in done.stderr
+    assert "is fixed: the scenario was edited since the campaign (link.loss)." in done.stdout
+
+
+SERVER = """\
+name: server
+title: A setting decides whether the server is safe
+protocol: command
+parameters: {command: python server.py, env: {SYNC: never}}
+nodes: 1
+checks: [{always: {that: "CHECK"}}]
+duration: 100ms
+"""
+
+
+def syncs_always(state):
+    return all(getattr(p.app, "sync", "always") == "always" for p in state.processes)
+
+
+@pytest.mark.parametrize("duration", ["100ms", "90ms"])
+def test_server_configuration_is_a_fix_unless_the_test_changed_too(splitbrain, tmp_path, duration):
+    script = "import os, time\nsync = os.environ['SYNC']\nwhile True: time.sleep(0.02)\n"
+    (tmp_path / "server.py").write_text(script)
+    file, text = tmp_path / "server.yaml", SERVER.replace("CHECK", f"{__name__}:syncs_always")
+    file.write_text(text)
+    options = ("--workers", 1, "--trust")
+    splitbrain("campaign", file.name, "--stop-after", 3, "--out", "before", *options)
+    file.write_text(text.replace("never", "always").replace("100ms", duration))
+    done = splitbrain("fixed", "before", *options)
+    assert "configuration changed since the campaign: parameters.env.SYNC" in done.stderr
+    assert ("The failure rate has dropped" in done.stdout) == (duration == "100ms")
+    assert ("edited since the campaign (duration)" in done.stdout) == (duration == "90ms")
+
+
 def test_running_in_the_campaigns_directory_needs_trust(
     splitbrain: Splitbrain, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, chdir, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import monotonic
 from typing import Any, Literal
@@ -23,7 +22,6 @@ from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
-from splitbrain.scenarios.model import without_description
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.campaign import Campaign, Stop
@@ -34,6 +32,7 @@ from splitbrain.search.campaign.fix_confidence import (
     known_failure,
     new_seeds,
 )
+from splitbrain.search.campaign.scenario_edits import ScenarioEdits, scenario_edits
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.evidence import Evidence
@@ -61,15 +60,18 @@ class FixResult(CheckedResult):
             they raised an exception or a check's verdict was ``Unknown``. They do not count towards
             ``needed``.
         inconclusive_why: What happened in the first inconclusive seed.
-        changed: Whether the code differs from the campaign's, or overrides were given.
+        changed: Whether the code or a server's configuration differs from the campaign's, or
+            overrides were given.
         scenario_changed: Whether the scenario differs from the campaign's, through an edit or an
-            override. Overriding the protocol, its parameters or the seeded bug does not count.
+            override. Overriding the protocol, its parameters or the seeded bug does not count, nor
+            does editing a server's ``command``, ``files``, ``env`` or ``setup``.
         failing_seed: A known or new seed that failed, or None.
         failures: The failures of that seed, as dicts with ``kind`` and ``why``.
         passes_if_halved: The probability that this test would pass a partial fix, one that only
             halves the failure rate.
         known_seeds: The seeds that had the failure in the campaign. They are run first.
         known_seeds_run: How many of ``known_seeds`` were run.
+        edited_settings: The paths of the settings that make ``scenario_changed`` true.
     """
 
     kind: str
@@ -85,6 +87,7 @@ class FixResult(CheckedResult):
     known_seeds: tuple[int, ...] = ()
     known_seeds_run: int = 0
     inconclusive_why: str = ""
+    edited_settings: tuple[str, ...] = ()
 
     @property
     def outcome(self) -> Literal["passes", "fails", "unknown"]:
@@ -101,11 +104,10 @@ class FixResult(CheckedResult):
         if self.inconclusive and self.seeds - self.inconclusive < self.needed:
             why = self.inconclusive_why or "no fault of the nemesis took effect"
             return f"{self.inconclusive:,} new seeds were inconclusive: {why}"
-        if not self.changed:
-            return _UNCHANGED
         if self.scenario_changed:
-            return "the scenario was edited since the campaign"
-        return None
+            which = f" ({', '.join(self.edited_settings)})" if self.edited_settings else ""
+            return f"the scenario was edited since the campaign{which}"
+        return None if self.changed else _UNCHANGED
 
     @property
     def verdict(self) -> Result:
@@ -216,6 +218,7 @@ class FixTrial:
     confidence: float
     changed: bool
     scenario_changed: bool
+    edits: ScenarioEdits = field(default_factory=ScenarioEdits)
 
     @property
     def needed(self) -> int:
@@ -288,6 +291,7 @@ class FixTrial:
             known_seeds=self.known.failing_seeds,
             known_seeds_run=sum(seed in folder for seed in self.known.failing_seeds),
             inconclusive_why=next((f"seed {row['seed']}: {row['why']}" for row in unusable), ""),
+            edited_settings=self.edits.test,
         )
 
     def _refutes_fix(self, row: dict[str, Any]) -> bool:
@@ -347,7 +351,8 @@ def fix_trial(
         plan = plan_for(load_with(original, settings), known.command, settings, metrics=False)
         changed = bool(overrides) or redefined or plan.identity["code"] != known.code
         changed = changed or bool(known.inputs and known.inputs.changed())
-        current = json.loads(json.dumps(without_description(original.raw)))
-        edited = current != without_description(known.raw)
-        edited |= any(path.partition(".")[0] not in _FIX_SETTINGS for path in overrides)
-        yield FixTrial(known, plan, confidence, changed, edited)
+        edits = scenario_edits(known.raw, original)
+        overridden = [path for path in overrides if path.partition(".")[0] not in _FIX_SETTINGS]
+        edits = replace(edits, test=tuple(dict.fromkeys((*edits.test, *overridden))))
+        changed = changed or bool(edits.configuration)
+        yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits)

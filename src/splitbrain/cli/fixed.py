@@ -26,7 +26,7 @@ from splitbrain.cli.seed_runner import pool_of, run_seeds, workers_option
 from splitbrain.report.table import coloured
 
 if TYPE_CHECKING:
-    from splitbrain._api.fix_verification import FixResult
+    from splitbrain._api.fix_verification import FixResult, FixTrial
     from splitbrain.search.campaign.fix_confidence import KnownFailure
 
 SCHEMA = "splitbrain.fixed/1"
@@ -85,13 +85,14 @@ def command(
 ) -> None:
     """Test whether a failure that a campaign found has been fixed.
 
-    Runs the campaign's scenario with the current code: first on the seeds that failed, then on so
-    many new seeds (at least 30) that an unfixed bug would very likely appear again. Stops at the
-    first failing seed. Repeat the command to resume an interrupted test.
+    Reads the campaign's scenario file again, and runs it with the current code: first on the seeds
+    that failed, then on so many new seeds (at least 30) that an unfixed bug would very likely
+    appear again. Stops at the first failing seed. Repeat the command to resume an interrupted test.
 
     Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first or too few seeds could
-    have shown the failure. If a pass is no evidence of a fix, as with unchanged code, the report
-    says so ("caveat" in --json).
+    have shown the failure. If a pass is no evidence of a fix, the report says so ("caveat" in
+    --json): if nothing changed, or if the scenario was edited anywhere but in a server's command,
+    files, env or setup.
     """
     from splitbrain._api.fix_verification import fix_trial
     from splitbrain.scenarios.runs.run_directory import runs_folder
@@ -102,7 +103,8 @@ def command(
     trial = ctx.with_resource(fix_trial(failure, kind, confidence, overrides, trust=trust))
     known, plan = trial.known, trial.plan
     if not quiet:
-        _warn(known, trial.needed, confidence, changed=trial.changed)
+        _note_changes(trial)
+        _warn_of_few_failures(known, trial.needed, confidence)
     path = out or runs_folder().resolve() / f"{plan.scenario.name}-fixed-{plan.digest}"
     folder, seeds = trial.open(path)
     if len(folder) and not quiet:
@@ -143,15 +145,21 @@ def command(
     ctx.exit(codes[result.outcome] if ended else INTERRUPTED)
 
 
-def _warn(known: KnownFailure, needed: int, confidence: float, *, changed: bool) -> None:
-    """Warn if the code has not changed since the campaign.
+def _note_changes(trial: FixTrial) -> None:
+    """Name the settings that changed since the campaign, or warn that nothing did."""
+    configuration, test = ", ".join(trial.edits.configuration), ", ".join(trial.edits.test)
+    if configuration:
+        note(f"a server's configuration changed since the campaign: {configuration}")
+    if test:
+        note(f"the scenario was edited since the campaign, so a pass will not show a fix: {test}")
+    elif not trial.changed:
+        note("the code is the same as in the campaign: nothing has been fixed yet")
 
-    Also warn if the campaign found so few failures that confirming a fix needs many seeds.
-    """
+
+def _warn_of_few_failures(known: KnownFailure, needed: int, confidence: float) -> None:
+    """Warn if the campaign found so few failures that confirming a fix needs many seeds."""
     from splitbrain.search.campaign.fix_confidence import MIN_NEW_SEEDS
 
-    if not changed:
-        note("the code is the same as in the campaign: nothing has been fixed yet")
     if known.failures < _FEW_FAILURES and needed > MIN_NEW_SEEDS:
         times = "once" if known.failures == 1 else "twice"
         five = replace(known, failures=5, seeds=known.seeds * 5 // known.failures)

@@ -1,0 +1,74 @@
+"""Compares a scenario with a campaign's, and separates fixes of a server from edits of the test."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from splitbrain.scenarios.model import Scenario, without_description
+from splitbrain.scenarios.process.node_kinds import Kind
+from splitbrain.sim.programs.command.keys import CommandKeys
+
+_CONFIGURATION = ("command", "files", "env", "setup")
+_ABSENT = object()
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioEdits:
+    """The dotted paths of the settings that differ.
+
+    Attributes:
+        configuration: Those that configure a server, which is the system under test.
+        test: All others, such as the faults, the load and the checks.
+    """
+
+    configuration: tuple[str, ...] = ()
+    test: tuple[str, ...] = ()
+
+
+def scenario_edits(stored: Mapping[str, Any], scenario: Scenario) -> ScenarioEdits:
+    """Compare ``scenario`` with the plain data that a campaign stored."""
+    current = json.loads(json.dumps(without_description(scenario.raw)))
+    sections = [*_server_sections(scenario)]
+    configuration, test = [], []
+    for path in _differences(without_description(stored), current, ()):
+        if any(path[: len(at) + 1] == (*at, key) for at in sections for key in _CONFIGURATION):
+            configuration.append(".".join(path))
+        else:
+            test.append(".".join(path))
+    return ScenarioEdits(tuple(configuration), tuple(test))
+
+
+def _server_sections(scenario: Scenario) -> Iterator[tuple[str, ...]]:
+    """Yield the paths of the parameter mappings that apply to servers only."""
+    for kind in scenario.kinds:
+        if _is_server(kind, scenario):
+            if kind.name:
+                yield "parameters", kind.name
+            if len(scenario.kinds.each) == 1:
+                yield ("parameters",)
+            yield from (("node_parameters", node) for node in kind.nodes)
+
+
+def _is_server(kind: Kind, scenario: Scenario) -> bool:
+    # Among several kinds, a command may be the client, whose command line sets the load. Only a
+    # `ready` pattern of its own shows that it is a server.
+    if not issubclass(kind.protocol.cls, CommandKeys):
+        return False
+    own = (scenario.raw.get("parameters") or {}).get(kind.name) or {}
+    return len(scenario.kinds.each) == 1 or bool(own.get("ready"))
+
+
+def _differences(old: object, new: object, path: tuple[str, ...]) -> list[tuple[str, ...]]:
+    if old == new:
+        return []
+    before, after = ({} if one is _ABSENT else one for one in (old, new))
+    if not (isinstance(before, Mapping) and isinstance(after, Mapping)):
+        return [path]
+    return [
+        found
+        for key in {**before, **after}
+        for found in _differences(before.get(key, _ABSENT), after.get(key, _ABSENT), (*path, key))
+    ] or [path]
