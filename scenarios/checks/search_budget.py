@@ -34,7 +34,10 @@ class Deferral:
     def record(self) -> Result:
         """Record that a search was abandoned, and return the result of its check."""
         self.occurred = True
-        why = "the check of a hard history was deferred; resume the campaign to finish it"
+        why = (
+            "the check of a hard history was deferred; to finish it, resume the campaign without "
+            "--stop-after or --until-failure"
+        )
         return replace(Evidence().undecided(_DEFERRED, why), evaluated=())
 
 

@@ -95,6 +95,7 @@ def test_resuming_with_other_seeds_finishes_the_deferred_ones(stale, tmp_path):
     stopped = sb.campaign(tmp_path / "stale.yaml", SEEDS, stop_after=1, **options)
     assert not stopped.complete
     assert set(LATE) <= set(stopped.inconclusive_seeds)
+    assert "resume the campaign without --stop-after" in stopped.rows[LATE[0] - 1]["why"]
     resumed = sb.campaign(tmp_path / "stale.yaml", [1], resume=True, **options)
     assert (resumed.complete, resumed.inconclusive_seeds) == (True, ())
     assert resumed.failing_seeds == (*LATE, QUICK)
