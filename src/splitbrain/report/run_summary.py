@@ -22,7 +22,7 @@ from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.result import Unknown, Violated
 from splitbrain.sim.faults.usage import format_chosen_nodes
 
 if TYPE_CHECKING:
@@ -110,23 +110,40 @@ def _verdicts(run: RunResult, first: Explanation | None, folder: str) -> Iterato
         ]
         yield from table(("check", "verdict", "why"), rows)
     if first is None:
+        yield from _search_advice(run)
         yield from _evaluated(run)
         yield from _skipped(run)
     if broken > 1:
         yield "  for all counterexamples, use --json or see result.json in the run's folder"
 
 
+def _search_advice(run: RunResult) -> Iterator[str]:
+    """Say what to do if the search for a linearization exhausted its budget."""
+    analysis = run.attached.get("linearizable")
+    if analysis is None or not isinstance(analysis.result, Unknown):
+        return
+    if any(part.verdict == "unknown" for part in analysis.parts):
+        yield ""
+        yield from textwrap.wrap(
+            "To search longer, raise the parameter `steps` of the check `linearizable`. "
+            "Indeterminate operations, such as those that timed out, make the search hard, because "
+            "each may take effect at any later time. Fewer clients or a shorter run help.",
+            98,
+        )
+
+
 def _evaluated(run: RunResult) -> Iterator[str]:
     """Say how much each check evaluated: its required activity, and its other rules in brief."""
     # A user's function that only returns True has a count of one run, which shows nothing.
     counted = [
-        (name, found.evaluated)
+        (name, found)
         for name, found in run.checks
         if found.evaluated and (name.partition("[")[0] in CHECKS or found.counts.keys() != {name})
     ]
     if counted:
         yield from ("", "evaluated")
-    for name, counts in counted[:_MAX_COUNTED_CHECKS]:
+    for name, found in counted[:_MAX_COUNTED_CHECKS]:
+        counts = found.evaluated
         others = [one for one in counts if not one.obligation.required]
         tested = [f"{one.obligation.id} ({one.instances:,})" for one in others if one.instances]
         unused = [one.obligation.id for one in others if not one.instances]
@@ -137,9 +154,12 @@ def _evaluated(run: RunResult) -> Iterator[str]:
         ]
         parts += tested if len(tested) <= _MAX_RULES else [f"{len(tested)} rules"]
         text = f"{name}: {', '.join(parts) or 'nothing'}"
+        if isinstance(found, Unknown) and not found.vacuous and found.rule in unused:
+            unused.remove(found.rule)
+            text += f"; undecided: {found.rule}"
         if unused:
             listed = ", ".join(unused) if len(unused) <= _MAX_RULES else f"{len(unused)} rules"
-            text += f"; never arose: {listed}"
+            text += f"; not exercised by this run: {listed}"
         yield from textwrap.wrap(
             text, 98, initial_indent="  ", subsequent_indent="    ", break_on_hyphens=False
         )
