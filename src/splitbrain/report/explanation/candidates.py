@@ -29,6 +29,7 @@ from splitbrain.sim.trace.validate import WIRE, Event
 DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
 # Limits on the events that are decoded, which bound the cost for a long trace.
 _RECENT, _AROUND_WITNESS, _PER_SEARCH = 700, 60, 100
+_MAX_LOSSES = 3
 
 
 class Candidates:
@@ -44,6 +45,7 @@ class Candidates:
         suspects: The servers that the check named, unless only as the callers of operations.
         hidden: For each node that runs a program, its host's fields, which are of no interest.
         has_traced: Whether the run has traced servers, most of whose steps say nothing to a reader.
+        losses: The last crashes of servers that discarded writes to the disk, in ascending order.
         pool: The candidates, by event id in ascending order.
         subject: The weight of each fact that the violation is about, up to 1.
         central: Those of them that are the witness's keys and values.
@@ -75,6 +77,8 @@ class Candidates:
         self.servers = {*events.header["nodes"], *joined} - self._client_programs({*plain})
         self.suspects = self.servers & {*witness.nodes} - {op.client for op in witness.operations}
         self.faults = FaultIndex(events, self.end)
+        crashes = (e for e in events.of_kinds(("crash",), self.end) if e["node"] in self.servers)
+        self.losses = [e["id"] for e in crashes if _discards_writes(e, events)][-_MAX_LOSSES:]
         decoded = (events[number] for number in sorted(self._search(anchors)))
         self.has_traced = EXECUTABLES in events.header
         self.pool = {
@@ -148,6 +152,7 @@ class Candidates:
     def _search(self, anchors: list[int]) -> set[int]:
         events, witness, end = self.events, self.witness, self.end
         found = {*range(max(0, end - _RECENT), end + 1), *anchors}
+        found.update(self.losses, (number - 1 for number in self.losses))
         for number in anchors:
             last = min(end, number + _AROUND_WITNESS)
             found.update(range(max(0, number - _AROUND_WITNESS), last))
@@ -180,6 +185,16 @@ class Candidates:
             weight = weights[fact] * min(1, 1.4 - math.log(occurrences[fact]) / size)
             subject[fact] = weight if weights[fact] == INCIDENTAL else max(weight, 1.1 * INCIDENTAL)
         return subject
+
+
+def _discards_writes(crash: Event, events: LazyEvents) -> bool:
+    # A program's losses are in its last step, where the simulator reports nothing else.
+    match events[max(0, crash["id"] - 1)]:
+        case {"value": {"$": "Shutdown"}, "effects": effects, "node": node} if (
+            node == crash["node"]
+        ):
+            return any(one.get("observe", {}).get("stream") == "simulator" for one in effects)
+    return bool(crash.get("lost_writes"))
 
 
 def _is_acceptance(event: Event) -> bool:

@@ -29,6 +29,7 @@ def select_steps(found: Candidates) -> list[int]:
     senders = pool.keys() & (pool[number].event["cause"] for number in effects)
     worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
+    worth |= _worth_of_losses(found, worth)
     required = _required(found, answers)
     if not found.is_stalled:  # nothing after the wrong result caused it
         last = max((*found.named, *answers), default=found.end)
@@ -97,6 +98,16 @@ def _worth(found: Candidates) -> dict[int, float]:
         if central and central.isdisjoint(one.facts):
             worth[number] *= 0.85 if names.isdisjoint(one.facts.values()) else 0.3
     return worth
+
+
+def _worth_of_losses(found: Candidates, worth: dict[int, float]) -> dict[int, float]:
+    """Rank the crashes that discarded writes above all other crashes, and the latest highest.
+
+    Such a crash may long precede the witness: a counter that lost an increment stays too low.
+    """
+    crashes = (value for n, value in worth.items() if found.pool[n].event["kind"] == "crash")
+    floor = max((_CONTEXT, *crashes))
+    return {number: floor * (1 + rank / 100) for rank, number in enumerate(found.losses, 1)}
 
 
 def _start_of_story(found: Candidates) -> int:

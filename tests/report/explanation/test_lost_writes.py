@@ -1,0 +1,35 @@
+"""A crash that discarded writes ranks above the crashes that lost nothing."""
+
+import asyncio
+import os
+from pathlib import Path
+
+import splitbrain as sb
+
+
+async def journal(node):
+    """Write once without syncing, and miss the write only after several restarts."""
+    path = Path("/data/journal")
+    if not path.exists():
+        path.touch()
+        os.sync()
+        path.write_text("entry")
+    await asyncio.sleep(1.5)
+    assert path.read_text() == "entry"
+
+
+def test_early_power_loss_that_discarded_a_write_is_shown_despite_later_crashes():
+    faults = [{"at": f"{second}s", "crash": "n1", "for": "10ms"} for second in range(1, 9)]
+    scenario = {
+        "name": "journal",
+        "protocol": f"{__name__}:journal",
+        "nodes": 1,
+        "parameters": {"crash": "power"},
+        "faults": faults,
+        "duration": "10s",
+    }
+    explanation = sb.explain(sb.run(scenario, seed=1, raises=False))
+    first = next(step for step in explanation.steps if step.kind == "crash")
+    assert first.time_us == 1_000_000
+    assert "power loss" in first.effects[-1]
+    assert explanation.faults[0] == "n1 crashes at 1s and recovers at 1.01s"
