@@ -61,8 +61,9 @@ class Usage:
     def trigger_status_suffix(self) -> str:
         """A suffix for the description of a triggered or postponed fault, saying when it began."""
         if self.fired is not None:
-            began = format_duration(self.start_time_us)
-            return f" (triggered at {began})" if self.fault.after else f" (at {began} of the run)"
+            if self.fault.after:
+                return f" (triggered at {format_duration(self.start_time_us)})"
+            return f" (counted from the end of start-up at {format_duration(self.offset_us)})"
         return "" if self.fault.after is None else " (never triggered)"
 
 

@@ -23,7 +23,8 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check.result import Unknown, Violated
-from splitbrain.sim.faults.usage import format_chosen_nodes
+from splitbrain.sim.faults.usage import Usage, format_chosen_nodes, postponed
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.report.explanation.model import Explanation
@@ -59,8 +60,6 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
 
 def speed(run: RunResult) -> str:
     """Format the simulation speed, the only output that differs between identical runs."""
-    from splitbrain.sim.units import format_duration
-
     wall_s = max(run.wall_s, 1e-6)
     times = run.end_us / 1e6 / wall_s
     rate = f"{count(round(run.cluster.delivered_count / wall_s))} messages/s"
@@ -70,8 +69,6 @@ def speed(run: RunResult) -> str:
 
 
 def _title(run: RunResult) -> Iterator[str]:
-    from splitbrain.sim.units import format_duration
-
     scenario = run.scenario
     yield f"{scenario.name}: {scenario.title}"
     how = "simulated" if run.on == "simulator" else f"on real processes over {run.on}"
@@ -234,7 +231,7 @@ def _faults(run: RunResult, until_us: int) -> Iterator[str]:
         [
             count(usage.touched) if usage.touched else coloured("unused", "unused"),
             format_chosen_nodes(usage.targets, usage.groups),
-            format_fault(usage.fault, usage.trigger_status_suffix),
+            _describe_in_run_time(usage),
         ]
         for usage in run.usage
         if usage.start_time_us <= until_us and (usage.touched or until_us == run.end_us)
@@ -246,6 +243,15 @@ def _faults(run: RunResult, until_us: int) -> Iterator[str]:
         yield from table(("affected", "nodes", "fault"), rows, right=(0,))
     if later:
         yield f"  {count(later)} {'more ' * bool(rows)}fault{'s' * (later > 1)} after the violation"
+    if rows and run.startup_us:
+        startup = in_seconds(format_duration(run.startup_us))
+        yield f"  These times include {startup} of start-up; the scenario counts from its end."
+
+
+def _describe_in_run_time(usage: Usage) -> str:
+    """Describe a fault with the times that the trace and the explanation give."""
+    trigger = usage.trigger_status_suffix if usage.fault.after else ""
+    return format_fault(postponed(usage.fault, usage.offset_us), trigger)
 
 
 def _rejections(run: RunResult) -> Iterator[str]:

@@ -7,6 +7,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.values import MS, SECOND
+from splitbrain.report.run_summary import report
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.root_cause.branched_runs import failing_run
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -55,6 +56,12 @@ def test_faults_and_the_duration_count_from_the_end_of_startup(project):
     assert run.startup_us == STARTUP_US and run.end_us == STARTUP_US + 3 * SECOND
     assert [at - STARTUP_US for at, _, _ in run.cluster.lifecycle] == [SECOND, 1500 * MS]
     assert run.plan.faults[0].at_us == SECOND
+
+
+def test_report_gives_a_fault_in_the_time_of_the_run_and_states_the_offset(project):
+    run = slow(project, faults=[{"at": "1s", "for": "500ms", "crash": "n1"}])
+    text = "\n".join(report(run, "folder"))
+    assert "n1 crashes at 3.1s and recovers at 3.6s\n  These times include 2.1s of start-up" in text
 
 
 def test_startup_waits_for_the_slowest_server(project):
