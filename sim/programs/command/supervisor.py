@@ -8,6 +8,7 @@ from types import TracebackType
 from typing import NoReturn
 
 from splitbrain._runtime.error_attribution import RunError, error_location
+from splitbrain._runtime.text import truncate
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.cluster.roles import LoggedRoles
@@ -23,6 +24,7 @@ from splitbrain.sim.units import format_duration
 _START_US = 1 * SECOND  # as in supervisord, a process that exits sooner has failed to start
 READY_TIMEOUT_US = 30 * SECOND
 _LAST_LINES = 12
+_MAX_LINE_LENGTH = 1000  # a server may put an error and its remedy on one long line
 _PANIC = re.compile(r"panic: |fatal error: |thread '.*' .*panicked at |=== \w+ BUG REPORT START")
 """The first line of a crash report of Go, Rust or Redis, which pages of stack traces follow."""
 _PANIC_LINES = 8
@@ -117,7 +119,7 @@ class Supervisor:
         line, node = strip_ansi_colours(text).rstrip(), self._node
         if not line:
             return
-        self._remember(line[:300])
+        self._remember(truncate(line, _MAX_LINE_LENGTH))
         keys = node.process
         if keys._has_logged_role and (role := match_role(keys.role_patterns, line)):
             keys.role = role

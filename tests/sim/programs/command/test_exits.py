@@ -43,6 +43,12 @@ def test_nonzero_exit_is_an_error_with_the_last_output(project):
     assert raised.value.place.endswith("server.py:5, in <module>")
 
 
+def test_last_output_keeps_a_long_line_and_marks_the_cut_of_a_longer_one(project):
+    with pytest.raises(sb.RunError) as raised:
+        run_script(project, f"{SEND}print('a' * 1000)\nprint('b' * 1001)\nsys.exit(2)")
+    assert raised.value.output == ("up", "a" * 1000, "b" * 999 + "…")
+
+
 def test_exception_in_the_main_thread_names_its_line(project):
     with pytest.raises(sb.RunError, match="ZeroDivisionError") as raised:
         run_script(project, f"{SEND}1 / 0")
