@@ -76,6 +76,19 @@ CUT = {"at": "950ms", "for": "100ms", "partition": {"isolate": "n3"}}
 HARMLESS = {"at": "3020ms", "for": "20ms", "pause": "n1"}
 
 
+@pytest.mark.parametrize(
+    ("partition", "ending"),
+    [
+        ({"isolate": "n3"}, "n3 is cut off from all others"),
+        ({"from": "n1", "to": "all"}, "nothing gets from n1 to every node"),
+        ({"minority": "n3"}, "are cut off from the rest (n1, n2 | n3)"),
+    ],
+)
+def test_sides_of_a_partition_are_added_only_if_its_description_lacks_them(partition, ending):
+    (fault,) = explain(replicas({**CUT, "partition": partition})).faults
+    assert fault.endswith(ending)
+
+
 def test_dropped_message_and_its_fault_are_preferred_to_recent_events():
     found = explain(replicas(CUT, HARMLESS))
     texts = [step.text for step in found.steps]

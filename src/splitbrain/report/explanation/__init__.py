@@ -17,7 +17,6 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
-from splitbrain.report.explanation.faults import describe_fault
 from splitbrain.report.explanation.locations import with_locations
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.selection import select_steps
@@ -149,8 +148,8 @@ def _with_steps(
     chosen = select_steps(found)
     changes, state = replay_steps(found, chosen, initial_states)
     causes = [found.fault_behind(events[number]) for number in chosen]
-    faults = [describe_fault(fault) for fault in found.faults.began if fault in causes]
-    others = [describe_fault(fault) for fault in found.faults.began if fault not in causes]
+    faults = [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
+    others = [found.faults.describe(fault) for fault in found.faults.began if fault not in causes]
     return msgspec.structs.replace(
         explanation,
         steps=tuple(map(StepWriter(found, changes).step, chosen)),

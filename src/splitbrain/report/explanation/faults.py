@@ -60,10 +60,31 @@ class FaultIndex:
             found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None
 
+    def describe(self, fault: Event) -> str:
+        """Describe a ``fault`` event, adding the sides of a partition unless they are evident."""
+        text = _tidy(fault["text"])
+        links = blocked_links(fault) if fault.get("cut") and not self._names_sides(fault) else ""
+        return text if links in text else f"{text} ({links})"
+
+    def _names_sides(self, fault: Event) -> bool:
+        """Return whether an isolation or a one-way partition gives its nodes by name."""
+        match self._entry(fault).get("partition"):
+            case {"isolate": target}:
+                targets = [target]
+            case {"from": senders, "to": receivers}:
+                targets = [senders, receivers]
+            case _:
+                return False
+        names = (name for one in targets for name in (one if isinstance(one, list) else [one]))
+        return all(name == "all" or name in self._nodes for name in names)
+
+    def _entry(self, fault: Event) -> Any:
+        index = fault["fault"]
+        return self._plan[index] if index < len(self._plan) else fault.get("entry", {})
+
     def _may_cause(self, fault: Event, event: Event) -> bool:
         """Return whether a fault of the right kind was in force on the event's node or link."""
-        index, node = fault["fault"], event["node"]
-        entry = self._plan[index] if index < len(self._plan) else fault.get("entry", {})
+        index, node, entry = fault["fault"], event["node"], self._entry(fault)
         # A fault on single messages is healed just before the last of them is recorded.
         ends_us = fault["t"] if "fire" in entry else self._healed.get(index, event["t"])
         keys = {*entry, entry.get("does")}
@@ -94,13 +115,6 @@ def format_fault(fault: Fault, note: str = "") -> str:
 
 def _tidy(text: str) -> str:
     return re.sub(r"between (.+) and \1:", r"between \1:", in_seconds(text))
-
-
-def describe_fault(fault: Event) -> str:
-    """Describe a ``fault`` event, with the nodes that a partition separated."""
-    text = _tidy(fault["text"])
-    links = blocked_links(fault) if fault.get("cut") else ""
-    return text if links in text else f"{text} ({links})"
 
 
 def blocked_links(fault: Event) -> str:
