@@ -41,7 +41,7 @@ import splitbrain as sb
 assert loaded() == {"_compat"}, loaded()
 import splitbrain.testing
 sb.process, sb.ok, sb.Request, sb.step
-assert loaded() == {"_compat", "protocols", "testing"}, loaded()
+assert loaded() == {"_compat", "_user_warnings", "protocols", "testing"}, loaded()
 from splitbrain import *
 assert {"matplotlib", "grpc", "pytest", "splitbrain.cli"}.isdisjoint(sys.modules)
 splitbrain.testing.check(sb.load("two-phase-commit").raw, seed=1)
