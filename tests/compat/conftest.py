@@ -36,6 +36,7 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         "program",
         "raises",
         "register",
+        "store_client",
     )
     for name in user_modules:
         monkeypatch.delitem(sys.modules, name, raising=False)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import shutil
 import sys
 from pathlib import Path
+from typing import Any
 
-from tests.compat.support import cli, cli_json, read_json
+from tests.compat.support import cli, cli_json, read_json, since
 
 
 def test_every_failing_run_is_explained_without_its_code(stored: Path) -> None:
@@ -21,3 +23,32 @@ def test_every_failing_run_is_explained_without_its_code(stored: Path) -> None:
     assert not {path.stem for path in stored.glob("*.py")} & sys.modules.keys()
     for run in results.keys() - failing.keys():
         cli(f"explain {run}", codes=(2,))
+
+
+def stored_part(new: Any, old: Any) -> Any:
+    """Return ``new`` without the keys that were added since ``old`` was written."""
+    if isinstance(new, dict) and isinstance(old, dict):
+        return {key: stored_part(new[key], old[key]) for key in old}
+    if isinstance(new, list) and isinstance(old, list):
+        return [stored_part(*pair) for pair in zip(new, old, strict=True)]
+    return new
+
+
+@since("3308a4ea")
+def test_stored_explanation_of_a_run_is_read_whole(stored: Path) -> None:
+    results = {path.parent.name: read_json(path) for path in Path("runs").glob("*/result.json")}
+    explained = {run: old for run, result in results.items() if (old := result.get("explanation"))}
+    assert {"auto", "command", "register", "server", "tie"} <= explained.keys()
+    for run, old in explained.items():
+        assert stored_part(cli_json(f"explain runs/{run}")["explanation"], old) == old, run
+
+
+@since("3308a4ea")
+def test_stored_explanations_of_a_campaign_are_read_whole(stored: Path) -> None:
+    (path,) = Path("campaigns/auto/minimal").glob("*/explanation.json")
+    shrunk = read_json(path)
+    assert stored_part(cli_json("explain campaigns/auto")["explanation"], shrunk) == shrunk
+    shutil.rmtree("campaigns/auto/minimal")
+    first = read_json("campaigns/auto/summary.json")["failures"][0]["explanation"]
+    assert first != shrunk
+    assert stored_part(cli_json("explain campaigns/auto")["explanation"], first) == first

@@ -143,3 +143,28 @@ def test_decided_reuses_its_folder_and_finds_the_same_event() -> None:
     expected, result = rows[-1]["decided"], cli_json("decided runs/lossy")
     assert (result["answer"], result["event"]["id"]) == ("event", expected["event"]["id"])
     assert read_jsonl(path)[: len(rows)] == rows
+
+
+@pytest.mark.slow
+@since("3308a4ea")
+def test_campaign_with_automatic_faults_keeps_its_rows_and_time_scale() -> None:
+    folder = Path("campaigns/auto")
+    rows, summary = read_jsonl(folder / "seeds.jsonl"), read_json(folder / "summary.json")
+    fixed = cli_json(f"fixed {folder} --workers 1")
+    assert (fixed["verdict"], fixed["before"]) == ("fails", {"failures": 3, "seeds": 8})
+    shutil.rmtree(folder / "minimal")
+    resumed = resume("campaign auto.yaml --seeds 1..8", folder)
+    assert read_jsonl(folder / "seeds.jsonl") == rows
+    for key in ("seeds", "verdicts", "failing", "auto_nemesis"):
+        assert resumed[key] == summary[key]
+
+
+@since("3308a4ea")
+def test_failure_under_automatic_faults_replays_and_stays_a_regression_test() -> None:
+    replay = cli_json("replay runs/auto")
+    assert replay["outcome"] in ("identical", "same-events")
+    assert replay["verdict"] == "violated"
+    (path,) = Path("campaigns/auto/minimal").glob("*/test_minimal.py")
+    (test,) = (one for name, one in runpy.run_path(str(path)).items() if name.startswith("test_"))
+    with pytest.raises(AssertionError, match="leader completeness"):
+        test()

@@ -19,20 +19,20 @@ def test_run_replays_with_the_same_events(run: str) -> None:
     assert replay["verdict"] == read_json(f"runs/{run}/result.json")["verdict"]
 
 
-def stored_kind() -> str:
+def stored_kind(release: str) -> str:
     kind = read_jsonl("campaigns/presumptuous/seeds.jsonl")[0]["failures"][0]["kind"]
-    assert "who leads knows it" in kind
+    assert ("who leads knows it" in kind) == (release == "d67757be")  # renamed in 0.4
     return shlex.quote(kind)
 
 
-def test_shrink_finds_the_failure_by_its_former_name() -> None:
-    assert cli_json(f"shrink runs/presumptuous --kind {stored_kind()}")["complete"]
+def test_shrink_finds_the_failure_by_its_former_name(release: str) -> None:
+    assert cli_json(f"shrink runs/presumptuous --kind {stored_kind(release)}")["complete"]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("by_name", [False, True])
-def test_fixed_recognizes_the_failure_of_a_stored_campaign(by_name: bool) -> None:
-    option = f"--kind {stored_kind()}" if by_name else ""
+def test_fixed_recognizes_the_failure_of_a_stored_campaign(release: str, by_name: bool) -> None:
+    option = f"--kind {stored_kind(release)}" if by_name else ""
     result = cli_json(f"fixed campaigns/presumptuous --workers 1 {option}")
     assert (result["verdict"], result["before"]) == ("fails", {"failures": 2, "seeds": 2})
     assert result["failures"][0]["kind"] == result["kind"]
