@@ -100,7 +100,10 @@ def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[st
         for name, records in pair_records(one).items() if is_measurable(one, OVER_SEEDS) else ():
             pooled.setdefault(name, []).extend(replace(r, run=str(one.seed)) for r in records)
     return {
-        name: summarise_pooled_qos(records, by="run").to_json()
+        name: {
+            **summarise_pooled_qos(records, by="run").to_json(),
+            "seeds": len({record.run for record in records}),
+        }
         for name, records in pooled.items()
         if records
     }

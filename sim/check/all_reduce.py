@@ -133,12 +133,16 @@ def _check_deadlines(evidence: Evidence, stream: list[Record], bound_us: int, en
 def mean_time_in_collectives(records: Iterable[Record]) -> dict[str, Any]:
     """Measure each rank's mean time in the collectives that it completed."""
     waits: dict[str, list[int]] = {}
+    unfinished = 0
     for (entered_us, node, _, _), left_us in _pair_inputs_with_result_times(records):
         if left_us is not None:
             waits.setdefault(node, []).append(left_us - entered_us)
+        else:
+            unfinished += 1
     means = {node: sum(times) / len(times) for node, times in sorted(waits.items())}
     return {
         "completed": max(map(len, waits.values()), default=0),
+        "unfinished": unfinished,
         "mean_us": mean([time for times in waits.values() for time in times]),
         "ranks": {node: {"wait_us": wait_us} for node, wait_us in means.items()},
         "waits_least": min(means, key=means.__getitem__) if len({*means.values()}) > 1 else None,

@@ -29,6 +29,10 @@ class Observations:
     start of each suspicion; each is ``(suspected_us, length_us, mistakes)``, and the lengths sum to
     ``observed_us``. ``undetected_us`` holds lower bounds on the detection time of undetected
     crashes; ``missed_downs`` counts those from which the target recovered.
+
+    The other samples are complete periods. The end of a stretch cuts off a mistake
+    (``open_mistakes_us``), a good period (``open_good_us``) or a suspicion of a recovered target
+    (``open_recoveries``). ``first_good_us`` holds the good periods that began with their stretch.
     """
 
     observed_us: int
@@ -43,6 +47,16 @@ class Observations:
     t_g_us: tuple[int, ...]
     t_r_us: tuple[int, ...]
     pieces: tuple[Piece, ...]
+    open_mistakes_us: tuple[int, ...] = ()
+    open_good_us: tuple[int, ...] = ()
+    first_good_us: tuple[int, ...] = ()
+    open_recoveries: int = 0
+    stretches: int = 0
+
+    @property
+    def mistakes_us(self) -> tuple[int, ...]:
+        """How long each mistake was seen to last, whether or not it ended."""
+        return self.t_m_us + self.open_mistakes_us
 
 
 def extract_qos_samples(record: PairRecord) -> Observations:
@@ -56,7 +70,7 @@ def extract_qos_samples(record: PairRecord) -> Observations:
         observed_us=sum(length for _, length, _ in tally.pieces),
         suspected_us=sum(suspected for suspected, _, _ in tally.pieces),
         mistakes=sum(mistakes for _, _, mistakes in tally.pieces),
-        open_mistakes=tally.open_mistakes,
+        open_mistakes=len(tally.open_mistakes),
         missed_downs=missed,
         t_d_us=tuple(detected),
         undetected_us=tuple(undetected),
@@ -65,6 +79,11 @@ def extract_qos_samples(record: PairRecord) -> Observations:
         t_g_us=tuple(tally.t_g),
         t_r_us=tuple(tally.t_r),
         pieces=tuple(tally.pieces),
+        open_mistakes_us=tuple(tally.open_mistakes),
+        open_good_us=tuple(tally.open_good),
+        first_good_us=tuple(tally.first_good),
+        open_recoveries=tally.open_recoveries,
+        stretches=tally.stretches,
     )
 
 
@@ -97,10 +116,14 @@ class _Tally:
         self.t_g: list[int] = []
         self.t_r: list[int] = []
         self.pieces: list[Piece] = []
-        self.open_mistakes = 0
+        self.open_mistakes: list[int] = []
+        self.open_good: list[int] = []
+        self.first_good: list[int] = []
+        self.open_recoveries = self.stretches = 0
 
     def begin_interval(self, stretch: Stretch, suspected: bool) -> None:
-        self.after = stretch.after
+        self.stretches += 1
+        self.after, self.start = stretch.after, stretch.start_us
         self.piece_start, self.piece_suspected, self.piece_mistakes = stretch.start_us, 0, 0
         self.suspected_since = stretch.start_us if suspected else None
         self.last_s: int | None = None
@@ -111,6 +134,8 @@ class _Tally:
             self.t_mr.append(time_us - self.last_s)
         if self.last_t is not None:
             self.t_g.append(time_us - self.last_t)
+        else:
+            self.first_good.append(time_us - self.start)
         self._close_sample(time_us)
         self.piece_mistakes = 1
         self.last_s = self.suspected_since = time_us
@@ -126,9 +151,14 @@ class _Tally:
         self.suspected_since, self.last_t = None, time_us
 
     def end_interval(self, time_us: int) -> None:
-        if self.suspected_since is not None:
+        if self.suspected_since is None:
+            self.open_good.append(time_us - (self.start if self.last_t is None else self.last_t))
+        else:
             self.piece_suspected += time_us - self.suspected_since
-            self.open_mistakes += self.last_s is not None
+            if self.last_s is not None:
+                self.open_mistakes.append(time_us - self.last_s)
+            elif self.after == "target":
+                self.open_recoveries += 1
         self._close_sample(time_us)
 
     def _close_sample(self, time_us: int) -> None:

@@ -17,16 +17,22 @@ monitor starts to suspect its target, and a T-transition the moment it trusts th
 Counting and censoring
   * Mistakes (false suspicions) are counted separately in each *stretch*, a part of the window in
     which both nodes are up.
-  * A mistake still open when its stretch ends (a node crashes or the run ends) is censored: it
-    gives no T_M sample, but counts for λ_M, and its time so far counts against P_A.
+  * The end of a stretch (a node crashes or the run ends) cuts off the period in progress, which is
+    then censored. Long periods are the likeliest to be cut off, so a mean of the complete ones is
+    too low. Each mean is therefore a total time, censored periods included, per mistake: the
+    observed time for T_MR, the time in mistakes for T_M, and the trusted time for T_G. Theorem 1
+    of the paper then holds exactly: T_MR = 1 / λ_M = T_M + T_G = T_M / (1 - P_A).
+  * A censored mistake counts with its time so far, which makes T_M a lower bound.
   * A suspicion inherited from before the window or before a recovery is not a mistake of that
-    stretch, but its time counts against P_A.
+    stretch, but its time (``inherited_us``) counts against P_A. In the relations above, T_M then
+    stands for T_M + inherited_us / mistakes.
+  * T_FG assumes that a censored good period goes on for another T_FG, which is exact if mistakes
+    are memoryless.
   * A crash that was never permanently suspected is censored: it gives no T_D, so the mean of the
     others is optimistic. ``t_d.censored`` counts these, and ``missed_downs`` those from which the
     target recovered unsuspected. A crash is observed until the target recovers, the monitor goes
     down or the run ends. Crashes before the window, or while the monitor is down, are ignored.
-  * The means of T_MR and T_G cover complete periods only, so they are biased low unless the run is
-    much longer than the periods. λ_M does not have this bias.
+  * T_R likewise covers only the recoveries that were noticed; ``t_r.censored`` counts the others.
 
 Confidence intervals
   * Intervals are computed from independent units. A unit is a monitor-target pair, or all pairs
@@ -35,8 +41,8 @@ Confidence intervals
     interval with fewer than ten units or batches, or with zero variance.
   * Intervals use the delta method for a ratio of means. If ``rng`` is given and there are at most
     :data:`MAX_RESAMPLED` units, they use the BCa bootstrap instead.
-  * P_A and λ_M further need ten units with a mistake. With fewer than ten mistakes in all, λ_M
-    gets the exact Poisson interval, which takes mistakes to be independent.
+  * P_A, λ_M, T_MR and T_G further need ten units with a mistake. With fewer than ten mistakes in
+    all, λ_M gets the exact Poisson interval, which takes mistakes to be independent.
 """
 
 from __future__ import annotations
@@ -72,9 +78,10 @@ _SECOND = 1_000_000
 class Metric:
     """An estimate of a failure-detector metric, with a confidence interval if one is available.
 
-    Times are in µs. ``n`` is the number of samples; for query accuracy and mistake rate, it is the
-    number of false suspicions. ``censored`` counts the measured periods whose end was not observed.
-    ``smallest`` and ``largest`` are the extreme sample values.
+    Times are in µs. ``n`` is the number of false suspicions, or for detection and recovery times
+    the number of samples. ``censored`` counts the periods whose end was not observed. ``smallest``
+    and ``largest`` are the extreme samples; for recurrence times and good periods, these are the
+    complete periods only.
     """
 
     n: int
@@ -100,7 +107,7 @@ class QosSummary:
     ``observed_us`` is the time both nodes were up, summed over pairs. Times are in µs and ``p_a``
     is a probability. ``undetected`` counts the crashes without a detection time, ``missed_downs``
     those of them that ended in recovery, and ``unfinished`` the false suspicions whose end was not
-    observed.
+    observed. ``inherited_us`` is the time in suspicions that began before both nodes were up.
     """
 
     pairs: int
@@ -117,6 +124,7 @@ class QosSummary:
     t_r: Metric | None
     mistake_rate_per_s: Metric | None
     p_a: Metric | None
+    inherited_us: int = 0
 
     def to_json(self) -> dict[str, object]:
         """Return the summary as a JSON-serializable dict."""
@@ -151,6 +159,7 @@ def summarise_pooled_qos(
     estimator = _Estimator(units, level, rng, in_time=by == "pair")
     undetected = sum(len(one.undetected_us) for one in every)
     open_mistakes = sum(one.open_mistakes for one in every)
+    rate = estimator.estimate_mistake_rate()
     return QosSummary(
         pairs=len(every),
         observed_us=sum(one.observed_us for one in every),
@@ -159,13 +168,14 @@ def summarise_pooled_qos(
         missed_downs=sum(one.missed_downs for one in every),
         unfinished=open_mistakes,
         t_d=estimator.estimate_mean("t_d_us", undetected),
-        t_mr=estimator.estimate_mean("t_mr_us"),
-        t_m=estimator.estimate_mean("t_m_us", open_mistakes),
-        t_g=estimator.estimate_mean("t_g_us"),
+        t_mr=estimator.estimate_recurrence(rate),
+        t_m=estimator.estimate_mean("mistakes_us", open_mistakes),
+        t_g=estimator.estimate_good_period(),
         t_fg=estimator.estimate_forward_good_period(),
-        t_r=estimator.estimate_mean("t_r_us"),
-        mistake_rate_per_s=estimator.estimate_mistake_rate(),
+        t_r=estimator.estimate_mean("t_r_us", sum(one.open_recoveries for one in every)),
+        mistake_rate_per_s=rate,
         p_a=estimator.estimate_query_accuracy(),
+        inherited_us=sum(one.suspected_us - sum(one.mistakes_us) for one in every),
     )
 
 
@@ -198,6 +208,7 @@ class _Estimator:
         in_time: bool,
     ) -> None:
         self.units, self.level, self.rng = units, level, rng
+        self.every = [one for unit in units for one in unit]
         self.in_time = in_time  # a unit is one series in time, which may be cut into batches
 
     def estimate_mean(self, name: str, censored: int = 0) -> Metric | None:
@@ -209,14 +220,50 @@ class _Estimator:
         interval = self._confidence_interval(self._sum_by_group(series))
         return Metric(len(samples), value, interval, censored, min(samples), max(samples))
 
-    def estimate_forward_good_period(self) -> Metric | None:
-        series = [[(g * g, 2 * g) for one in unit for g in one.t_g_us] for unit in self.units]
-        n, value = sum(map(len, series)), _pooled_ratio_of_sums(series)
-        return (
-            None
-            if value is None
-            else Metric(n, value, self._confidence_interval(self._sum_by_group(series)))
+    def estimate_recurrence(self, rate: Metric | None) -> Metric | None:
+        if rate is None or not rate.n:
+            return None
+        return self._time_per_mistake(
+            sum(one.observed_us for one in self.every),
+            _scale_interval(rate.interval, 1 / _SECOND) if rate.n >= MIN_UNITS else None,
+            complete=[us for one in self.every for us in one.t_mr_us],
+            censored=sum(one.stretches for one in self.every),
         )
+
+    def estimate_good_period(self) -> Metric | None:
+        if not self._mistake_count():
+            return None
+        series = [[(p[2], p[1] - p[0]) for one in unit for p in one.pieces] for unit in self.units]
+        groups = self._sum_by_group(series)
+        return self._time_per_mistake(
+            sum(one.observed_us - one.suspected_us for one in self.every),
+            self._confidence_interval(groups, self._count_groups_with_mistakes()),
+            complete=[us for one in self.every for us in one.t_g_us],
+            censored=sum(len(one.open_good_us) for one in self.every),
+        )
+
+    def _time_per_mistake(
+        self, total_us: int, per_us: Interval | None, *, complete: Sequence[int], censored: int
+    ) -> Metric:
+        """Divide ``total_us`` by the mistakes. ``per_us`` is the interval of the reciprocal."""
+        n, interval = self._mistake_count(), None
+        if per_us is not None and per_us.low > 0:
+            interval = Interval(1 / per_us.high, 1 / per_us.low, per_us.level, per_us.method)
+        extremes = min(complete, default=None), max(complete, default=None)
+        return Metric(n, total_us / n, interval, censored, *extremes)
+
+    def estimate_forward_good_period(self) -> Metric | None:
+        # Averaged over the trusted time, T_FG = (Σ g²/2 + T_FG · Σ censored g) / Σ g. Solving for
+        # T_FG leaves the censored periods in the numerator only.
+        series = [[term for one in unit for term in _forward_terms(one)] for unit in self.units]
+        value = _pooled_ratio_of_sums(series)
+        if value is None:
+            return None
+        # A unit without a mistake has no denominator, but dropping it would shift the interval.
+        whole = all(any(x for _, x in terms) for terms in series)
+        interval = self._confidence_interval(self._sum_by_group(series)) if whole else None
+        censored = sum(len(one.open_good_us) for one in self.every)
+        return Metric(self._mistake_count(), value, interval, censored)
 
     def estimate_query_accuracy(self) -> Metric | None:
         series = [[p[:2] for one in unit for p in one.pieces] for unit in self.units]
@@ -243,7 +290,7 @@ class _Estimator:
         return Metric(mistakes, rate * _SECOND, _scale_interval(interval, _SECOND))
 
     def _mistake_count(self) -> int:
-        return sum(one.mistakes for unit in self.units for one in unit)
+        return sum(one.mistakes for one in self.every)
 
     def _count_groups_with_mistakes(self) -> int:
         """Count the independent sample groups (such as runs) that contain a false suspicion."""
@@ -269,6 +316,11 @@ class _Estimator:
         size = max(MIN_BATCH, -(-sum(map(len, units)) // MAX_BATCHES))
         batches = [batch for terms in units for batch in _split_into_batches(terms, size)]
         return [group for group in map(_sum_pairs, batches) if group[1]]
+
+
+def _forward_terms(one: Observations) -> Terms:
+    ended = [(g * g, 2 * g) for g in (*one.first_good_us, *one.t_g_us)]
+    return ended + [(g * g, 0) for g in one.open_good_us]
 
 
 def _ratio_of_sums(terms: Sequence[tuple[int, int]]) -> float:

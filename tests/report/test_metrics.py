@@ -87,7 +87,7 @@ def test_unfinished_false_suspicion_is_counted_as_censored() -> None:
     found = summarise_pair_qos(PairRecord("a", "b", 0, 100, ((50, True),))).to_json()
     lines = list(metric_lines({"qos": {"phi": found}}))
     (row,) = [line for line in lines if "T_M " in line]
-    assert row.split()[-2:] == ["0", "1"]
+    assert row.split()[-2:] == ["1", "1"] and "≥" in row
 
 
 def test_the_report_has_a_table_of_the_quality_of_service(splitbrain: Splitbrain) -> None:

@@ -58,7 +58,12 @@ def _qos(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     rows = [row for name, summary in found.items() for row in _qos_rows(name, summary)]
     header = ("detector", "metric", "mean", "95% interval", "n", "censored")
     yield from table(header, rows, right=(2, 4, 5))
-    yield "  mistake: false suspicion; n: samples (P_A: mistakes); censored: the run ended first"
+    yield "  mistake: false suspicion; n: crashes or mistakes; censored: periods that were cut off"
+    for name, summary in found.items():
+        if summary["undetected"]:
+            yield f"  {name}: T_D leaves out the undetected crashes, which are under censored"
+        if inherited := summary.get("inherited_us"):
+            yield f"  {name}: P_A includes {duration(inherited)} of suspicion after recoveries"
     if any(row[3] == NOTHING for row in rows):
         yield f"  {NOTHING}: too few independent samples"
 
@@ -79,7 +84,7 @@ def _qos_rows(name: str, summary: Mapping[str, Any]) -> Iterator[list[str]]:
             continue
         interval = interval_of(metric, show)
         many = [count(metric["n"]), count(metric["censored"])]
-        yield [shown, text, show(metric["value"]), interval, *many]
+        yield [shown, text, _mean(key, metric, show), interval, *many]
 
 
 def _qos_pairs(_: str, found: Mapping[str, Any]) -> Iterator[str]:
@@ -96,7 +101,14 @@ def _qos_pairs(_: str, found: Mapping[str, Any]) -> Iterator[str]:
 
 def _values(summary: Mapping[str, Any]) -> Iterator[str]:
     for key, _, show in _QOS:
-        yield show(summary[key]["value"] if summary[key] else None)
+        yield _mean(key, summary[key], show) if summary[key] else NOTHING
+
+
+def _mean(key: str, metric: Mapping[str, Any], show: _Formatter) -> str:
+    """Format a mean, marking a T_M that is a lower bound and a T_D that leaves out crashes."""
+    text = show(metric["value"])
+    marked = {"t_m": f"≥ {text}", "t_d": f"{text} if detected"}
+    return marked.get(key, text) if metric["censored"] else text
 
 
 def _false_suspicions(_: str, found: Mapping[str, Any]) -> Iterator[str]:
@@ -131,6 +143,8 @@ def _gossip(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     header = ("rumor", "nodes", "residue", "messages/node", "mean delay", "last", "half", "99%")
     yield from table(header, rows, right=range(1, 8))
     yield "  residue: share of nodes never reached; half, 99%: time to reach that share of nodes"
+    if any(stats["residue"] for stats in found.values()):
+        yield "  mean delay and last cover only the nodes that were reached"
     yield from _truncation_note(found, "rumors", _MAX_PAIRS)
 
 
@@ -240,6 +254,8 @@ def _election_sums(found: Mapping[str, Any]) -> str:
     words = [f"no leader for {duration(leaderless['total_us'])}"]
     if len(leaderless["spans"]) > 1:
         words[0] += f" in total, {duration(leaderless['longest_us'])} at the longest"
+    if all(one["ended"] for one in found["leaderships"]):
+        words[0] += ", and still none at the end"
     if several["spans"]:
         total = duration(several["total_us"])
         nodes = dict.fromkeys(node for span in several["spans"] for node in span["nodes"])
@@ -281,15 +297,20 @@ def _freshness(_: str, found: Mapping[str, Any]) -> Iterator[str]:
 def _generic_table(family: str, found: Any) -> Iterator[str]:
     """Format a group of metrics that has no table layout of its own, one value per line."""
     yield family
-    yield from table(
-        ("value", ""), [[name, shown] for name, shown in _flatten("", found)], right=(1,)
-    )
+    yield from table(("value", ""), [*flatten_values("", found)], right=(1,))
+    if family == "in-doubt" and found.get("still"):
+        yield "  longest_us and mean_us are lower bounds: some participants are still in doubt"
+    elif family == "broadcasts" and found.get("to_all") != found.get("broadcasts"):
+        yield "  the latencies leave out the deliveries that had not happened by the end"
+    elif family == "collectives" and found.get("unfinished"):
+        yield "  the means leave out the unfinished waits"
 
 
-def _flatten(name: str, found: Any) -> Iterator[tuple[str, str]]:
+def flatten_values(name: str, found: Any) -> Iterator[tuple[str, str]]:
+    """Yield the dotted path and the formatted value of everything in a group of metrics."""
     if isinstance(found, Mapping):
         for key, value in found.items():
-            yield from _flatten(f"{name}.{key}" if name else str(key), value)
+            yield from flatten_values(f"{name}.{key}" if name else str(key), value)
     elif isinstance(found, Sequence) and not isinstance(found, str):
         yield name, ", ".join(map(str, found))
     elif isinstance(found, (int, float)) and not isinstance(found, bool):

@@ -76,7 +76,7 @@ def nfd_s_plain(
 
 
 def _describe_sample(found: Metric) -> str:
-    interval, text = found.interval, f"{found.n:,} times between mistakes"
+    interval, text = found.interval, f"{found.n:,} mistakes"
     if interval is None:
         return text
     return f"{text}, 95 % interval {interval.low / SECOND:.6g} to {interval.high / SECOND:.6g} s"

@@ -26,15 +26,16 @@ def pair(*transitions, end=100, **more):
 
 def test_mistakes_of_a_target_that_stays_up():
     #   0    10--15      30----40   60-62        100
-    # T_M 5 10 2; T_MR 20 30; T_G 15 20; suspected 17 of 100; 3 mistakes in 100 µs
-    # E(T_FG) = (15² + 20²) / (2 (15 + 20)) = 625 / 70
+    # T_M 5 10 2; suspected 17 of 100; 3 mistakes in 100 µs
+    # good periods 10 15 20, 38 cut off: E(T_FG) = (10² + 15² + 20² + 38²) / (2 (10 + 15 + 20))
     record = pair((10, S), (15, T), (30, S), (40, T), (60, S), (62, T))
     found = summarise_pair_qos(record)
     assert (found.t_m.n, found.t_m.value) == (3, pytest.approx(17 / 3))
     assert (found.t_m.smallest, found.t_m.largest) == (2, 10)
-    assert (found.t_mr.n, found.t_mr.value) == (2, 25)
-    assert (found.t_g.n, found.t_g.value) == (2, 17.5)
-    assert (found.t_fg.n, found.t_fg.value) == (2, pytest.approx(625 / 70))
+    assert (found.t_mr.n, found.t_mr.value, found.t_mr.censored) == (3, pytest.approx(100 / 3), 1)
+    assert (found.t_mr.smallest, found.t_mr.largest) == (20, 30)
+    assert (found.t_g.n, found.t_g.value, found.t_g.censored) == (3, pytest.approx(83 / 3), 1)
+    assert (found.t_fg.n, found.t_fg.value) == (3, pytest.approx(2169 / 90))
     assert found.p_a.value == pytest.approx(0.83)
     assert found.mistake_rate_per_s.value == pytest.approx(3 / 100e-6)
     assert (found.observed_us, found.mistakes, found.undetected) == (100, 3, 0)
@@ -43,8 +44,8 @@ def test_mistakes_of_a_target_that_stays_up():
 
 
 def test_forward_good_time_matches_chens_formula():
-    # E(T_G)/2 · (1 + V(T_G)/E(T_G)²) with E = 17.5, V = 6.25 (population)
-    record = pair((10, S), (15, T), (30, S), (40, T), (60, S), (62, T))
+    # E(T_G)/2 · (1 + V(T_G)/E(T_G)²) with E = 17.5, V = 6.25 (population); no good period is cut off
+    record = pair((15, S), (20, T), (40, S), end=45)
     assert summarise_pair_qos(record).t_fg.value == pytest.approx(17.5 / 2 * (1 + 6.25 / 17.5**2))
 
 
@@ -58,12 +59,13 @@ def test_detection_is_the_last_suspicion_not_the_first():
 
 
 def test_mistake_open_at_the_crash_is_censored():
-    # suspected from 40, crash 50: T_D = 0; 10 of 50 µs count against P_A; no T_M sample
+    # suspected from 40, crash 50: T_D = 0; 10 of 50 µs count against P_A; T_M is at least 10
     found = summarise_pair_qos(pair((40, S), crash_us=50))
-    assert (found.t_d.value, found.t_m) == (0, None)
+    assert (found.t_d.value, found.t_m.value, found.t_m.censored) == (0, 10, 1)
     assert (found.mistakes, found.p_a.value) == (1, pytest.approx(0.8))
     record = pair((10, S), (12, T), (40, S), crash_us=50)
-    assert (summarise_pair_qos(record).t_m.n, summarise_pair_qos(record).t_m.censored) == (1, 1)
+    t_m = summarise_pair_qos(record).t_m
+    assert (t_m.n, t_m.value, t_m.largest, t_m.censored) == (2, 6, 10, 1)
 
 
 def test_a_detection_that_the_run_did_not_see_is_censored():
@@ -87,10 +89,16 @@ def test_every_crash_of_a_recovering_target_is_measured():
     assert found.p_a.value == pytest.approx(1 - 3 / 75)
 
 
-def test_mistake_recurrence_does_not_span_a_downtime():
-    # S at 10 and S at 60, a down 30-40 between: no T_MR, no T_G; both T_M
+def test_mistake_recurrence_leaves_out_a_downtime():
+    # S at 10 and S at 60, a down 30-40 between: 90 µs observed, 70 trusted, no complete period
     found = summarise_pair_qos(pair((10, S), (20, T), (60, S), (70, T), downs=((30, 40),)))
-    assert (found.t_mr, found.t_g, found.t_m.n) == (None, None, 2)
+    assert (found.t_mr.value, found.t_g.value, found.t_m.value) == (45, 35, 10)
+    assert (found.t_mr.censored, found.t_mr.largest) == (2, None)
+
+
+def test_a_recovery_that_is_never_noticed_is_censored():
+    found = summarise_pair_qos(pair((25, S), (43, T), (65, S), downs=((20, 40), (60, 80))))
+    assert (found.t_r.value, found.t_r.censored, found.inherited_us) == (3, 1, 3 + 20)
 
 
 def test_output_of_a_crashed_monitor_is_ignored():
@@ -234,7 +242,7 @@ def test_a_renewal_cycle_is_a_mistake_and_a_good_period(lengths):
 @given(st.lists(records(), min_size=1, max_size=6))
 def test_pooled_metrics_are_weighted_means(many):
     pooled, single = summarise_pooled_qos(many), [summarise_pair_qos(record) for record in many]
-    for name in ("t_d", "t_mr", "t_m", "t_g", "t_r"):
+    for name in ("t_d", "t_m", "t_r"):
         metrics = [m for one in single if (m := getattr(one, name)) is not None]
         if not metrics:
             assert getattr(pooled, name) is None
@@ -249,6 +257,19 @@ def test_pooled_metrics_are_weighted_means(many):
         assert pooled.p_a.value == pytest.approx(1 - wrong / observed)
         rate = sum(one.mistakes for one in single) / observed * 1e6
         assert pooled.mistake_rate_per_s.value == pytest.approx(rate)
+
+
+@given(st.lists(records(), min_size=1, max_size=6))
+def test_the_means_obey_theorem_1(many):
+    """Chen et al. 2002, theorem 1: λ_M = 1 / E(T_MR), P_A = E(T_G) / E(T_MR), T_G = T_MR - T_M."""
+    found = summarise_pooled_qos(many)
+    if not found.mistakes:
+        assert (found.t_mr, found.t_m, found.t_g) == (None, None, None)
+        return
+    t_mr, wrong = found.t_mr.value, found.t_m.value + found.inherited_us / found.mistakes
+    assert t_mr * found.mistake_rate_per_s.value == pytest.approx(1e6)
+    assert t_mr * (1 - found.p_a.value) == pytest.approx(wrong)
+    assert t_mr == pytest.approx(wrong + found.t_g.value)
 
 
 # --- intervals ------------------------------------------------------------------------------------
@@ -272,6 +293,17 @@ def assert_nominal(hits, trials, level=0.95):
 
 GOOD, BAD = 100_000, 25_000  # P_A = 100/125 = 0.8; rate 1/125 ms = 8 per second; T_FG = 100 ms
 TRUTH = {"p_a": 0.8, "mistake_rate_per_s": 8.0, "t_m": 25_000, "t_g": 100_000, "t_fg": 100_000}
+
+
+def test_runs_shorter_than_the_recurrence_time_give_the_true_means():
+    # Good periods of 1 s and mistakes of 10 ms, watched for 0.5 s at a time: complete periods would
+    # average under 0.2 s. About 2,000 mistakes give a standard error of 2.2 %; 8 % is 3.5 of them.
+    rng = random.Random(5)
+    found = summarise_pooled_qos(renewal(rng, 1_000_000, 10_000, 500_000) for _ in range(4_000))
+    for name, truth in {"t_mr": 1_010_000, "t_g": 1e6, "t_fg": 1e6, "t_m": 10_000}.items():
+        assert getattr(found, name).value == pytest.approx(truth, rel=0.08), name
+    assert 1_010_000 in found.t_mr.interval
+    assert 1_000_000 in found.t_g.interval
 
 
 @pytest.mark.slow
@@ -404,5 +436,5 @@ def test_ten_thousand_pairs_are_pooled():
     assert found.pairs == 10_000
     assert found.t_d.n + found.undetected == 10_000
     assert found.t_m.interval.method == "ratio, delta method, n=" + str(
-        sum(bool(extract_qos_samples(one).t_m_us) for one in many)
+        sum(bool(extract_qos_samples(one).mistakes) for one in many)
     )
