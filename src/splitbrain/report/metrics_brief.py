@@ -1,0 +1,177 @@
+"""Format a run's metrics in short: one line for each family, or one row for each detector."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from splitbrain.report.metrics import flatten_values
+from splitbrain.report.number_format import NOTHING, duration, percent
+from splitbrain.report.sanitize import one_line
+from splitbrain.report.table import columns
+
+_WIDTH = 100
+_Found = Mapping[str, Any]
+
+
+def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the short form of each metric family in ``result``, which is `RunResult.to_json`."""
+    skipped = result.get("skipped_metrics", {})
+    for family, found in result["metrics"].items():
+        if found and family in ("qos", "qos-over-seeds"):
+            yield from _detector_table(found)
+        elif found or family not in skipped:
+            line = one_line(_line(family, found))
+            yield line if len(line) <= _WIDTH else f"{line[: _WIDTH - 1]}…"
+        if family == "maelstrom":
+            yield from (f"warning: {one_line(text)}" for text in found.get("warnings", ()))
+        if family in skipped:  # wrapped, because the end says how to fix it
+            why = f"{family}: {'incomplete' if found else 'not measured'}; expected "
+            yield from textwrap.wrap(
+                one_line(why + skipped[family]), _WIDTH, subsequent_indent="  "
+            )
+
+
+def _line(family: str, found: Any) -> str:
+    if found and family in _LINES:
+        return _LINES[family](found)
+    if found == {}:
+        return f"{family}: {_EMPTY.get(family, 'nothing to measure in this run')}"
+    values = (
+        f"{name.removesuffix('_us').replace('_', ' ')} {shown}".strip()
+        for name, shown in flatten_values("", found)
+    )
+    return f"{family}: {', '.join(values)}"
+
+
+def _many(number: int, noun: str) -> str:
+    return f"{number:,} {noun}{'s' * (number != 1)}"
+
+
+def _detector_table(found: _Found) -> Iterator[str]:
+    seeds = max(one.get("seeds", 1) for one in found.values())
+    first = "detector" if seeds == 1 else f"detector ({seeds} seeds)"
+    rows = [(first, "detects a crash in", "false suspicions", "each lasts")]
+    for name, one in found.items():
+        lasts = duration(one["t_m"] and one["t_m"]["value"])
+        lasts = f"≥ {lasts} ({one['unfinished']:,} unfinished)" if one["unfinished"] else lasts
+        rows.append((one_line(name), _detection(one), f"{one['mistakes']:,}", lasts))
+    return (line.removeprefix("  ") for line in columns(rows, wrap=False))
+
+
+def _detection(summary: _Found) -> str:
+    t_d, missed = summary["t_d"], summary["undetected"]
+    if t_d is None:
+        return f"never ({missed:,} missed)" if missed else NOTHING
+    mean, low, high = (duration(t_d[key]) for key in ("value", "smallest", "largest"))
+    return mean + f" ({low} to {high})" * (low != high) + f", {missed:,} missed" * bool(missed)
+
+
+def _pairs(found: _Found) -> str:
+    pairs = [(one["mistakes"], f"{d} {pair}") for d in found for pair, one in found[d].items()]
+    most, worst = max(pairs, key=lambda pair: pair[0], default=(0, ""))
+    wrong = sum(mistakes > 0 for mistakes, _ in pairs)
+    text = f"false suspicions in {wrong:,} of {_many(len(pairs), 'monitored pair')}"
+    return text + f", most in {worst} ({most:,})" * (most > 0)
+
+
+def _false_suspicions(found: _Found) -> str:
+    times, worst = sum(one["times"] for one in found.values()), next(iter(found))
+    total = f"{_many(times, 'false suspicion')} by {_many(len(found), 'node')}"
+    return f"{total}, most by {worst} ({found[worst]['times']:,})"
+
+
+def _gossip(found: _Found) -> str:
+    worst = max(found.values(), key=lambda one: (one["residue"], one["t_last"]))
+    reached = f"{round(worst['n'] * (1 - worst['residue'])):,} of {_many(worst['n'], 'node')}"
+    subject = "the rumor" if len(found) == 1 else f"the worst of {len(found):,} rumors"
+    text = f"{subject} reached {reached} in {duration(worst['t_last'])}"
+    return text + (f", with {worst['traffic']:.1f} messages per node" if worst["traffic"] else "")
+
+
+def _operations(found: _Found) -> str:
+    total = sum(found[kind] for kind in ("ok", "fail", "info", "open"))
+    text = f"{found['ok']:,} of {_many(total, 'operation')} succeeded"
+    text += f" (median {duration(found['latency_us']['p50'])})" * (found["ok"] > 0)
+    text += f", {found['open']:,} unfinished" * (found["open"] > 0)
+    outage_us = found["unavailable"]["total_us"]
+    return text + f"; unavailable for {duration(outage_us)}" * bool(outage_us)
+
+
+def _elections(found: _Found) -> str:
+    none_us, several_us = (found[key]["total_us"] for key in ("leaderless", "several_leaders"))
+    text = f"{_many(found['elected'], 'leader')} elected; no leader for {duration(none_us)} in all"
+    text += ", and none at the end" * all(one["ended"] for one in found["leaderships"])
+    return text + f"; several at once for {duration(several_us)}" * bool(several_us)
+
+
+def _in_doubt(found: _Found) -> str:
+    outcomes = {key: found[key] for key in ("committed", "aborted")}
+    outcomes["undecided"] = found["transactions"] - sum(outcomes.values())
+    text = ", ".join(f"{number:,} {outcome}" for outcome, number in outcomes.items() if number)
+    doubt = f"in doubt for at most {duration(found['longest_us'])}"
+    if found["still"]:
+        doubt = f"{found['still']:,} still in doubt, the longest ≥ {duration(found['longest_us'])}"
+    return f"transactions: {text}; {doubt if found['doubts'] else 'none in doubt'}"
+
+
+def _broadcasts(found: _Found) -> str:
+    text = (
+        f"{found['to_all']:,} of {_many(found['broadcasts'], 'broadcast')} reached every live node"
+    )
+    text += f", in at most {duration(found['to_all_us']['max'])}" * (found["to_all"] > 0)
+    return text + f"; {found['messages_each']} messages each" * bool(found["broadcasts"])
+
+
+_EMPTY = {
+    **dict.fromkeys(("qos", "qos-over-seeds", "qos-pairs"), "no detector was running"),
+    "false-suspicions": "no live node was suspected",
+    "gossip": "no rumor was published",
+    "elections": "no leader was ever elected",
+    "in-doubt": "no transaction began",
+    "training": "expected exactly one node that reports the job's phases",
+    "maelstrom": "the run has no Maelstrom workload",
+}
+_LINES: Mapping[str, Callable[[_Found], str]] = {
+    "qos-pairs": _pairs,
+    "false-suspicions": _false_suspicions,
+    "gossip": _gossip,
+    "operations": _operations,
+    "elections": _elections,
+    "in-doubt": _in_doubt,
+    "broadcasts": _broadcasts,
+    "goodput": lambda m: (
+        f"{m['ok_per_s']:,.1f} of {m['offered_per_s']:,.1f} operations per second succeeded, "
+        f"{m['final_ok_per_s']:,.1f} in the last quarter"
+    ),
+    "decisions": lambda m: (
+        f"{_many(m['learned_by'], 'node')} learned the decision"
+        + f", the last at {duration(m['last_us'])}" * (m["learned_by"] > 0)
+    ),
+    "freshness": lambda m: (
+        f"{percent(m['refused'])} of {_many(m['operations'], 'operation')} rejected or unanswered"
+        + f"; {percent(m['stale'])} of {_many(m['reads'], 'read')} stale" * (m["reads"] > 0)
+    ),
+    "critical-sections": lambda m: (
+        f"the critical section was entered {_many(m['entries'], 'time')}"
+        + f", with {m['messages_per_entry']} messages per entry" * (m["entries"] > 0)
+    ),
+    "clocks": lambda m: (
+        f"{_many(m['events'], 'event')}; {percent(m['concurrent'])} of pairs are concurrent"
+        + f"; hybrid clocks ran up to {duration(m['ahead_us'])} ahead" * bool(m["ahead_us"])
+    ),
+    "collectives": lambda m: (
+        f"{_many(m['completed'], 'all-reduce')} completed, with a mean wait of "
+        + duration(m["mean_us"])
+        + f"; {_many(m.get('unfinished', 0), 'wait')} unfinished" * bool(m.get("unfinished"))
+    ),
+    "training": lambda m: (
+        f"training was productive for {percent(m['goodput'])} of the time, with "
+        + _many(m["interruptions"], "interruption")
+    ),
+    "maelstrom": lambda m: (
+        f"{m['stats']['ok_count']:,} of {_many(m['stats']['count'], 'operation')} succeeded"
+        + f"; {m['msgs_per_op']['servers'] or 0:.2f} messages between servers per operation"
+    ),
+}
