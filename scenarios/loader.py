@@ -21,6 +21,8 @@ from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_protocol
+from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
@@ -85,7 +87,8 @@ def library() -> list[str]:
 def find(name_or_path: str | Path) -> Path:
     """Return the file of a scenario, given its bundled name or its path.
 
-    Raise ScenarioError if there is no such scenario.
+    The name of a core protocol means its demo, unless a scenario or a file has that name. Raise
+    ScenarioError if there is no such scenario.
     """
     text = str(name_or_path)
     known = {name: FOLDERS[folder] for folder, names in groups().items() for name in names}
@@ -95,11 +98,16 @@ def find(name_or_path: str | Path) -> Path:
     with suppress(OSError, ValueError):  # a name too long, or with a null character
         if path.is_file():
             return path
-    first = ", ".join([*known][:20])
-    allowed = f"a file, or a bundled scenario: {first}, ... (`splitbrain list` shows all)"
+    if (core := core_protocol(name_or_path)) is not None:
+        return LIBRARY / f"{core.demo}.yaml"
+    demos = [core.name for core in CORE_PROTOCOLS]
+    allowed = f"a file, a bundled scenario (`splitbrain list`), or one of {', '.join(demos)}"
     if path.suffix in _SUFFIXES:
         allowed = "an existing file; `splitbrain list` shows the bundled scenarios"
-    raise ScenarioError([Problem(text, 0, 0, "", text, allowed, did_you_mean(text, known))])
+    hint = did_you_mean(text, (*known, *demos))
+    if text in PROTOCOLS:
+        hint = f"{text} is a protocol; `splitbrain list {text}` shows its scenarios"
+    raise ScenarioError([Problem(text, 0, 0, "", text, allowed, hint)])
 
 
 def load(name_or_path: str | Path) -> Scenario:
@@ -211,7 +219,8 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
     """
     file = str(source) if source is not None else _IN_MEMORY
     try:
-        scenario = read_with_draw(inline_data_files(_as_scenario(raw), source), source)
+        data = _without_shadowed_alias(_as_scenario(raw), source)
+        scenario = read_with_draw(inline_data_files(data, source), source)
     except FieldError as error:
         raise ScenarioError(_problems(error.errors, file, lines)) from None
     if scenario.kinds.has_asyncio:
@@ -223,13 +232,21 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
     return scenario
 
 
+def _without_shadowed_alias(raw: dict[str, Any], source: Path | None) -> dict[str, Any]:
+    """Keep a demo on the bundled protocol if a plugin has taken the alias that it uses."""
+    core = core_protocol(name := raw.get("protocol"))
+    if core is not None and source == LIBRARY / f"{core.demo}.yaml" and PROTOCOLS.path_of(name):
+        return {**raw, "protocol": core.registered}
+    return raw
+
+
 def _may_draw_nemesis(scenario: Scenario) -> bool:
     return any("nemesis" in one.paths for one in parse_draw(scenario.raw.get("draw")).values())
 
 
 def _as_scenario(raw: object) -> dict[str, Any]:
     if not isinstance(raw, Mapping):
-        allowed = "a scenario: a mapping with name, title, protocol, nodes, duration, ..."
+        allowed = "a scenario: a mapping with protocol, nodes, duration, ..."
         raise FieldError(raw, allowed)
     if str(raw.get("schema", "")).startswith("splitbrain.lab/"):
         hint = "this file was saved from the lab; pass it to `splitbrain run` or `replay`"

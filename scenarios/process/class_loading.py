@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from importlib import import_module
 from inspect import iscoroutinefunction, isfunction, signature
@@ -39,6 +39,7 @@ class Protocol:
         summary: One-line description.
         paper: One-line citation.
         logged_roles: The roles for which a scenario gives this command patterns.
+        defaults: The parameters that this name implies, as a scenario would write them.
     """
 
     name: str
@@ -46,6 +47,7 @@ class Protocol:
     summary: str = ""
     paper: str = ""
     logged_roles: tuple[str, ...] = ()
+    defaults: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
     @property
     def cls(self) -> type:

@@ -70,6 +70,14 @@ def _build_estimator(kind: str, given: dict[str, Any], options: Mapping[str, obj
         raise FieldError(wrong, f"valid parameters for {kind} ({why})", path=path) from None
 
 
+def misplaced_parameter_hint(key: str, value: object) -> str:
+    """Say where to write a detector's parameter that was given to the protocol, or return ""."""
+    for kind in ("fixed", "phi"):
+        if key in map(written_name, KINDS[kind][1]):
+            return f"it belongs to a detector: write detectors: {{{kind}: {{{key}: {value}}}}}"
+    return ""
+
+
 def detectors_schema() -> dict[str, Any]:
     """Return the JSON Schema of a scenario's ``detectors`` parameter.
 

@@ -201,7 +201,8 @@ def with_seeded_bug(kinds: Kinds, name: object) -> Kinds:
     variants = user_variants(name, [k.protocol for k in kinds]) or _bundled_variants(kinds, name)
 
     def variant_of(protocol: Protocol) -> Protocol:
-        return replace(variants.get(protocol.name, protocol), logged_roles=protocol.logged_roles)
+        variant = variants.get(protocol.name, protocol)
+        return replace(variant, logged_roles=protocol.logged_roles, defaults=protocol.defaults)
 
     return Kinds(tuple(replace(kind, protocol=variant_of(kind.protocol)) for kind in kinds))
 

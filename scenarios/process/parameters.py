@@ -158,7 +158,8 @@ def parse_parameters(protocol: Protocol, raw: object, kinds: Iterable[str] = ())
     hook = hook_of(cls, "scenario_parameters")
     if hook is not None:
         return _parse_with_hook(hook, raw)
-    return _by_annotation(cls, raw, protocol.name, (*AUTOMATIC, *kinds))
+    given: dict[Any, object] = {**protocol.defaults, **raw}
+    return _by_annotation(cls, given, protocol.name, (*AUTOMATIC, *kinds))
 
 
 def _parse_with_hook(hook: Callable[..., Any], raw: Mapping[object, object]) -> dict[str, Any]:
@@ -182,6 +183,11 @@ def _by_annotation(
     def hint(key: str) -> str:
         if key in automatic and key in spec.params:
             return "the cluster sets this parameter automatically"
+        if "detectors" in known and _custom_parser(cls, "detectors") is not None:
+            from splitbrain.scenarios.process.detectors import misplaced_parameter_hint
+
+            if misplaced := misplaced_parameter_hint(key, raw.get(key)):
+                return misplaced
         return f"{key} is state, not a parameter" if key in spec.defaults else ""
 
     given = read_named(

@@ -67,17 +67,25 @@ class Registry(dict[str, T]):
         what: The noun for an entry in error messages, such as "a check".
         load: Builds an entry from its name and ``module:name`` path, or raises FieldError.
         bundled: The bundled entries, which plugins cannot replace.
+        aliases: Further names for bundled entries. A plugin of the same name takes precedence,
+            because it may be older than the alias.
     """
 
     def __init__(
-        self, group: str, what: str, load: Callable[[str, str], T], bundled: Mapping[str, T]
+        self,
+        group: str,
+        what: str,
+        load: Callable[[str, str], T],
+        bundled: Mapping[str, T],
+        aliases: Mapping[str, T] | None = None,
     ) -> None:
         super().__init__(bundled)
         self.group, self.what, self._load = group, what, load
+        self.aliases = dict(aliases or {})
         REGISTRIES[group] = self
 
     def __missing__(self, name: str) -> T:
-        if self.path_of(name) is None:
+        if name not in self.aliases and self.path_of(name) is None:
             raise KeyError(name)
         return self.find(name)
 
@@ -88,8 +96,9 @@ class Registry(dict[str, T]):
 
     @property
     def names(self) -> list[str]:
-        """The bundled and the installed names."""
-        return list(dict.fromkeys((*self, *(plugin.name for plugin in self.plugins))))
+        """The bundled names, their aliases and the installed names."""
+        installed = (plugin.name for plugin in self.plugins)
+        return list(dict.fromkeys((*self, *self.aliases, *installed)))
 
     @property
     def schema(self) -> dict[str, Any]:
@@ -111,6 +120,8 @@ class Registry(dict[str, T]):
         if isinstance(name, str) and ":" in name:
             return self._load(name, name)
         plugins = [plugin for plugin in self.plugins if plugin.name == name]
+        if not plugins and isinstance(name, str) and name in self.aliases:
+            return self.aliases[name]
         if not plugins:
             raise self.unknown(name, self.names, self.what)
         if any(plugin.path != plugins[0].path for plugin in plugins):

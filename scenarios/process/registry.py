@@ -6,8 +6,13 @@ protocol: mypackage.mymodule:MyProcess      # importable from the current direct
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable
+from dataclasses import replace
+
 from splitbrain.scenarios.process.class_loading import Protocol
-from splitbrain.scenarios.process.plugins import Registry
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.scenarios.process.plugins import Registry, installed_plugins
 from splitbrain.scenarios.process.seeded_bugs import buggy_variant, user_variants
 from splitbrain.sim.validation import FieldError
 
@@ -282,8 +287,43 @@ _BUNDLED: dict[str, Protocol] = {
         ),
     )
 }
-PROTOCOLS: Registry[Protocol] = Registry(
-    "protocols", "a protocol (or package.module:Class)", _load, _BUNDLED
+_ALIASES = {
+    name: replace(_BUNDLED[core.registered], name=name, defaults=core.defaults)
+    for core in CORE_PROTOCOLS
+    for name in core.names
+    if name not in _BUNDLED
+}
+EXPECTED = (
+    f"{', '.join(core.name for core in CORE_PROTOCOLS)}, another protocol of "
+    "`splitbrain list --all`, or package.module:Class"
+)
+"""The valid values of ``protocol``, for error messages."""
+
+
+class _Protocols(Registry[Protocol]):
+    def unknown(self, name: object, known: Iterable[str], what: str) -> FieldError:
+        """Build a short error that suggests the closest names, because there are too many."""
+        names = list(known)
+        error = super().unknown(name, names, what)
+        close = _closest(str(name), names)
+        is_misplaced_plugin = any(plugin.name == name for plugin in installed_plugins())
+        suggestion = f"did you mean {' or '.join(map(repr, close))}?" if close else error.hint
+        return FieldError(name, EXPECTED, hint=error.hint if is_misplaced_plugin else suggestion)
+
+
+def _closest(given: str, names: list[str]) -> list[str]:
+    """Return up to three names: those that contain the given words, or else similar ones."""
+    from difflib import get_close_matches
+
+    text = "-".join(re.findall("[a-z0-9]+", given.lower()))
+    if text in names:
+        return [text]
+    related = [name for name in names if f"-{text}-" in f"-{name}-" or f"-{name}-" in f"-{text}-"]
+    return related[:3] or get_close_matches(text, names, n=3, cutoff=0.7)
+
+
+PROTOCOLS: Registry[Protocol] = _Protocols(
+    "protocols", "a protocol (or package.module:Class)", _load, _BUNDLED, _ALIASES
 )
 """The bundled protocols by their names in scenario files."""
 
@@ -299,9 +339,9 @@ def resolve(protocol: object, mistake: str | None = None) -> Protocol:
         FieldError: If the name is unknown, the import fails, or the class is not a process.
     """
     if not isinstance(protocol, str):
-        raise FieldError(protocol, f"a protocol: {', '.join(PROTOCOLS)} or package.module:Class")
+        raise FieldError(protocol, EXPECTED)
+    correct = PROTOCOLS.find(protocol)
     if mistake is None:
-        return PROTOCOLS.find(protocol)
-    return user_variants(mistake, [PROTOCOLS.find(protocol)]).get(protocol) or buggy_variant(
-        mistake, protocol
-    )
+        return correct
+    variant = user_variants(mistake, [correct]).get(protocol) or buggy_variant(mistake, protocol)
+    return replace(variant, defaults=correct.defaults)

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from inspect import getdoc
 
 from splitbrain.scenarios.process.class_loading import Protocol
+from splitbrain.scenarios.process.core_protocols import registered_name
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.validation import FieldError
 
@@ -359,7 +360,8 @@ SEEDED_BUGS: Registry[SeededBug] = Registry("seeded_bugs", "a seeded bug", _load
 
 def seeded_bugs_for(protocol: str) -> list[str]:
     """Return the names of the seeded bugs that a scenario for ``protocol`` can enable."""
-    return [m.name for m in SEEDED_BUGS.values() if m.protocol == protocol and m.scenarios]
+    registered = registered_name(protocol)
+    return [m.name for m in SEEDED_BUGS.values() if m.protocol == registered and m.scenarios]
 
 
 def buggy_variant(name: object, protocol: str) -> Protocol:
@@ -371,7 +373,7 @@ def buggy_variant(name: object, protocol: str) -> Protocol:
     if known is None:
         raise SEEDED_BUGS.unknown(name, fits, f"a seeded bug of {protocol}")
     hint = f"{name} belongs to {known.protocol}"
-    if known.protocol == protocol:
+    if known.protocol == registered_name(protocol):
         hint = f"no scenario shows {name}; it is caught by {known.tools['unit test']}"
     raise FieldError(name, f"a seeded bug of {protocol}: {', '.join(fits) or 'none'}", hint=hint)
 

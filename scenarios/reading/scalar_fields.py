@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from inspect import isgeneratorfunction, signature
+from pathlib import Path
 from typing import Any, TypeVar
 
 from splitbrain.protocols.values import NodeId
@@ -41,9 +42,18 @@ def parse_name(value: object) -> str:
         return value
     hint = ""
     if isinstance(value, str):
-        tried = "-".join(re.findall(r"[a-z0-9]+", value.lower()))
+        tried = _as_name(value)
         hint = f"try {tried}" if tried else ""
     raise FieldError(value, "words of a-z and 0-9 joined by -, at most 80 characters", hint=hint)
+
+
+def default_name(source: Path | None) -> str:
+    """Return the name of a scenario that gives none: that of its file, made valid."""
+    return ("" if source is None else _as_name(source.stem)) or "scenario"
+
+
+def _as_name(text: str) -> str:
+    return "-".join(re.findall(r"[a-z0-9]+", text.lower()))[:80].rstrip("-")
 
 
 def parse_title(value: object) -> str:

@@ -18,6 +18,7 @@ from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
 from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, failure_domains
 from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
+from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import (
     Kind,
@@ -27,11 +28,12 @@ from splitbrain.scenarios.process.node_kinds import (
     with_seeded_bug,
 )
 from splitbrain.scenarios.process.parameters import by_kind, parse_parameters
-from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.process.registry import EXPECTED, PROTOCOLS
 from splitbrain.scenarios.reading.assumptions import parse_assumptions
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.scalar_fields import (
+    default_name,
     parse_clocks,
     parse_disk,
     parse_inbox,
@@ -67,7 +69,7 @@ KEYS = (
     *("sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy"),
 )
 """The top-level keys of a scenario file."""
-REQUIRED_KEYS = ("name", "title", "protocol", "nodes", "duration")
+REQUIRED_KEYS = ("protocol", "nodes", "duration")
 """The keys that every scenario file must have."""
 
 
@@ -94,6 +96,9 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     An optional key with a null value counts as absent, so a section's lines can be commented out.
     """
     raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
+    # The defaults become part of the data, so that a stored copy in another file keeps its name.
+    defaults = {"name": default_name(source), "title": "Untitled scenario"}
+    raw = {**{key: value for key, value in defaults.items() if key not in raw}, **raw}
     raw = with_absolute_directories(raw, source)
     fields = Fields(raw, KEYS, "a scenario")
     values: dict[str, Any] = {
@@ -151,9 +156,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
 
 
 def _read_context(fields: Fields) -> _ParseContext:
-    kinds: Kinds | None = fields.read_required(
-        "protocol", parse_kinds, f"one of {', '.join(PROTOCOLS)}"
-    )
+    kinds: Kinds | None = fields.read_required("protocol", parse_kinds, EXPECTED)
     kinds, nodes = _read_nodes(fields, kinds)
     parameters: Any = fields.value.get("parameters") or {}
     if kinds is not None:
@@ -168,7 +171,7 @@ def _read_context(fields: Fields) -> _ParseContext:
     fields.errors += _client_id_errors(fields.value.get("nodes"), nodes, traffic)
     fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *(traffic.names if traffic else ())))
     if traffic is not None and kinds is not None:
-        fields.errors += _traffic_errors(kinds, traffic)
+        fields.errors += _traffic_errors(kinds, traffic, duration_us or 0)
     context = _ParseContext(nodes, duration_us, kinds, _roles(kinds), None, traffic, kinds)
     if kinds is not None and fields.value.get("mistake") is not None:
         buggy: Kinds | None = fields.read_or_record_error(
@@ -248,7 +251,7 @@ def _node_path(written: object, node: NodeId) -> tuple[str | int, ...]:
     return (written.index(node),) if isinstance(written, (list, tuple)) and node in written else ()
 
 
-def _traffic_errors(kinds: Kinds, traffic: Traffic) -> list[FieldError]:
+def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[FieldError]:
     """Return a validation error if the protocol cannot serve the scenario's client requests."""
     if isinstance(traffic, MaelstromTraffic) != (kinds.client is MaelstromClient):
         allowed = "`protocol: maelstrom` together with `traffic: {maelstrom: WORKLOAD}`"
@@ -261,6 +264,9 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic) -> list[FieldError]:
             f"a protocol that serves clients: {', '.join(serving)}, or one that handles Request"
         )
         hint = "remove traffic, and use workload to invoke this protocol's operations"
+        if (core := core_protocol(str(kinds))) is not None:
+            instead = core.activity_for(duration_us)
+            hint = f"remove traffic, and use {instead}" if instead else "remove traffic"
         return [FieldError(str(kinds), allowed, path=("traffic",), hint=hint)]
     supported = spec_of(client_class_for_commands(kinds.client, traffic.commands)).operations
     cannot = [c.__name__ for c in traffic.commands if c not in supported]

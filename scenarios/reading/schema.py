@@ -47,6 +47,7 @@ def schema() -> Schema:
     definitions["fault"] = fault
     keys = _keys()
     assert keys.keys() == set(KEYS)
+    aliases = [one for name, one in PROTOCOLS.aliases.items() if not PROTOCOLS.path_of(name)]
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "splitbrain scenario",
@@ -57,7 +58,7 @@ def schema() -> Schema:
         "if": {"required": ["topology"], "properties": {"topology": _any(_GRAPH_FILE, _HAS_GRAPH)}},
         "else": {"required": ["nodes"]},
         "additionalProperties": False,
-        "allOf": [_protocol_rules(protocol) for protocol in PROTOCOLS.values()],
+        "allOf": [_protocol_rules(protocol) for protocol in (*PROTOCOLS.values(), *aliases)],
         "$defs": definitions,
     }
 

@@ -18,8 +18,16 @@ def test_version_prints_the_package_version(splitbrain: Splitbrain) -> None:
     assert splitbrain("--version").stdout == f"splitbrain {__version__}\n"
 
 
-def test_the_help_lists_every_command_in_one_line(splitbrain: Splitbrain) -> None:
-    done = splitbrain("--help")
+def test_the_help_fits_one_screen_and_names_every_command(splitbrain: Splitbrain) -> None:
+    text = splitbrain("--help").stdout
+    assert len(text.splitlines()) <= 24
+    assert max(map(len, text.splitlines())) <= 80
+    assert set(group.COMMANDS) <= set(re.findall(r"[a-z-]+", text))
+
+
+def test_the_full_help_lists_every_command_in_one_line(splitbrain: Splitbrain) -> None:
+    done = splitbrain("--help", "--all")
+    assert "--handler-time" in done.stdout
     assert done.exit_code == 0
     sections = {block.partition(":")[0]: block for block in done.stdout.split("\n\n")}
     for title, summaries in group.SECTIONS.items():

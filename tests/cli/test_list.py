@@ -7,18 +7,48 @@ import json
 import pytest
 
 from splitbrain.scenarios.loader import groups, load
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from tests.cli.conftest import Splitbrain
 
 
 @pytest.mark.slow
 def test_list_names_every_scenario(splitbrain: Splitbrain) -> None:
-    done = splitbrain("list")
+    done = splitbrain("list", "--all")
     assert done.exit_code == 0
     rows = [line.split()[0] for line in done.stdout.splitlines() if line.strip()]
     found = groups()
     heads = ("scenario", "incident", "fuzzing", "lesson")
     pairs = zip(heads, found.values(), strict=True)
     assert rows == [word for head, names in pairs if names for word in (head, *names)]
+
+
+def test_overview_fits_one_screen_and_has_every_core_protocol(splitbrain: Splitbrain) -> None:
+    lines = splitbrain("list").output.splitlines()
+    assert len(lines) <= 25
+    assert max(map(len, lines)) <= 100
+    for core in CORE_PROTOCOLS:
+        assert lines[lines.index(core.name) + 1].split()[0] == core.demo
+
+
+@pytest.mark.parametrize(
+    ("word", "included", "excluded"),
+    [
+        ("2PC", "fuzz-two-phase-commit", "three-phase-commit"),
+        ("gossip", "rumor-push", "demo-raft"),
+        ("phi-accrual", "phi-vs-fixed-jitter", "heartbeat-lossy"),
+        ("Price of waiting", "demo-two-phase-commit", "two-phase-commit"),
+    ],
+)
+def test_search_covers_titles_protocols_and_aliases(splitbrain, word, included, excluded) -> None:
+    names = [one["name"] for one in json.loads(splitbrain("list", word, "--json").stdout)]
+    assert included in names
+    assert excluded not in names
+
+
+def test_search_without_a_match_says_what_to_try(splitbrain: Splitbrain) -> None:
+    done = splitbrain("list", "zebra")
+    assert done.stdout == ""
+    assert "--all" in done.stderr
 
 
 def test_list_as_json(splitbrain: Splitbrain) -> None:

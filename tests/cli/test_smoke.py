@@ -23,9 +23,10 @@ EXPLORE = "raft --nodes 2 --timeouts 1 --messages 2 --limit current_term=1"
 SQL = "passing 'SELECT count(*) AS sent FROM messages'"
 # A command line, and a part of its output.
 SIMULATED = {
-    "list": "abd-register",
+    "list": "demo-raft",
     "show ping-ack": "ping-ack: ",
     "new program service": "test_service.py",
+    "new scenario raft": "my-raft.yaml",
     "new protocol mutex": "test_mutex.py",
     "new server etcd": "etcd_client.py",
     "validate tiny.yaml": "tiny.yaml: valid",

@@ -10,6 +10,7 @@ import pytest
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import library, load, load_scenario
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.plan import describe
@@ -34,8 +35,9 @@ def test_scenario_has_a_description_checks_and_metrics(name: str) -> None:
     assert scenario.name == name
     assert scenario.text
     assert scenario.checks
-    assert scenario.metrics
-    assert scenario.seeds[:3] == (1, 2, 3)
+    if name not in [core.demo for core in CORE_PROTOCOLS]:  # a demo is one short run
+        assert scenario.metrics
+        assert scenario.seeds[:3] == (1, 2, 3)
 
 
 @pytest.mark.slow

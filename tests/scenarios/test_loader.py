@@ -162,8 +162,8 @@ def test_scenario_is_found_by_path(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["detectors-five-region", "no/such/file", "", "a\0b", "x" * 999])
-def test_an_unknown_name_lists_the_library(name: str) -> None:
-    with pytest.raises(ScenarioError, match=f"a bundled scenario: {library()[0]}"):
+def test_an_unknown_name_lists_the_core_protocols(name: str) -> None:
+    with pytest.raises(ScenarioError, match=r"a bundled scenario .*, or one of heartbeat"):
         load(name)
 
 
@@ -199,7 +199,7 @@ def test_read_raw_rejects_a_malformed_file(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match=r":6:1: nodes: given 'nodes', allowed: each key once"):
         read_raw(file)
     file.write_bytes(b"- 1\n")
-    with pytest.raises(ScenarioError, match="a mapping with name"):
+    with pytest.raises(ScenarioError, match="a mapping with protocol"):
         read_raw(file)
 
 

@@ -75,9 +75,7 @@ def load_with(source: ScenarioLike, overrides: Mapping[str, Any]) -> Scenario:
     drop_stale_code()
     is_written_in_python = isinstance(source, Mapping) and _holds_code(source.get("protocol"))
     if isinstance(source, Mapping):
-        raw = with_references(source)
-        defaults = {"name": "scenario", "title": "Untitled scenario"}
-        source = {**{k: v for k, v in defaults.items() if k not in raw}, **raw}
+        source = with_references(source)
     elif callable(source):
         raise ArgumentError(
             f"expected a scenario, got {source!r}; put the protocol class in a dict: "

@@ -15,6 +15,7 @@ from splitbrain._api.single_run import check_run_folder, save_run
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain.scenarios.loader import LIBRARY, ScenarioLike, groups, load, read_raw
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.core_protocols import registered_name
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.runs.result import RunResult
@@ -346,10 +347,10 @@ def _symmetric_nodes(model: Model) -> tuple[str, ...]:
 def _no_properties(name: str, omitted: Sequence[OmittedCheck]) -> str:
     lines = [f"{name} has no property that the model checker can check"]
     lines += [f"not explored: the check {one.name}: {one.why}" for one in omitted]
-    if name in PROTOCOLS and is_protocol(name):
+    if (registered := registered_name(name)) in PROTOCOLS and is_protocol(name):
         stems = [path.stem for path in sorted(LIBRARY.glob("*.yaml"))]
         if examples := [
-            s for s in stems if not s.startswith("beyond-") and load(s).protocol == name
+            s for s in stems if not s.startswith("beyond-") and load(s).protocol == registered
         ]:
             lines.append(f"explore a scenario with checks, such as {', '.join(examples[:3])}")
     lines.append(

@@ -8,6 +8,7 @@ from __future__ import annotations
 import atexit
 import os
 import sys
+import textwrap
 from collections.abc import Sequence
 from difflib import get_close_matches
 from importlib import import_module
@@ -25,7 +26,7 @@ SECTIONS = {
     "Write and run scenarios": {
         "list": "List the bundled scenarios.",
         "show": "Describe a scenario.",
-        "new": "Create a starter for a protocol, program or server.",
+        "new": "Create a starter scenario, protocol, program or server.",
         "validate": "Check scenario files for errors.",
         "run": "Run a scenario, and report its checks and metrics.",
     },
@@ -74,9 +75,22 @@ SECTIONS = {
         "completion": "Print the completion script for your shell.",
     },
 }
-"""The sections of ``--help``, each with its commands and their summaries."""
+"""The sections of ``--help --all``, each with its commands and their summaries."""
 COMMANDS = {name: summary for section in SECTIONS.values() for name, summary in section.items()}
 """All commands and their summaries. Each has a module of its name that defines `command`."""
+FEATURED = (
+    "list",
+    "run",
+    "view",
+    "serve",
+    "lesson",
+    "cluster",
+    "new",
+    "campaign",
+    "explain",
+    "shrink",
+)
+"""The commands that the short help describes. It only names the others."""
 ALIASES = {"fuzz": "campaign", "model-check": "explore", "root-cause": "decided", "query": "ask"}
 _SIMULATING = (
     "run",
@@ -90,6 +104,7 @@ _SIMULATING = (
     "serve",
 )
 _OWNS_PROCESS = "splitbrain.owns_process"
+_FULL_HELP = "splitbrain.full_help"
 
 
 def _label(command: str) -> str:
@@ -119,6 +134,23 @@ class SplitbrainGroup(click.Group):
             hint = f"; did you mean '{close[0]}'?" if close else ""
             ctx.fail(f"unknown command {name!r}; expected one of: {', '.join(COMMANDS)}{hint}")
         return super().resolve_command(ctx, args)
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if sorted(args) in (["--all", "--help"], ["--all", "-h"]):
+            ctx.meta[_FULL_HELP], args = True, ["--help"]
+        return super().parse_args(ctx, args)
+
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        if ctx.meta.get(_FULL_HELP):
+            super().format_help(ctx, formatter)
+            return
+        self.format_usage(ctx, formatter)
+        formatter.write_text(self.help or "")
+        with formatter.section("Commands"):
+            formatter.write_dl([(_label(name), COMMANDS[name]) for name in FEATURED])
+        others = ", ".join(sorted(name for name in COMMANDS if name not in FEATURED))
+        also = textwrap.fill(f"Also: {others}.", formatter.width, break_on_hyphens=False)
+        formatter.write(f"\n{also}\n\n{_SHORT_EPILOG}")
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(len(_label(name)) for name in COMMANDS)
@@ -160,11 +192,16 @@ class SplitbrainGroup(click.Group):
         sys.exit(exit_code_of(run, traceback_wanted))
 
 
+_SHORT_EPILOG = """\
+Examples: splitbrain run raft; splitbrain new scenario gossip
+COMMAND --help describes one command; --help --all describes them all, with
+the global options (--version, --traceback, ...) and the exit codes.
+"""
 _EPILOG = """
 \b
 Examples:
   splitbrain list
-  splitbrain run detectors-five-regions
+  splitbrain run raft
   splitbrain run my-scenario.yaml --seed 7 --set link.loss=5%
   splitbrain fuzz my-scenario.yaml --until-failure
   splitbrain shrink my-scenario.yaml --seed 7
@@ -205,7 +242,7 @@ input, 3 an error in a run or in splitbrain, 4 inconclusive, 130 interrupted.
     f"[default: {limits.EVENTS:,}; env: {limits.EVENTS_AT_ONCE}]",
 )
 def main(traceback: bool, handler_s: float | None, events_at_once: int | None) -> None:
-    """Deterministic simulation testing for distributed protocols."""
+    """Simulate distributed protocols under partitions and crashes, repeatably."""
     limits.set_limits(handler_s=handler_s, events_at_once=events_at_once)
     ctx = click.get_current_context()
     name = ctx.invoked_subcommand or ""

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import textwrap
 from typing import TYPE_CHECKING, Any
 
+import click
+
 from splitbrain.cli.common import json_option, note, print_json, print_text, with_examples
+from splitbrain.report.sanitize import styled
 from splitbrain.report.table import table
 
 if TYPE_CHECKING:
@@ -13,20 +17,36 @@ if TYPE_CHECKING:
 _HEADS = {"library": "scenario", "incidents": "incident", "hunts": "fuzzing", "lessons": "lesson"}
 
 
-@with_examples("splitbrain list", "splitbrain list --json | jq -r '.[].name'")
+@with_examples(
+    "splitbrain list",
+    "splitbrain list gossip",
+    "splitbrain list --all",
+    "splitbrain list --json | jq -r '.[].name'",
+)
+@click.argument("word", required=False)
+@click.option("--all", "everything", is_flag=True, help="List every scenario.")
 @json_option
-def command(as_json: bool) -> None:
-    """List the bundled scenarios: the library, real incidents, fuzzing scenarios and lessons."""
+def command(as_json: bool, word: str | None = None, everything: bool = False) -> None:
+    """List a few bundled scenarios for each core protocol, or all that match WORD.
+
+    WORD is searched for in names, titles and protocols, ignoring case. --all and --json include the
+    whole library, the real incidents, the fuzzing scenarios and the lessons.
+    """
     from splitbrain.scenarios.loader import groups, scenario_of
     from splitbrain.sim.units import format_duration
 
+    if not (word or everything or as_json):
+        _print_overview()
+        return
     base = {"draw": None}  # validating every choice would take seconds
     found = {
-        group: [scenario_of(name, base) for name in names] for group, names in groups().items()
+        group: [scenario_of(name, base) for name in names if not word or _matches(name, word)]
+        for group, names in groups().items()
     }
     if as_json:
         print_json([{**entry(one), "group": group} for group in found for one in found[group]])
         return
+    tables = []
     for group, scenarios in found.items():
         rows = [
             [s.name, s.protocol, str(len(s.nodes)), format_duration(s.duration_us), s.title]
@@ -34,10 +54,48 @@ def command(as_json: bool) -> None:
         ]
         if rows:
             header = (_HEADS[group], "protocol", "nodes", "duration", "title")
-            print_text(
-                "\n".join([*([] if group == "library" else [""]), *table(header, rows, (2, 3))])
-            )
+            tables.append("\n".join(table(header, rows, (2, 3))))
+    if not tables:
+        note(f"No name, title or protocol contains {word!r}. Try a shorter word, or list --all.")
+        return
+    print_text("\n\n".join(tables))
     note("\nsplitbrain show NAME describes one; splitbrain run NAME runs it")
+
+
+def _print_overview() -> None:
+    from splitbrain.scenarios.loader import groups, read_raw
+    from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+
+    for core in CORE_PROTOCOLS:
+        print_text(styled(core.name, 1))
+        names = (core.demo, *core.examples)
+        width = max(map(len, names))
+        for name in names:
+            title = textwrap.shorten(read_raw(name)["title"], 96 - width, placeholder=" ...")
+            print_text(f"  {name:{width}}  {title}")
+    total = sum(map(len, groups().values()))
+    note(
+        "\nsplitbrain run NAME    runs one; splitbrain show NAME describes it\n"
+        "splitbrain list WORD   searches them all: try paxos, pbft, dynamo, crdt or clock\n"
+        f"splitbrain list --all  lists all {total}, with the incidents, fuzzing and lessons"
+    )
+
+
+def _matches(name: str, word: str) -> bool:
+    """Return whether a scenario's name, title or protocols contain ``word`` or an alias of it."""
+    from splitbrain.scenarios.loader import read_raw
+    from splitbrain.scenarios.process.class_loading import protocols_named
+    from splitbrain.scenarios.process.core_protocols import core_protocol
+
+    raw, word = read_raw(name, inline=False), word.casefold()
+    protocols = protocols_named(raw["protocol"])
+    if (core := core_protocol(word)) is not None:
+        if name in (core.demo, *core.examples):
+            return True
+        # A name with defaults is more specific than the protocol that implements it.
+        if not core.defaults and any(one in core.names for one in protocols):
+            return True
+    return any(word in text.casefold() for text in (name, raw["title"], *protocols))
 
 
 def entry(scenario: Scenario) -> dict[str, Any]:

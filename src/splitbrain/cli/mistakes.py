@@ -31,11 +31,13 @@ def command(protocol: str | None, checks: bool, as_json: bool) -> None:
     --mistake NAME. "Found in" gives the campaign seeds, Hypothesis examples or model-checker states
     needed to find it. Bugs that only a unit test catches cannot be enabled with --mistake.
     """
+    from splitbrain.scenarios.process.core_protocols import registered_name
     from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
     from splitbrain.search.mutants.results import TOOLS, caught_by, format_effort
     from splitbrain.sim.validation import unknown_name_error
 
-    chosen = [m for m in SEEDED_BUGS.values() if protocol in (None, m.protocol)]
+    wanted = None if protocol is None else registered_name(protocol)
+    chosen = [m for m in SEEDED_BUGS.values() if wanted in (None, m.protocol)]
     if not chosen:
         known = dict.fromkeys(mistake.protocol for mistake in SEEDED_BUGS.values())
         raise unknown_name_error(protocol, known, "a protocol with seeded bugs")

@@ -1,4 +1,4 @@
-"""``splitbrain new``: generate a starter scenario and test, for a protocol, program or server."""
+"""``splitbrain new``: generate a starter scenario, protocol, program or test of a server."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import sys
 from collections.abc import Mapping
 from importlib.resources import files
 from importlib.util import find_spec
+from itertools import count
 from pathlib import Path
 
 import click
@@ -36,10 +37,13 @@ _PROGRAM_EXAMPLES = (
     "splitbrain new program my_service --threads",
 )
 _SERVER_EXAMPLES = ("splitbrain new server etcd", "splitbrain new server redis --dir simulation")
+_SCENARIO_EXAMPLES = ("splitbrain new scenario raft", "splitbrain new scenario 2pc --dir scenarios")
 _CLIENT_LIBRARIES = {"etcd": "aiohttp", "redis": "redis"}
 
 
-@click.group(epilog=examples(*_EXAMPLES, *_PROGRAM_EXAMPLES, *_SERVER_EXAMPLES))
+@click.group(
+    epilog=examples(*_SCENARIO_EXAMPLES, *_EXAMPLES, *_PROGRAM_EXAMPLES, *_SERVER_EXAMPLES)
+)
 def command() -> None:
     """Generate starter files."""
 
@@ -54,6 +58,38 @@ _folder_option = click.option(
     help="Folder to write to. [default: the current folder]",
 )
 _force_option = click.option("--force", is_flag=True, help="Overwrite existing files.")
+
+
+@with_examples(*_SCENARIO_EXAMPLES)
+@click.argument("name", metavar="PROTOCOL")
+@_folder_option
+def scenario(name: str, folder: Path) -> None:
+    """Write a scenario with a partition, a crash and checks: my-PROTOCOL.yaml.
+
+    PROTOCOL is heartbeat, phi-accrual, gossip, raft or two-phase-commit (2pc). If the file exists,
+    the new one gets a number.
+    """
+    from splitbrain.scenarios.loader import LIBRARY  # slow to import
+    from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_protocol
+    from splitbrain.scenarios.process.registry import PROTOCOLS
+    from splitbrain.sim.validation import did_you_mean
+
+    if (core := core_protocol(name)) is None:
+        hint = did_you_mean(name, (alias for one in CORE_PROTOCOLS for alias in one.names))
+        if name in PROTOCOLS:
+            hint = (
+                f"find a scenario with `splitbrain list {name}`, and copy it with "
+                "`splitbrain show NAME --source > mine.yaml`"
+            )
+        expected = ", ".join(one.name for one in CORE_PROTOCOLS)
+        raise CommandError(f"no starter for {name!r}; expected: {expected}; {hint}".rstrip("; "))
+    stems = (f"my-{name}" if number == 1 else f"my-{name}-{number}" for number in count(1))
+    stem = next(stem for stem in stems if not os.path.lexists(folder / f"{stem}.yaml"))
+    demo = (LIBRARY / f"{core.demo}.yaml").read_text(encoding="utf-8")
+    write_all(folder, {f"{stem}.yaml": demo.replace(f"name: {core.demo}", f"name: {stem}", 1)})
+    path = str(folder / f"{stem}.yaml")
+    print_text(path)
+    note(f"\nNext: splitbrain run {shell.quote(path)}")
 
 
 @with_examples(*_EXAMPLES)
@@ -151,6 +187,7 @@ def _write_starter(
         note("The test needs pytest: pip install 'splitbrain[testing]'")
 
 
+command.add_command(scenario)
 command.add_command(protocol)
 command.add_command(program)
 command.add_command(server)

@@ -200,6 +200,13 @@ def _run_twice(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> 
 
 
 @rare_gc(100_000)  # nearly all that one run allocates and keeps is needed until the command ends
+def _suggest_missing_sections(run: RunResult) -> None:
+    from splitbrain.scenarios.advice import missing_sections
+
+    if run.verdict.verdict == "unknown" and (lines := missing_sections(run.scenario)):
+        note("\n  ".join(["\nTo get a verdict, write this in the scenario:", *lines]))
+
+
 def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> int:
     """Run a single seed, print its report, and return the exit code.
 
@@ -241,6 +248,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             result = store_run(run, folder, view=not settings.no_trace)
         if not settings.as_json:
             _print_footer(location_lines(result))
+            _suggest_missing_sections(run)
         if settings.plot is not None:
             draw_into(run, settings.plot)
             result["artifacts"]["figures"].append(str(settings.plot))

@@ -49,7 +49,7 @@ def test_protocol_resolves_from_the_current_directory(own: str) -> None:
     ("name", "words"),
     [
         ("hartbeat", "did you mean 'heartbeat'?"),
-        (7, "a protocol: heartbeat, ping-ack, rumor, anti-entropy, raft, two-phase-commit"),
+        (7, "heartbeat, phi-accrual, gossip, raft, two-phase-commit, another protocol"),
         ("no.such:Thing", "ModuleNotFoundError: No module named 'no'"),
         (":Thing", "package.module:Class"),
         ("a b:c", "package.module:Class"),

@@ -91,7 +91,8 @@ def test_null_value_counts_as_an_absent_key(key: str) -> None:
         with pytest.raises(ScenarioError):
             from_value(raw)
     else:
-        assert from_value(raw).raw == {k: v for k, v in raw.items() if k != key}
+        assert from_value(raw).raw == from_value({k: v for k, v in raw.items() if k != key}).raw
+        assert None not in from_value(raw).raw.values()
 
 
 def test_every_exemption_names_an_existing_file() -> None:

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.scenarios.process.core_protocols import registered_name
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.sim.check.elections import BECAME, STEPPED
 from splitbrain.sim.trace.validate import Event, TraceError, summarize_json
@@ -71,7 +72,7 @@ class ObservationReader:
 
     def __init__(self, header: Mapping[str, Any]) -> None:
         protocol = (header.get("scenario") or {}).get("protocol")
-        self._is_bundled = all(name in PROTOCOLS for name in protocols_named(protocol))
+        self._is_bundled = all(registered_name(n) in PROTOCOLS for n in protocols_named(protocol))
         self._nodes = dict.fromkeys(header.get("nodes", ()))
 
     def add_node(self, node: str) -> None:
