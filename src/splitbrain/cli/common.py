@@ -144,6 +144,9 @@ def trust_option(stored_code: str | None = None) -> Callable[[F], F]:
 quiet_option = click.option(
     "-q", "--quiet", is_flag=True, help="Do not print progress or informational messages."
 )
+verbose_option = click.option(
+    "-v", "--verbose", is_flag=True, help="Print the full report instead of the summary."
+)
 
 
 def recorded_run(name: str, *for_scenarios: object) -> Path | None:

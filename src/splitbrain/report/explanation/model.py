@@ -172,6 +172,19 @@ class Explanation(Struct, frozen=True, kw_only=True):
         for note in self.notes:
             yield from map(one_line, note.split("\n")) if "\n" in note else _sentences(note)
 
+    def brief_lines(self, faults: bool = True) -> Iterator[str]:
+        """Yield the short form: what happened, the operations, and one line for each step.
+
+        The lines are indented and have at most 100 columns, so field values that do not fit are
+        left out. ``>`` marks the step at which the check failed. The check and the property are
+        left to the caller's heading.
+
+        Args:
+            faults: Whether to list the faults that affected the steps.
+        """
+        # Imported lazily because that module depends on this one.
+        yield from import_module("splitbrain.report.explanation.brief").brief_lines(self, faults)
+
     def __str__(self) -> str:
         return "\n".join(self.lines())
 

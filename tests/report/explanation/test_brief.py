@@ -1,0 +1,72 @@
+"""The short form of an explanation."""
+
+from msgspec.structs import replace
+
+import splitbrain as sb
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.model import Explanation, Location, Step
+
+
+def vote(number, sender, yes=True, node="n1", **more):
+    label = f"Vote(tx=[n1, 1], yes={yes})"
+    action = f"receives {label} from {sender}"
+    return Step(
+        event=number,
+        time_us=1000 * number,
+        kind="message",
+        nodes=(node,),
+        action=action,
+        label=label,
+        sender=sender,
+        **more,
+    )
+
+
+def brief(*steps, **more):
+    found = Explanation(check="c", kind="c", property="p", happened="h", time_us=9000, steps=steps)
+    return [*replace(found, **more).brief_lines()]
+
+
+def test_the_failing_step_is_marked_and_keeps_its_decision():
+    found = explain(sb.run("two-phase-partition", mistake="aborts-in-doubt"))
+    lines = [*found.brief_lines()]
+    (marked,) = (line for line in lines if line.startswith(">"))
+    assert "n3" in marked
+    assert "Decided(commit=False)" in marked
+    assert marked.endswith(f"commit.py:{found.steps[-1].location.line}")
+    assert max(map(len, lines)) == 100
+    without = [*found.brief_lines(faults=False)]
+    assert [line for line in lines if line not in without] == [f"  Fault: {found.faults[0]}"]
+
+
+def test_equal_messages_are_merged_but_a_different_one_is_not():
+    _, both, other = brief(vote(1, "n2"), vote(2, "n3"), vote(3, "n4", yes=False))
+    assert "yes=True) from n2, n3" in both
+    assert "yes=False) from n4" in other
+
+
+def test_nodes_are_merged_only_if_they_did_the_same():
+    did = [{"effects": (f"emits Decided(commit={commit})",)} for commit in (True, True, False)]
+    _, both, other = brief(*(vote(n, "n1", node=f"n{n + 2}", **did[n]) for n in range(3)))
+    assert "(also n3)" in both
+    assert "commit=False" in other
+
+
+def test_fields_stay_if_they_fit_and_collections_go_first():
+    assert "Vote(tx=[n1, 1], yes=True)" in brief(vote(1, "n2"))[1]
+    long = vote(1, "n2", effects=(f"sends Decide(log=[{'entry, ' * 20}], commit=True) to n2",))
+    assert "sends Decide(commit=True) to n2" in brief(long)[1]
+
+
+def test_no_step_is_marked_if_the_check_names_none():
+    assert not any(line.startswith(">") for line in brief(vote(1, "n2")))
+
+
+def test_long_or_unprintable_text_stays_within_a_line():
+    text = 'Odd(a=[("\x1b[2J\n' + "x" * 300
+    where = Location(f"{text}.py", 7, "handle")
+    step = replace(vote(9, "n2", node=text), action=text, label=text, effects=(text,))
+    notes = (text, "Last output:" + f"\n  {text}" * 9)
+    lines = brief(replace(step, location=where), happened=text, frames=(where,), notes=notes)
+    assert all(len(line) <= 100 and line.isprintable() for line in lines)
+    assert sum(line.startswith(">") for line in lines) == 1
