@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import signal
 import subprocess
 import sys
@@ -31,13 +32,53 @@ def alone(splitbrain: Splitbrain) -> Splitbrain:
 def test_the_command_prints_how_to_repeat_a_failure(
     splitbrain: Splitbrain, alone: Splitbrain, tiny: Path, tmp_path: Path
 ) -> None:
-    done = alone(tiny.name, "--seeds", f"170..{FIRST_BAD}", "--out", "out")
+    done = alone(tiny.name, "--seeds", f"170..{FIRST_BAD}", "--out", "out", "--verbose")
     assert done.exit_code == 1
     assert "1 violated" in done.stdout and f"converged: 1 seed ({FIRST_BAD})" in done.stdout
     assert f"splitbrain run tiny.yaml --seed {FIRST_BAD}" in done.stdout
     assert done.stdout.endswith("splitbrain shrink out\n")
     again = splitbrain("run", "tiny.yaml", "--seed", FIRST_BAD, "--no-trace")
     assert again.exit_code == 1
+
+
+def suggested(output: str, label: str) -> list[str]:
+    (line,) = (line for line in output.splitlines() if line.startswith(f"{label}:"))
+    return shlex.split(line.partition(" splitbrain ")[2])
+
+
+def test_a_failing_campaign_is_short_and_its_commands_run(
+    splitbrain: Splitbrain, alone: Splitbrain, tiny: Path
+) -> None:
+    output = alone(tiny.name, "--seeds", f"170..{FIRST_BAD}", "--out", "my out").stdout
+    lines = output.splitlines()
+    assert len(lines) <= 25 and max(map(len, lines)) <= 100
+    assert [line for line in lines if "converged" in line] == [
+        f"VIOLATED  1 seed ({FIRST_BAD}): converged"
+    ]
+    assert splitbrain(*suggested(output, "repeat")).exit_code == 1
+    shrunk = splitbrain(*suggested(output, "minimize"), "--runs", 3).stdout
+    assert max(map(len, shrunk.splitlines())) <= 100
+    assert splitbrain(*suggested(shrunk, "run")).exit_code == 1
+
+
+@pytest.mark.parametrize("options", [(), ("--no-metrics", "--set", "link.latency=2ms")])
+def test_a_passing_campaign_is_short_and_can_be_extended(
+    splitbrain: Splitbrain, alone: Splitbrain, tiny: Path, options: tuple[str, ...]
+) -> None:
+    output = alone(tiny.name, "--seeds", "1..2", *options).stdout
+    assert len(output.splitlines()) <= 13 and max(map(len, output.splitlines()[:-1])) <= 100
+    more = splitbrain(*suggested(output, "more seeds"), "--workers", 1, "--json")
+    assert json.loads(more.stdout)["seeds"]["done"] == 20
+
+
+def test_an_inconclusive_campaign_gives_its_reason_once(
+    splitbrain: Splitbrain, alone: Splitbrain, tiny: Path
+) -> None:
+    output = alone(tiny.name, "--seeds", "109..110", "--out", "out").stdout
+    (reason,) = json.loads(Path("out/summary.json").read_bytes())["unknown"]
+    assert " ".join(output.split()).count(reason["why"]) == 1
+    assert "may have been missed" not in output
+    assert splitbrain(*suggested(output, "see why")).exit_code == 4
 
 
 @pytest.mark.parametrize(

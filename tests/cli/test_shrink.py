@@ -114,7 +114,7 @@ def test_shrink_writes_a_minimal_scenario_that_fails(splitbrain: Splitbrain) -> 
     story = str(Explanation.from_json(stored))
     assert found["explanation"] == stored and stored["kind"] == found["kind"]
     assert found["story"] == story and Path("run/minimal/story.txt").read_text() == story + "\n"
-    assert story in splitbrain("shrink", "run").stdout
+    assert story in splitbrain("shrink", "run", "--verbose").stdout
     assert splitbrain("run", "run/minimal/minimal.yaml", "--quiet").exit_code == 1
 
 
@@ -136,7 +136,7 @@ def test_the_report_says_when_the_minimal_scenario_has_another_seed(splitbrain, 
 
     assert "another seed" not in report()
     monkeypatch.setattr(Shrinker, "run", lambda self: replace(self.best, seed=2))
-    assert ", seed 2\nThe original run had seed 1;" in report()
+    assert "The original run had seed 1;" in report() and "seed 2 violates" in report()
 
 
 @pytest.mark.slow

@@ -84,7 +84,9 @@ def edit_rows(change: Any) -> None:
 
 
 def test_a_campaign_explains_the_first_seed_of_each_kind(splitbrain: Splitbrain) -> None:
-    done = splitbrain("campaign", "model/s.yaml", "--num-seeds", 3, "--workers", 2, "--out", "c")
+    done = splitbrain(
+        "campaign", "model/s.yaml", "--num-seeds", 3, "--workers", 2, "--out", "c", "-v"
+    )
     result = sb.campaign("model/s.yaml", seeds=3)
     stored = json.loads(Path("c/summary.json").read_text())["failures"]
     assert {one["kind"]: Explanation.from_json(one["explanation"]) for one in stored} == (
@@ -124,7 +126,7 @@ def test_only_failures_that_are_safe_to_repeat_are_rerun(monkeypatch: pytest.Mon
 
 @pytest.mark.usefixtures("campaign")
 def test_each_kind_is_shrunk_into_its_own_folder(splitbrain: Splitbrain) -> None:
-    done = splitbrain("shrink", "found")
+    done = splitbrain("shrink", "found", "--verbose")
     assert done.exit_code == 0
     for name in ("always-below_two", "always-below_three"):
         assert Path("found/minimal", name, "story.txt").read_text() in done.stdout

@@ -16,6 +16,7 @@ from splitbrain.cli.common import (
     quiet_option,
     scenario_argument,
     trust_option,
+    verbose_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
@@ -83,6 +84,7 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
 @trust_option()
 @json_option
 @quiet_option
+@verbose_option
 @click.pass_context
 def command(
     ctx: click.Context,
@@ -102,11 +104,12 @@ def command(
     out: Path | None,
     as_json: bool,
     quiet: bool,
+    verbose: bool,
 ) -> None:
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
 
-    One seed of each kind of failure is run again with a trace, and explained. To minimize them,
-    pass the campaign's folder to splitbrain shrink.
+    The most frequent kind of failure is explained; --verbose adds two more, the metrics and the
+    coverage tables. To minimize the failures, pass the campaign's folder to splitbrain shrink.
 
     In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. The
     files do not depend on the number of workers. Ctrl-C keeps the completed seeds; --resume
@@ -117,6 +120,7 @@ def command(
     """
     from splitbrain._api.campaigns import open_campaign
     from splitbrain.report.campaign import report
+    from splitbrain.report.campaign_brief import brief_report
     from splitbrain.report.client_links import client_links
     from splitbrain.scenarios.process.command_executables import has_traced_commands
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
@@ -143,5 +147,7 @@ def command(
     summary, notes = folder.finish(), client_links(campaign.scenario)
     if ended:
         folder.add_explanations(summary, more["seed_s"])
-    print_result(as_json, {**summary, "folder": str(path)}, report(summary, path, notes))
+    brief = brief_report(summary, path, notes, metrics=not no_metrics)
+    lines = report(summary, path, notes) if verbose else brief
+    print_result(as_json, {**summary, "folder": str(path)}, lines)
     ctx.exit(worst_exit_code([summary["verdict"]]) if ended else INTERRUPTED)

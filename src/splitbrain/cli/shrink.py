@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -23,13 +24,14 @@ from splitbrain.cli.common import (
     recorded_run,
     scenario_argument,
     trust_option,
+    verbose_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.options import out_option, parse_overrides, time_option
 from splitbrain.cli.progress import end_status, status
 from splitbrain.report.sanitize import one_line
-from splitbrain.report.table import table
+from splitbrain.report.table import coloured, table
 
 if TYPE_CHECKING:
     from splitbrain._api.shrinking import ShrinkResult
@@ -82,6 +84,7 @@ TRIES = "tries.jsonl"
 @trust_option("Python files in the run's folder")
 @json_option
 @quiet_option
+@verbose_option
 def command(
     run: str,
     seed: int | None,
@@ -95,6 +98,7 @@ def command(
     trust: bool,
     as_json: bool,
     quiet: bool,
+    verbose: bool,
 ) -> None:
     """Minimize a failing run: remove the faults, operations and nodes it does not need to fail.
 
@@ -117,7 +121,7 @@ def command(
         if is_campaign_folder(run):
             out = out or Path(run, "minimal")
             return _shrink_campaign(
-                run, kind, seed, changes, out, trust, as_json, progress, options
+                run, kind, seed, changes, out, trust, as_json, verbose, progress, options
             )
         with guarded_imports(run, trust=trust, announce=announce_file):
             scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "minimal")
@@ -127,7 +131,7 @@ def command(
             note(f"\n{text}")
         raise
     progress.end()
-    _print(result, as_json)
+    _print(result, as_json, verbose)
 
 
 def _shrink_campaign(
@@ -138,6 +142,7 @@ def _shrink_campaign(
     out: Path,
     trust: bool,
     as_json: bool,
+    verbose: bool,
     progress: _Progress,
     options: dict[str, Any],
 ) -> None:
@@ -159,7 +164,7 @@ def _shrink_campaign(
                 continue
             shrunk.append(_data(result))
             if not as_json:
-                _print(result, as_json)
+                _print(result, as_json, verbose)
                 print_text()
     if as_json:
         data = {"schema": CAMPAIGN_SCHEMA, "campaign": folder, "folder": str(out)}
@@ -172,11 +177,12 @@ def _shrink_campaign(
         print_text(f"test all: python -m pytest --import-mode=importlib {shell.quote(str(out))}")
 
 
-def _print(result: ShrinkResult, as_json: bool) -> None:
+def _print(result: ShrinkResult, as_json: bool, verbose: bool) -> None:
     from splitbrain.search.shrinking.output import import_paths
 
-    data = _data(result)
-    print_result(as_json, data, _lines(data, import_paths(result.raw, Path())))
+    report = _full_report if verbose else _brief_report
+    commands = _next_commands(result, import_paths(result.raw, Path()))
+    print_result(as_json, _data(result), chain(report(result), commands))
     if not (result.complete or as_json):
         note(f"budget exhausted ({result.stopped_by}); repeat with a larger --runs or --time")
 
@@ -246,17 +252,41 @@ class _Progress:
         self._shown = ""
 
 
-def _lines(result: dict[str, Any], import_paths: list[str]) -> Iterator[str]:
-    before, after, files = result["before"], result["after"], result["files"].values()
-    yield f"{result['kind']}, seed {result['seed']}"
-    if (original := result["original_seed"]) != result["seed"]:
-        yield f"The original run had seed {original}; the minimal scenario uses another seed."
-    yield ""
-    rows = [[name, f"{before[name]:,}", f"{after[name]:,}"] for name in before]
+def _full_report(result: ShrinkResult) -> Iterator[str]:
+    yield f"{result.kind}, seed {result.seed}"
+    yield from (*_seed_change(result), "")
+    rows = [[name, f"{before:,}", f"{after:,}"] for name, (before, after) in result.sizes.items()]
     yield from table(("", "before", "after"), rows, right=(1, 2))
-    yield from ("", *result["story"].split("\n"), "")
-    yield from (f"file:   {path}" for path in files)
-    minimal, test, *_ = files
+    yield from ("", *result.story.split("\n"), "")
+    yield from (f"file:   {path}" for path in result.files.values())
+
+
+def _brief_report(result: ShrinkResult) -> Iterator[str]:
+    from splitbrain.report.explanation.brief import counterexample_lines, wrapped
+
+    sizes = [
+        f"{name} {before:,}" + (f" → {after:,}" if after != before else "")
+        for name, (before, after) in result.sizes.items()
+        if before or after
+    ]
+    yield from wrapped(f"shrunk: {', '.join(sizes)}")
+    yield from (*_seed_change(result), "")
+    if result.explanation is None:
+        yield from (line for text in result.story.split("\n") for line in wrapped(text))
+    else:
+        yield from counterexample_lines(f"seed {result.seed}", result.explanation)
+    yield from ("", f"{coloured('violated', 'VIOLATED')}  {one_line(result.kind)}", "")
+    folder = Path(next(iter(result.files.values()))).parent
+    yield from (f"folder: {folder}", f"files:  {', '.join(result.files)}")
+
+
+def _seed_change(result: ShrinkResult) -> Iterator[str]:
+    if (original := result.original_seed) != result.seed:
+        yield f"The original run had seed {original}; the minimal scenario uses another seed."
+
+
+def _next_commands(result: ShrinkResult, import_paths: list[str]) -> Iterator[str]:
+    minimal, test, *_ = result.files.values()
     again = shell.with_trust(f"splitbrain run {shell.quote(str(minimal))}")
     if import_paths:  # the modules are beside the original scenario, but not beside this one
         again = shell.with_variable("PYTHONPATH", os.pathsep.join(import_paths), again)

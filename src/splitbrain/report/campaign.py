@@ -27,7 +27,7 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     explained = [kind for kind in summary["failures"] if "explanation" in kind]
     for kind in summary["failures"]:
         yield ""
-        yield f"{coloured('violated', kind['kind'])}: {_format_seeds(kind, len(kind['seeds']))}"
+        yield f"{coloured('violated', kind['kind'])}: {format_seeds(kind, len(kind['seeds']))}"
         why = kind["explanation"] if kind in explained[:MAX_EXPLAINED_KINDS] else {}
         if why:
             yield from explanation_lines(f"  seed {kind['seeds'][0]}:", why, "    ")
@@ -42,7 +42,7 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
             yield f"  root cause: {kind['decided']}"
     for reason in summary["unknown"]:
         yield ""
-        yield f"{coloured('unknown')}: {_format_seeds(reason, 3)}: {reason['why']}"
+        yield f"{coloured('unknown')}: {format_seeds(reason, 3)}: {reason['why']}"
     yield from evidence_lines(summary, "seed")
     yield from _metrics(summary["metrics"])
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
@@ -80,7 +80,7 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
         yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
 
 
-def _format_seeds(group: Mapping[str, Any], limit: int) -> str:
+def format_seeds(group: Mapping[str, Any], limit: int) -> str:
     """Format a seed count and the first ``limit`` seeds, such as ``3 seeds (5, 8, …)``."""
     more = ", …" if group["count"] > limit else ""
     listed = ", ".join(map(str, group["seeds"][:limit]))

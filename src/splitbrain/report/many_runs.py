@@ -17,14 +17,8 @@ _WIDTH = 100
 def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
     """Yield a summary's doubt, warnings and counts. ``unit`` is the word for one run."""
     yield from overall_doubt(summary)
-    warned = summary.get("warnings", ())
-    if warned:
-        yield ""
-    for one in warned[:_MAX_WARNINGS]:
-        runs = pluralize(one["count"], unit)
-        yield f"warning: {' '.join(one['message'].split())} ({runs}, first seed {one['seed']})"
-    if len(warned) > _MAX_WARNINGS:
-        yield f"and {len(warned) - _MAX_WARNINGS} more warnings, which --json lists"
+    if summary.get("warnings"):
+        yield from ("", *warning_lines(summary, unit))
     checks = {check: rules for check, rules in summary.get("evaluated", {}).items() if rules}
     if checks:
         yield ""
@@ -36,6 +30,16 @@ def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
         yield from _wrapped(f"{check}: {', '.join(counts) or 'nothing'}", "  ")
         if never := ", ".join(rule for rule, count in rules.items() if not count):
             yield from _wrapped(f"never evaluated: {never}", "    ")
+
+
+def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
+    """Yield a line for each warning, with the number of runs that gave it."""
+    warned = summary.get("warnings", ())
+    for one in warned[:_MAX_WARNINGS]:
+        runs = pluralize(one["count"], unit)
+        yield f"warning: {' '.join(one['message'].split())} ({runs}, first seed {one['seed']})"
+    if len(warned) > _MAX_WARNINGS:
+        yield f"and {len(warned) - _MAX_WARNINGS} more warnings, which --json lists"
 
 
 def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:

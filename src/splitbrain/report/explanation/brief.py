@@ -12,7 +12,7 @@ from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
 WIDTH = 100
-_MAX_FRAMES, _MAX_QUOTED, _MAX_NODE, _MAX_LABEL = 3, 5, 16, 28
+_MAX_FRAMES, _QUOTED, _MAX_NODE, _MAX_LABEL = 3, 3, 16, 28
 _TOKEN = re.compile(r'"[^"]*"|[(\[{]|[)\]}]|, ')
 _OBJECT = re.compile(r'"[^"]*"|\w\((?=\w+=)')
 _LISTS = ("emits ", "sends ", "returns ", "logs ", "files: ")
@@ -33,6 +33,12 @@ def wrapped(text: str, indent: str = "", hanging: str = "  ") -> list[str]:
     )
 
 
+def counterexample_lines(heading: str, found: Explanation, faults: bool = True) -> Iterator[str]:
+    """Yield the property that was violated, after ``heading``, and the short form below it."""
+    yield from wrapped(f"{heading} violates: {found.property}")
+    yield from brief_lines(found, faults)
+
+
 def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
     """Yield the lines of `Explanation.brief_lines`."""
     yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
@@ -48,9 +54,9 @@ def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
     for note in found.notes:
         title, *quoted = note.split("\n")
         yield from wrapped(title, "  ")
-        yield from (truncate(one_line(f"  {line}"), WIDTH) for line in quoted[:_MAX_QUOTED])
-        if len(quoted) > _MAX_QUOTED:
-            yield f"    and {len(quoted) - _MAX_QUOTED} more"
+        if len(quoted) > 2 * _QUOTED + 1:  # threads matter most at the start, output at the end
+            quoted[_QUOTED:-_QUOTED] = [f"  … {len(quoted) - 2 * _QUOTED} more lines"]
+        yield from (truncate(one_line(f"  {line}"), WIDTH) for line in quoted)
 
 
 def _step_lines(found: Explanation) -> Iterator[str]:
@@ -147,7 +153,7 @@ def _fit(parts: Sequence[Forms], room: int) -> str:
 
 def _split(text: str) -> list[str]:
     """Split a list at the commas outside brackets and quotes. An unmatched bracket ends it."""
-    items, start, depth = [], 0, 0
+    items, start, depth = list[str](), 0, 0
     for token in _TOKEN.finditer(text):
         depth += (token[0] in "([{") - (token[0] in ")]}")
         if depth < 0:

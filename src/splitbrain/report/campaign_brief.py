@@ -1,0 +1,155 @@
+"""The short report of a campaign: what it tested or found, the verdict, and the next commands."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.campaign import format_seeds
+from splitbrain.report.explanation.brief import counterexample_lines, wrapped
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.many_runs import warning_lines
+from splitbrain.report.table import coloured
+
+Summary = Mapping[str, Any]
+_MAX_NAMES, _MAX_SEEDS, _LABEL = 6, 5, 10
+_FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
+    "crash": ("crash", "crashes"),
+    "partition": ("partition",),
+    "pause": ("pause",),
+    "hold": ("message hold",),
+}
+_MODULE = re.compile(r"(?<=\[)[\w.]+:")  # as in always[package.module:invariant]
+
+
+def brief_report(
+    summary: Summary, folder: Path, notes: Iterable[str] = (), *, metrics: bool = True
+) -> Iterator[str]:
+    """Yield the short report for the summary of a campaign stored in ``folder``.
+
+    ``metrics`` says whether the campaign collected metrics, as a continuation must too.
+    """
+    if not (done := summary["seeds"]["done"]):
+        yield f"{summary['scenario']}: no seed was run"
+        return
+    changes = [word for word in shlex.split(summary["command"])[1:] if word != "--set"]
+    variant = f" with {', '.join(changes)}" if changes else ""
+    yield from wrapped(f"{summary['scenario']}{variant}: {pluralize(done, 'seed')}")
+    yield ""
+    failures = summary["failures"]
+    yield from _counterexample(failures[0]) if failures else _activity(summary)
+    yield ""
+    yield from _verdicts(summary)
+    yield from _gaps(summary)
+    yield from notes
+    for warning in warning_lines(summary, "seed"):
+        yield from wrapped(warning)
+    yield ""
+    yield from _next_steps(summary, shell.quote(str(folder)), metrics)
+
+
+def _row(label: str, text: str, verdict: str = "") -> Iterator[str]:
+    first, *rest = wrapped(text, " " * _LABEL, "")
+    yield coloured(verdict, label) + first[len(label) :]
+    yield from rest
+
+
+def _names(names: Sequence[str]) -> str:
+    names, more = [_MODULE.sub("", name) for name in names], len(names) - _MAX_NAMES
+    return ", ".join(names) if more < 2 else f"{', '.join(names[:_MAX_NAMES])} and {more} more"
+
+
+def _activity(summary: Summary) -> Iterator[str]:
+    coverage = summary["coverage"]
+    families = Counter[str]()
+    for kind, one in coverage["faults"].items():
+        families[kind.partition(":")[0]] += one["bit"]
+    faults = [
+        pluralize(count, *_FAULT_NOUNS.get(family, (f"{family} fault",)))
+        for family, count in (+families).most_common()
+    ]
+    yield from _row("faults", f"{', '.join(faults) or 'none'} took effect")
+    reached, never = len(coverage["handled"]), len(coverage["never_handled"])
+    handlers = f"{reached} of {reached + never} handlers; " if reached + never else ""
+    states = pluralize(coverage["states"]["distinct"], "abstract state")
+    done, growth = summary["seeds"]["done"], coverage["states"]["growth"]
+    if earlier := [point for point in growth if point[0] <= done / 2]:
+        seeds, known = earlier[-1]
+        new = coverage["states"]["distinct"] - known
+        states += f", {new:,} of them new in the last {pluralize(done - seeds, 'seed')}"
+    yield from _row("reached", handlers + states)
+    # A check lists its required activity first.
+    firsts = (next(iter(rules.items())) for rules in summary.get("evaluated", {}).values() if rules)
+    if counts := [f"{count:,} {rule.replace('-', ' ')}" for rule, count in firsts if count]:
+        yield from _row("checked", counts[0])
+
+
+def _counterexample(failure: Summary) -> Iterator[str]:
+    heading = f"seed {failure['seeds'][0]}"
+    if why := failure.get("explanation"):
+        yield from counterexample_lines(heading, Explanation.from_json(why))
+    else:
+        yield from wrapped(f"{heading}: {failure['why']}")
+    if not (why and why.get("frames")):
+        for place in failure.get("traceback", ())[-3:]:
+            yield from wrapped(f"at {place}", "  ")
+
+
+def _verdicts(summary: Summary) -> Iterator[str]:
+    for failure in summary["failures"]:
+        label = "ERROR" if "traceback" in failure else "VIOLATED"
+        yield from _row(
+            label, f"{format_seeds(failure, _MAX_SEEDS)}: {failure['kind']}", "violated"
+        )
+    counts = summary["verdicts"]
+    if counts["ok"]:
+        checks = "" if summary["failures"] else _names([*summary.get("evaluated", ())])
+        yield from _row("ok", pluralize(counts["ok"], "seed") + (checks and f": {checks}"), "ok")
+    for reason in summary["unknown"]:
+        yield from _row("unknown", f"{format_seeds(reason, 3)}: {reason['why']}", "unknown")
+    why = summary.get("why", "")
+    is_said = any(why.endswith(reason["why"]) for reason in summary["unknown"])
+    if summary["verdict"] == "unknown" and why and not is_said:
+        yield from _row("unknown", f"as a whole: {why}", "unknown")
+
+
+def _gaps(summary: Summary) -> Iterator[str]:
+    coverage, conditions = summary["coverage"], summary.get("situations", {})
+    unreached = [name for name, one in conditions.items() if not one["seeds"]]
+    gaps = {
+        "faults that never took effect": coverage["faults_never_bit"],
+        "faults never drawn": coverage["faults_never_drawn"],
+        "never reached": [*unreached, *coverage["roles_never"], *coverage["never_handled"]],
+    }
+    # A violation ends its check, which then leaves the remaining rules unevaluated.
+    for check, rules in () if summary["failures"] else summary.get("evaluated", {}).items():
+        gaps[f"never evaluated by {check}"] = [rule for rule, count in rules.items() if not count]
+    for what, names in gaps.items():
+        yield from wrapped(f"{what}: {_names(names)}") if names else ()
+
+
+def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
+    if failures := summary["failures"]:
+        yield f"repeat:      {failures[0]['run']}"
+        if any("explanation" in one or "shrink" in one for one in failures):
+            yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")
+        yield shell.with_trust(f"after a fix: splitbrain fixed {folder}")
+        return
+    if summary["verdict"] == "ok":
+        # The upper end of the 95 % interval of the share of failing seeds.
+        share = 100 * summary["failing"]["interval"]["high"]
+        yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
+        more = f"--out {folder} --new {9 * summary['seeds']['done']}"
+        more += "" if metrics else " --no-metrics"
+        yield shell.with_trust(f"more seeds: splitbrain campaign {summary['command']} {more}")
+    elif summary["unknown"]:
+        seed = summary["unknown"][0]["seeds"][0]
+        yield shell.with_trust(f"see why: splitbrain run {summary['command']} --seed {seed}")
+    if summary["verdict"] != "ok":
+        yield f"folder:  {folder}"

@@ -1,0 +1,32 @@
+"""The short report of a campaign."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.campaign_brief import brief_report
+
+STORED = sorted((Path(__file__).parents[1] / "compat").glob("*/stored/campaigns/*/summary.json"))
+
+
+def text_of(summary):
+    return " ".join(" ".join(brief_report(summary, Path("out"))).split())
+
+
+@pytest.mark.parametrize("path", STORED, ids=lambda path: f"{path.parts[-5]}-{path.parts[-2]}")
+def test_summaries_of_earlier_releases_are_reported(path):
+    summary = json.loads(path.read_bytes())
+    text = text_of(summary)
+    assert text.startswith(summary["scenario"])
+    assert all(failure["kind"] in text for failure in summary["failures"])
+
+
+def test_warnings_and_a_doubt_about_the_whole_campaign_are_shown():
+    summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
+    summary["warnings"] = [{"message": "the clock was read", "count": 1, "seed": 1}]
+    summary |= {"verdict": "unknown", "why": "no fault took effect in any run"}
+    text = text_of(summary)
+    assert "the clock was read" in text and summary["why"] in text
+    assert "may have been missed" not in text
