@@ -14,6 +14,7 @@ from splitbrain.cli.common import (
     print_result,
     quiet_option,
     trust_option,
+    verbose_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INCONCLUSIVE, INTERNAL, CommandError
@@ -50,6 +51,7 @@ _PATH = click.Path(path_type=Path)
 @trust_option()
 @json_option
 @quiet_option
+@verbose_option
 def command(
     name: str | None,
     path: Path | None,
@@ -116,12 +118,19 @@ def _write_autograder(assignment: Assignment, path: Path, as_json: bool) -> None
 
 
 def _grade(
-    assignment: Assignment, path: Path, as_json: bool, out: Path | None, quiet: bool, **options: Any
+    assignment: Assignment,
+    path: Path,
+    as_json: bool,
+    out: Path | None,
+    quiet: bool,
+    verbose: bool,
+    **options: Any,
 ) -> None:
     import msgspec
 
     from splitbrain.classroom.grading.gradebook import feedback_folder, grade_all
     from splitbrain.classroom.grading.reports import (
+        brief_lines,
         describe_problem,
         format_score,
         name_problem,
@@ -150,7 +159,8 @@ def _grade(
         raise
     write_reports(grades, out)
     if len(grades) == 1:
-        lines = list(report_lines(grades[0].stages, feedback_folder(out, grades[0].label)))
+        report = report_lines if verbose else brief_lines
+        lines = list(report(grades[0].stages, feedback_folder(out, grades[0].label)))
         lines += ["", f"score: {format_score(grades[0])}"]
     else:
         rows = [(grade.label, format_score(grade), name_problem(grade)) for grade in grades]

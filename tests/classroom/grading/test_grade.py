@@ -23,8 +23,8 @@ from splitbrain.classroom.grading.assignment import (
     write_handout,
 )
 from splitbrain.classroom.grading.imports import forbidden_import
-from splitbrain.classroom.grading.reports import write_reports
-from splitbrain.classroom.grading.results import Grade
+from splitbrain.classroom.grading.reports import brief_lines, write_reports
+from splitbrain.classroom.grading.results import Grade, Outcome, StageGrade
 from splitbrain.classroom.grading.submissions import find_submissions, read_submission
 from splitbrain.report.explanation import Explanation
 from splitbrain.scenarios.loader import read_raw
@@ -153,7 +153,7 @@ def test_counterexample_is_shrunk_repeatable_and_replays():
 def test_every_output_shows_the_explanation_with_one_event_per_line():
     write_assignment(loss={"visibility": "hidden"})
     Path("mine.py").write_text(patched("gossip", *BUGS["gossip"]["floods-once"][1:]))
-    terminal = cli("grade", "task", "mine.py").stdout
+    terminal = cli("grade", "task", "mine.py", "--verbose").stdout
     outcome = json.loads(cli("grade", "task", "mine.py", "--json").stdout)["grades"][0]["stages"][1]
     explanation = Explanation.from_json(outcome["outcome"]["explanation"])
     assert outcome["outcome"]["counterexample"] == str(explanation)
@@ -164,6 +164,23 @@ def test_every_output_shows_the_explanation_with_one_event_per_line():
     for text in (terminal, gradescope, junit):
         assert {*map(str.strip, explanation.lines())} <= {*map(str.strip, text.splitlines())}
     assert "Property" not in (feedback / "report.txt").read_text()  # the stage is hidden
+    brief = cli("grade", "task", "mine.py").stdout
+    assert "\n".join(explanation.brief_lines()) in brief
+    assert brief.count(explanation.happened) == 1
+
+
+def test_stages_that_fail_alike_share_one_counterexample():
+    def stage(name, kind, reason, explained=True):
+        why = Explanation(check=kind, kind=kind, property=kind, happened=reason, time_us=0)
+        outcome = Outcome("failed", kind, reason, explanation=why if explained else None)
+        return StageGrade(name, 0, 5, "visible", outcome)
+
+    stages = [stage("a", "safety", "first"), stage("b", "liveness", "second")]
+    stages += [stage("c", "safety", "third"), stage("d", "safety", "inconclusive", False)]
+    text = "\n".join(brief_lines(stages, Path()))
+    assert [text.count(one.outcome.reason) for one in stages] == [1, 1, 0, 1]
+    assert "1 more stage fails in the same way: c" in text
+    assert text.count("0/5") == 4
 
 
 @linux

@@ -12,10 +12,12 @@ from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.classroom.grading.assignment import write_files
 from splitbrain.classroom.grading.gradebook import feedback_folder
 from splitbrain.classroom.grading.results import Grade, StageGrade
 from splitbrain.classroom.grading.supervisor import HASH_SEED
+from splitbrain.report.explanation.brief import counterexample_lines, wrapped
 from splitbrain.report.sanitize import printable
 
 _MAX_REASON = 300
@@ -26,14 +28,50 @@ def format_score(grade: Grade | StageGrade) -> str:
     return "not graded" if grade.score is None else f"{grade.score}/{grade.max_score}"
 
 
+def _score_line(stage: StageGrade) -> str:
+    return f"{stage.outcome.status:<8} {format_score(stage):>6}  {stage.name}"
+
+
 def report_lines(stages: Sequence[StageGrade], folder: Path) -> Iterator[str]:
     """List stages with their feedback; ``folder`` has their counterexamples."""
     previous = None
     for stage in stages:
-        yield f"{stage.outcome.status:<8} {format_score(stage):>6}  {stage.name}"
+        yield _score_line(stage)
         if stage.outcome != previous:
             yield from (f"    {line}".rstrip() for line in _feedback(stage, folder))
         previous = stage.outcome
+
+
+def brief_lines(stages: Sequence[StageGrade], folder: Path) -> Iterator[str]:
+    """Yield one counterexample for each cause of failure, and then the table of scores."""
+    causes: dict[tuple[str, ...], list[StageGrade]] = {}
+    for stage in stages:
+        if (one := stage.outcome).status != "passed":
+            # Without a counterexample, such as for an inconclusive run, the reasons may differ.
+            detail = one.explanation.property if one.explanation else one.reason
+            causes.setdefault((one.status, one.property, detail), []).append(stage)
+    for first, *others in causes.values():
+        yield from _cause(first, folder)
+        if others:
+            more = pluralize(len(others), "more stage fails", "more stages fail")
+            yield from wrapped(f"{more} in the same way: {', '.join(one.name for one in others)}")
+        yield ""
+    for stage in stages:
+        yield _score_line(stage)
+
+
+def _cause(stage: StageGrade, folder: Path) -> Iterator[str]:
+    outcome = stage.outcome
+    if outcome.status == "error":
+        yield from _feedback(stage, folder)
+        return
+    if outcome.explanation:
+        yield from counterexample_lines(f"stage {stage.name}", outcome.explanation)
+    else:
+        where = "rejected" if outcome.status == "rejected" else f"stage {stage.name}"
+        yield from wrapped(f"{where}: {outcome.property}")
+        yield from (line for text in outcome.reason.splitlines() for line in wrapped(text, "  "))
+    yield from _replay(stage, folder)
 
 
 def _feedback(stage: StageGrade, folder: Path) -> Iterator[str]:
@@ -49,7 +87,11 @@ def _feedback(stage: StageGrade, folder: Path) -> Iterator[str]:
         yield "counterexample:"
         yield from textwrap.indent(outcome.counterexample, "  ").split("\n")
         yield ""
-    if outcome.scenario:
+    yield from _replay(stage, folder)
+
+
+def _replay(stage: StageGrade, folder: Path) -> Iterator[str]:
+    if stage.outcome.scenario:
         command = shell.join(["splitbrain", "run", str(folder / f"{stage.name}.yaml")])
         yield "replay: " + shell.with_variable("PYTHONHASHSEED", HASH_SEED, command)
 
