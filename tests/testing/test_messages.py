@@ -1,16 +1,21 @@
 """What a failed test shows: the explanation, once, and none of splitbrain's frames."""
 
 import re
+import shlex
+from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from click.testing import CliRunner
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import splitbrain as sb
+from splitbrain.cli import main
 from splitbrain.report import explanation
 from splitbrain.sim.check.workloads.reporting import define_anomaly
 from splitbrain.testing import ClusterMachine, check, messages, step_invariant
+from splitbrain.testing.session import SESSIONS, Session
 from splitbrain.testing.tracebacks import prepare_for_report
 from tests.testing.test_assertions import RAW
 from tests.testing.test_pytest_plugin import _pytest
@@ -235,7 +240,7 @@ def test_message_and_folder_name_the_seed_that_failed(reports):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MACHINES)
 def test_state_machine_shows_the_steps_and_their_handler(reports, name):
-    assert re.search(r"count.*2.*\[mine\.py:\d+\]", reports[name][1])
+    assert re.search(r"count.*2.* mine\.py:\d+", reports[name][1])
 
 
 @pytest.mark.slow
@@ -248,6 +253,39 @@ def test_state_machine_that_cannot_be_repeated_shows_no_steps(reports):
 def test_full_trace_shows_our_frames(tmp_path):
     found = failures_of(tmp_path, "--full-trace", "-k", "test_check")
     assert "assertions.py" in found["check"][1]
+
+
+@pytest.mark.slow
+def test_verbose_pytest_shows_the_full_explanation(reports, tmp_path):
+    found = failures_of(tmp_path, "-vv", "-k", "test_check")  # the first v cancels -q
+    assert "Violated at " in found["check"][1]
+    assert "Violated at " not in reports["check"][1]
+
+
+@pytest.fixture(autouse=True)
+def verbose_session(tmp_path):
+    """Make the messages of this process independent of the options of its own pytest."""
+    SESSIONS.append(Session(verbose=True, artifacts=tmp_path))
+    yield
+    SESSIONS.pop()
+
+
+def test_hypothesis_saves_the_minimal_scenario_instead_of_printing_it(tmp_path):
+    SESSIONS[-1] = Session(verbose=False, artifacts=tmp_path)
+
+    @settings(database=None, deadline=None, max_examples=5)
+    @given(st.integers(4996, 4999))
+    def test(until_ms):
+        check(cut_off(until_ms))
+
+    with pytest.raises(AssertionError) as caught:
+        test()
+    notes = "\n".join(caught.value.__notes__)
+    assert "faults:" not in notes
+    words = shlex.split(re.search(r"to run it again: splitbrain (.*)", notes)[1])
+    assert [*tmp_path.iterdir()] == [Path(words[1]).parent]
+    again = CliRunner().invoke(main, [*words, "--out", str(tmp_path / "again")])
+    assert again.exit_code == 1 and "converged" in again.stdout
 
 
 def cut_off(until_ms=4999):

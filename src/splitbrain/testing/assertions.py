@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import fields, replace
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +22,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runs.run_directory import SCENARIO
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.testing.messages import (
@@ -27,6 +31,7 @@ from splitbrain.testing.messages import (
     under_hypothesis,
     violation_message,
 )
+from splitbrain.testing.session import SESSIONS, is_verbose
 
 __all__ = ["check", "check_regression", "run"]
 
@@ -58,7 +63,7 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
     """Run a generated scenario and assert that no check is violated.
 
     If a check is violated, the assertion's message explains the failure. Under Hypothesis, only the
-    minimal example is explained, and its scenario is added to the report as YAML.
+    minimal example is explained, and the report has the command that repeats its saved scenario.
 
     One inconclusive run does not fail the test, since a generated fault may have no effect;
     ``--hypothesis-show-statistics`` shows how many runs were inconclusive. But if every check is
@@ -209,14 +214,31 @@ def _report_to_hypothesis(result: RunResult, target: str | None) -> None:
     import hypothesis
 
     if failures(result) and is_reported():
-        text = yaml_text(dict(result.scenario.raw))
-        again = shell.with_trust(f"splitbrain run drawn.yaml --seed {result.seed}")
-        hypothesis.note(f"to run it again, save this as drawn.yaml: {again}\n\n{text}")
+        hypothesis.note(_how_to_repeat(result))
     if result.error is None:
         hypothesis.event(f"verdict {result.verdict.verdict}")
         if target is not None:
             value = divergence(result) if target == "divergence" else _latency_ms(result)
             hypothesis.target(float(value), label=target)
+
+
+def _how_to_repeat(result: RunResult) -> str:
+    """Save a run in pytest's artifact folder, or else quote its scenario, and give the command."""
+    from splitbrain.search.shrinking.output import import_paths
+    from splitbrain.views.artifacts import free_folder, write_run
+
+    text = yaml_text(dict(result.scenario.raw))
+    if SESSIONS and not is_verbose():
+        folder = SESSIONS[-1].artifacts / f"drawn-{sha256(text.encode()).hexdigest()[:8]}"
+        with suppress(OSError):
+            write_run(result, folder := free_folder(folder), view=False)
+            words = ["splitbrain", "run", str(folder / SCENARIO), "--seed", str(result.seed)]
+            again = shell.with_trust(shell.join(words))
+            if paths := import_paths(result.scenario.raw, Path()):
+                again = shell.with_variable("PYTHONPATH", os.pathsep.join(paths), again)
+            return f"to run it again: {again}"
+    again = shell.with_trust(f"splitbrain run drawn.yaml --seed {result.seed}")
+    return f"to run it again, save this as drawn.yaml: {again}\n\n{text}"
 
 
 def divergence(made: RunResult) -> int:

@@ -5,11 +5,13 @@ from __future__ import annotations
 import sys
 
 from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Violated
+from splitbrain.testing.session import is_verbose
 
 
 def under_hypothesis() -> bool:
@@ -44,12 +46,19 @@ def explained_violation(run: RunResult) -> str:
     explanation = _explain(run)
     happened = explanation.happened if isinstance(explanation, Explanation) else found.why
     headline = _without_kind(found.why if happened in found.why else happened, found)
-    return f"{one_line(f'{kind}: {headline}')}\n\n{explanation}"
+    return f"{one_line(f'{kind}: {headline}')}\n\n{explanation_text(explanation)}"
 
 
 def explained_failure(kind: str, which: str, explanation: Explanation) -> str:
     """Return a headline and the explanation of a failure that a campaign or `shrink` found."""
-    return f"{one_line(kind)} ({which})\n\n{explanation}"
+    return f"{one_line(kind)} ({which})\n\n{explanation_text(explanation)}"
+
+
+def explanation_text(explanation: Explanation | str) -> str:
+    """Format an explanation for a test's message: in short, or in full under ``pytest -v``."""
+    if isinstance(explanation, str) or is_verbose():
+        return str(explanation)
+    return "\n".join([*wrapped(f"Property: {explanation.property}."), *explanation.brief_lines()])
 
 
 def _without_kind(text: str, found: Violated) -> str:
@@ -62,7 +71,7 @@ def explained_error(run: RunResult) -> BaseException:
     """Return the exception that ended a run, with the explanation as a note."""
     assert run.error is not None
     if is_reported():
-        run.error.add_note(f"\n{_explain(run)}")
+        run.error.add_note(f"\n{explanation_text(_explain(run))}")
     return run.error
 
 

@@ -21,6 +21,7 @@ import pytest
 from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
+from splitbrain.testing.session import SESSIONS, Session
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -69,12 +70,15 @@ def _positive(text: str) -> int:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the ``splitbrain`` marker with pytest."""
+    """Register the ``splitbrain`` marker, and publish the options that messages depend on."""
     text = (
         f"{MARK}(scenario, seeds=None, mistake=None): run the test once per seed; the fixture "
         "simulate() runs the scenario (a name, a file or a dict), explore() model-checks it"
     )
     config.addinivalue_line("markers", text)
+    option = config.getoption
+    SESSIONS.append(Session(option("verbose") > 0, option("--splitbrain-artifacts")))
+    config.add_cleanup(SESSIONS.pop)  # type: ignore[arg-type]
 
 
 def pytest_report_header(config: pytest.Config) -> str:

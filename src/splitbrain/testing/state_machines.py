@@ -23,6 +23,7 @@ from splitbrain.scenarios.runs.initial_states import process_states
 from splitbrain.sim.check.predicates import describe_failed_assertion
 from splitbrain.sim.testing.stateful import ClusterMachine, TracedExample
 from splitbrain.sim.trace.validate import STEPS
+from splitbrain.testing.messages import explanation_text
 
 _NO_STEPS = "The steps are not known: this example could not be repeated with a trace."
 
@@ -35,7 +36,7 @@ def explain_machine(error: BaseException, frames: Sequence[FrameType]) -> None:
     frame = next((one for one in methods if is_user_code(one.f_code.co_filename)), methods[-1])
     try:
         example = frame.f_locals["self"]._repeat_with_trace()
-        text = _NO_STEPS if example is None else str(_explain(example, error, frame))
+        text = _NO_STEPS if example is None else explanation_text(_explain(example, error, frame))
     except Exception as problem:  # it must not abort the session
         text = f"The failure could not be explained: {problem!r}"
     error.add_note(f"\n{text}")
