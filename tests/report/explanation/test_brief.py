@@ -1,5 +1,8 @@
 """The short form of an explanation."""
 
+import json
+from pathlib import Path
+
 from msgspec.structs import replace
 
 import splitbrain as sb
@@ -70,3 +73,13 @@ def test_long_or_unprintable_text_stays_within_a_line():
     lines = brief(replace(step, location=where), happened=text, frames=(where,), notes=notes)
     assert all(len(line) <= 100 and line.isprintable() for line in lines)
     assert sum(line.startswith(">") for line in lines) == 1
+
+
+def test_stored_explanations_have_a_short_form():
+    paths = sorted((Path(__file__).parents[2] / "compat").glob("*/stored/runs/*/result.json"))
+    stored = [one for path in paths if (one := json.loads(path.read_bytes()).get("explanation"))]
+    assert stored
+    for found in map(Explanation.from_json, stored):
+        lines = [*found.brief_lines()]
+        assert found.happened.split()[0] in lines[0]
+        assert max(map(len, lines)) <= 100
