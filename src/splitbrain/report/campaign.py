@@ -99,6 +99,9 @@ def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
     yield from table(header, rows, right=range(1, len(header)))
     if len(metrics) > len(shown):
         yield f"  and {len(metrics) - len(shown)} more in summary.json"
+    if any(path.endswith((".t_d", ".t_mr", ".t_m", ".t_g")) for path, _ in shown):
+        yield "  detector times are per seed, and leave out undetected crashes and seeds without a"
+        yield "  mistake; to pool the seeds, run the scenario with the metric qos-over-seeds"
 
 
 def _statistics_cells(path: str, metric: Mapping[str, Any]) -> list[str]:

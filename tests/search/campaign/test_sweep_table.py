@@ -100,3 +100,16 @@ def test_the_summary_as_data_keeps_microseconds() -> None:
     assert data["schema"] == "splitbrain.sweep/1"
     assert data["points"][0]["metrics"]["qos.d.t_d"]["mean"] == 3e6
     json.dumps(data)
+
+
+def test_seeds_without_a_mistake_count_for_the_recurrence_time() -> None:
+    # 300 s observed and 2 mistakes, both in one seed: 150 s, not that seed's 50 s
+    rows = rows_of(2e6, None, None)
+    for row, mistakes in zip(rows, (2, 0, 0), strict=True):
+        found = row["metrics"]["qos"]["d"]
+        found |= {"mistakes": mistakes, "observed_us": 100e6, "p_a": {"value": 1 - mistakes / 100}}
+        found |= {"t_mr": {"value": 50e6} if mistakes else None, "undetected": int(not mistakes)}
+    paths = ["qos.d.t_mr", "qos.d.t_d"]
+    summary = points(SMALL, rows, paths)
+    assert summary[0].cells["qos.d.t_mr"].mean == 150e6
+    assert "n=1, without 2 undetected" in table(summary, paths)

@@ -14,7 +14,7 @@ from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metr
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
 from splitbrain.sim.campaign.result_store import Row
-from splitbrain.sim.check.stats import Interval, mean, student_interval
+from splitbrain.sim.check.stats import Interval, mean, ratio_interval, student_interval
 
 MIN_RELIABLE_SEEDS = 10
 _FRESHNESS_METRICS = ("refused", "stale", "siblings")
@@ -48,11 +48,15 @@ class _HasSeeds(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Cell:
-    """A metric's mean and 95 % confidence interval under one setting, over ``n`` seeds."""
+    """A metric's mean and 95 % confidence interval under one setting, over ``n`` seeds.
+
+    ``undetected`` counts the crashes that a mean detection time leaves out.
+    """
 
     n: int
     mean: float | None
     interval: Interval | None
+    undetected: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,8 +123,37 @@ def _point(rows: Sequence[Row], metrics: Sequence[str]) -> Point:
     cells = {}
     for path in metrics:
         values = [run_metrics[path] for run_metrics in found if path in run_metrics]
-        cells[path] = Cell(len(values), mean(values), _interval(path, values))
+        cell = _per_mistake(path, found) or Cell(len(values), mean(values), _interval(path, values))
+        total = sum(one.get(_sibling(path, "undetected"), 0) for one in found)
+        cells[path] = replace(cell, undetected=round(total)) if path.endswith(".t_d") else cell
     return Point(rows[0]["settings"], verdicts, cells)
+
+
+def _sibling(path: str, name: str) -> str:
+    return f"{path.rpartition('.')[0]}.{name}"
+
+
+def _per_mistake(path: str, runs: Sequence[Mapping[str, float]]) -> Cell | None:
+    """Pool a detector's T_MR, T_M or T_G over the runs; return None for any other metric.
+
+    These are times per mistake. A mean of the runs' values would leave out the runs without a
+    mistake, which are the detector's best.
+    """
+    name, terms = path.rpartition(".")[2], []
+    keys = [_sibling(path, key) for key in ("mistakes", "observed_us", "p_a")]
+    if name not in ("t_mr", "t_m", "t_g"):
+        return None
+    for run in runs:
+        if all(key in run for key in keys):
+            mistakes, observed_us, p_a = (run[key] for key in keys)
+            wrong_us = run.get(path, 0) * mistakes
+            total_us = {"t_mr": observed_us, "t_g": p_a * observed_us, "t_m": wrong_us}[name]
+            terms.append((total_us, mistakes))
+    if not (mistakes := sum(count for _, count in terms)):
+        return None
+    interval = ratio_interval(terms)
+    interval = interval and replace(interval, low=max(0.0, interval.low))
+    return Cell(len(terms), sum(us for us, _ in terms) / mistakes, interval)
 
 
 def _interval(path: str, values: Sequence[float]) -> Interval | None:
@@ -162,7 +195,8 @@ def to_json(sweep: Sweep, found: Sequence[Point]) -> dict[str, Any]:
 
 def _cell_json(cell: Cell) -> dict[str, Any]:
     interval = cell.interval.to_json() if cell.interval else None
-    return {"n": cell.n, "mean": cell.mean, "interval": interval}
+    undetected = {"undetected": cell.undetected} if cell.undetected else {}
+    return {"n": cell.n, "mean": cell.mean, "interval": interval, **undetected}
 
 
 # -- as text ----------------------------------------------------------------------------------
@@ -182,12 +216,13 @@ def table(found: Sequence[Point], metrics: Sequence[str]) -> str:
 
 def _line(point: Point, path: str) -> list[str]:
     cell, scale = point.cells[path], unit_of(path)[0]
+    n = f"n={cell.n}" + f", without {cell.undetected:,} undetected" * (cell.undetected > 0)
     if cell.mean is None:
-        return [_format_settings(point.settings), "no data", "", "n=0"]
+        return [_format_settings(point.settings), "no data", "", n]
     shown = "no interval"
     if cell.interval is not None:
         shown = f"[{cell.interval.low * scale:.6g}, {cell.interval.high * scale:.6g}]"
-    return [_format_settings(point.settings), f"{cell.mean * scale:.6g}", shown, f"n={cell.n}"]
+    return [_format_settings(point.settings), f"{cell.mean * scale:.6g}", shown, n]
 
 
 def _format_settings(settings: Mapping[str, Any]) -> str:

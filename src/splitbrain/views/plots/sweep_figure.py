@@ -67,6 +67,8 @@ def _figure(sweep: Sweep | ManyRuns, found: Sequence[Point], wanted: Sequence[st
         figure.legend(handles, labels, loc="outside upper right", ncols=3)
     text = f"scenario {sweep.name} · {len(sweep.seeds)} seeds"
     note = f"{text}\nmean with 95 % CI (Student t) · sweep {sweep.digest}"
+    if any(point.cells[metric].undetected for point in found for metric in metrics):
+        note += "\ndetection times leave out the crashes that were never detected"
     if len(wanted) > len(metrics):
         note += f"\n{len(wanted) - len(metrics)} more metrics are not shown: choose with --metric"
     add_title_and_note(figure, note)
