@@ -391,11 +391,13 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
 def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     """Run one seed with a progress display. Raises RunStopped if the run raises an exception."""
     from splitbrain._api.single_run import execute, explained_error
+    from splitbrain.scenarios.checks.metrics import further_seeds
 
     concrete = scenario.for_seed(seed)  # an invalid draw is an input error, not a stopped run
     if settings.on == "grpc":
         return _run_real(concrete, seed, settings)
-    label = f"{scenario.name} seed {seed}"
+    more = len(further_seeds(scenario, seed))
+    label = f"{scenario.name} seed {seed}" + f" and {more} more, for its metrics" * (more > 0)
     with progress(label, quiet=settings.silent) as report:
         try:
             trace = not settings.no_trace
