@@ -53,6 +53,12 @@ class TestWithMatplotlib:
         assert all(Path(path).stat().st_size > 1000 for path in named)
         assert all(path in done.stdout for path in named)
 
+    def test_run_and_plot_choose_the_same_kind(self, splitbrain: Splitbrain) -> None:
+        splitbrain("run", "two-phase-coordinator-crash")
+        (drawn,) = Path("runs").glob("*/*.svg")
+        planned = json.loads(splitbrain("plot", drawn.parent, "--json").stdout)["figure"]
+        assert drawn.name == Path(planned).name == "in-doubt.svg"
+
     def test_the_plot_option_writes_to_the_given_path(
         self, splitbrain: Splitbrain, tiny: Path
     ) -> None:

@@ -33,15 +33,19 @@ MAX_FORK_EVENTS = 200_000
 _DIE_WITH_PARENT = 1
 """prctl(2), PR_SET_PDEATHSIG."""
 _ENDINGS = (".png", ".svg")
-_PLOTTED_METRICS = frozenset({"elections", "gossip", "qos", "qos-over-seeds", "qos-pairs"})
+_PLOTTED_METRICS = frozenset(
+    {"elections", "gossip", "in-doubt", "qos", "qos-over-seeds", "qos-pairs"}
+)
 """Metrics computed from the same observations as a default plot, which they therefore predict."""
 
 
 def kind_of(run: RunResult) -> str | None:
-    """Return the most informative kind of plot for a run, or None if there is nothing to plot."""
-    from splitbrain.views.plots.registry import kind_for
+    """Return a run's default kind of plot, or None if that would show nothing of the protocol."""
+    from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
+    from splitbrain.views.plots.single_run_results import view
 
-    return kind_for(type(seen).__name__ for _, _, seen, _ in run.observations)
+    kind = default_plot_kind(view(run), WHOLE_RUN)
+    return None if kind == "timeline" else kind
 
 
 def check_plot_path(path: Path) -> None:
@@ -104,10 +108,12 @@ class Painter:
 
     def submit(self, run: RunResult) -> None:
         """Start rendering the plots of ``run``."""
+        from splitbrain.views.plots.replayed_levels import heartbeat_arrivals
         from splitbrain.views.plots.single_run_results import view
 
         try:
-            data = replace(view(run), recorded=tuple)  # default plots do not read the trace
+            data = view(run)  # default plots read no other events of the trace than these:
+            data = replace(data, recorded=heartbeat_arrivals(data).copy)
             pickle.dump((data, kind_of(run)), self._job)
             self._job.flush()
             self._pipe.send(None)

@@ -48,10 +48,17 @@ def test_chosen_pairs_are_the_ones_shown(run: RunResult, written: Written) -> No
 
 
 def test_suspicion_plot_without_samples_has_lanes_and_a_note(written: Written) -> None:
-    raw = {**DETECTORS, "parameters": {**DETECTORS["parameters"], "sample_every": "0s"}}
-    shown = written(ran(raw), "suspicion")
+    parameters = {"detectors": {"timeout": {"use": "fixed", "timeout": "3s"}}}
+    shown = written(ran({**DETECTORS, "parameters": parameters}), "suspicion")
     assert "no levels: the detector has none, or sample_every is not set" in shown
     assert "timeout: n1 suspects n4" in shown
+
+
+def test_phi_is_drawn_without_samples_and_the_selection_is_named(written: Written) -> None:
+    raw = {**DETECTORS, "parameters": {**DETECTORS["parameters"], "sample_every": "0s"}}
+    shown = written(ran(raw), "suspicion")
+    assert "suspicion level" in shown and "no levels" not in shown
+    assert "3 of 12 pairs" in shown
 
 
 def test_a_run_without_detectors_has_no_suspicions_to_draw(tmp_path: Path) -> None:

@@ -66,12 +66,16 @@ def latency_figure(run: RunView) -> Figure:
             "the scenario's traffic settings"
         )
     figure, (axes,) = new_figure([3.2])
-    _draw(axes, dict(list(curves.items())[:MAX_CURVES]))
+    shown = sorted(curves, key=lambda name: -curves[name].trials)[:MAX_CURVES]
+    _draw(axes, {name: curve for name, curve in curves.items() if name in shown})
     _set_percentile_scale(axes, max(curve.trials for curve in curves.values()))
     axes.set_xlabel("latency, ms")
     axes.set_ylabel("percentile")
     legend_inside(axes, title="operation")
-    caption(figure, run, "operations that did not succeed count as infinitely slow")
+    note = "operations that did not succeed count as infinitely slow"
+    if len(shown) < (types := len({one.name for one in here})):
+        note += f" · {len(shown)} of {types} types: the most frequent of those that succeeded"
+    caption(figure, run, note)
     return figure
 
 

@@ -27,7 +27,7 @@ from splitbrain.views.plots.swimlanes import (
     lanes_height,
     lanes_panel,
 )
-from splitbrain.views.plots.timeline import MAX_NODE_LANES, draw_nodes
+from splitbrain.views.plots.timeline import MAX_NODE_LANES, draw_nodes, hidden_nodes_note
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -64,8 +64,7 @@ def roles_figure(run: RunView) -> Figure:
     ]
     if outcomes := lanes_panel(outcome_lanes(run, out), run.span):
         panels += [(1.6, lambda axes: draw_latencies(axes, run, out)), *outcomes]
-    left_out = len(run.nodes) - len(nodes)
-    more = f"{left_out} nodes that never led are not shown" * (left_out > 0)
+    more = hidden_nodes_note(run, nodes, (one.node for one in led), "never led")
     return time_figure(run, panels, more)
 
 

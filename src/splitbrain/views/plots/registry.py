@@ -82,7 +82,7 @@ _KIND_BY_OBSERVATION = {
 
 
 def kind_for(observed: Iterable[str]) -> str | None:
-    """Return the plot kind that best fits the given observation class names, or None."""
+    """Return the plot kind that the observation class names suggest; see `default_plot_kind`."""
     found = dict.fromkeys(_KIND_BY_OBSERVATION.get(name) for name in dict.fromkeys(observed))
     return next(
         (kind for kind in dict.fromkeys(_KIND_BY_OBSERVATION.values()) if kind in found), None
@@ -90,7 +90,7 @@ def kind_for(observed: Iterable[str]) -> str | None:
 
 
 def default_plot_kind(run: RunView, choice: Choice) -> str:
-    """Choose which kind of plot to draw when the user has not named one.
+    """Choose the kind of plot for both ``run`` and ``plot`` when the user has not named one.
 
     The choice depends on the user's filter options and on the events that the protocol emitted.
     """

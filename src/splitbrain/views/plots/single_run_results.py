@@ -7,7 +7,7 @@ the same plot.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, fields, is_dataclass, replace
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -26,6 +26,7 @@ from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
 
 if TYPE_CHECKING:
+    from splitbrain.protocols.detectors.estimator import Estimator
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.trace.read import Trace
     from splitbrain.sim.trace.validate import Event
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
 
 Span = tuple[int, int]
 Source = "RunResult | RunView | str | Path"
+_MAX_REPLAYED_EVENTS = 200_000  # decoding a longer trace for φ would take seconds and much memory
 
 
 class FaultSpan(NamedTuple):
@@ -61,6 +63,8 @@ class RunView:
         violated_us: Time of the first violation, if any.
         unavailable_after_us: The scenario's outage threshold, if it sets one.
         protocols: The protocol names that the scenario gives.
+        accrual_detectors: The φ estimators, before their first heartbeat, whose levels may be
+            computed from the trace.
     """
 
     name: str
@@ -79,6 +83,7 @@ class RunView:
     violated_us: int | None = None
     unavailable_after_us: int | None = None
     protocols: tuple[str, ...] = ()
+    accrual_detectors: Mapping[str, Estimator] = field(default_factory=dict, compare=False)
 
     @property
     def span(self) -> Span:
@@ -191,6 +196,9 @@ def _from_result(run: RunResult) -> RunView:
         for usage in run.usage
         if (fault := usage.fault_with_actual_times) is not None
     ]
+    hosted = [getattr(node.process, "detectors", ()) for node in run.cluster.nodes.values()]
+    hosted = [detectors for detectors in hosted if _are_named_detectors(detectors)]
+    recorder = run.cluster.recorder
     return RunView(
         name=run.scenario.name,
         title=run.scenario.title,
@@ -206,15 +214,14 @@ def _from_result(run: RunResult) -> RunView:
         ),
         lifecycle=tuple(run.cluster.lifecycle),
         faults=_sort_faults(faults),
-        thresholds=_thresholds(
-            getattr(node.process, "detectors", ()) for node in run.cluster.nodes.values()
-        ),
+        thresholds=_thresholds(hosted),
+        accrual_detectors=_accrual_detectors(hosted, recorder.next_id) if recorder else {},
         operations=tuple(
             one
             for one in to_client_operations(run.history, run.cluster.lifecycle)
             if one.reason != f"{one.client} is down"  # rejected operations are not in traces
         ),
-        recorded=lambda: () if run.cluster.recorder is None else run.cluster.recorder.events(),
+        recorded=lambda: () if recorder is None else recorder.events(),
         violated_us=_first_violation([found.to_json() for _, found in run.checks]),
     )
 
@@ -225,7 +232,23 @@ def _fields(seen: Any) -> dict[str, Any]:
 
 @cache
 def _field_names(cls: Any) -> tuple[str, ...]:
-    return tuple(field.name for field in fields(cls))
+    return tuple(field.name for field in fields(cls)) if is_dataclass(cls) else ()
+
+
+def _are_named_detectors(value: object) -> bool:
+    """Return whether a process's ``detectors`` are (name, estimator) pairs; a user's may not be."""
+    return isinstance(value, tuple | list) and all(
+        isinstance(one, tuple | list) and len(one) == 2 for one in value
+    )
+
+
+def _accrual_detectors(
+    hosted: Iterable[Iterable[tuple[str, Any]]], events: int
+) -> dict[str, Estimator]:
+    if events > _MAX_REPLAYED_EVENTS:
+        return {}
+    named = (pair for detectors in hosted for pair in detectors)
+    return {name: one for name, one in named if hasattr(getattr(one, "options", None), "threshold")}
 
 
 def _thresholds(hosted: Iterable[Iterable[tuple[str, Any]]]) -> dict[str, float]:
@@ -246,6 +269,7 @@ def _from_trace(trace: Trace, reported: Sequence[Mapping[str, Any]] = ()) -> Run
     raw = header.get("scenario") or {}
     last = trace.events[-1]["t"] if trace.events else 0
     observations, happened, operations = _read(trace)
+    detectors = _configured_detectors(header.get("parameters") or {})
     return RunView(
         name=str(header.get("name", "")),
         title=str(raw.get("title", "")),
@@ -259,7 +283,8 @@ def _from_trace(trace: Trace, reported: Sequence[Mapping[str, Any]] = ()) -> Run
             (e["t"], e["node"], e["kind"]) for e in happened if e["kind"] in _LIFECYCLE
         ),
         faults=_sort_faults(_fault_spans(happened, reported)),
-        thresholds=thresholds_of(header.get("parameters") or {}),
+        thresholds=_thresholds([detectors]),
+        accrual_detectors=_accrual_detectors([detectors], len(trace.events)),
         operations=operations,
         recorded=lambda: trace.events,
         unavailable_after_us=parse_duration(gap) if (gap := raw.get("unavailable_after")) else None,
@@ -326,12 +351,16 @@ def _fault_spans(events: Sequence[Event], reported: Sequence[Mapping[str, Any]])
 
 def thresholds_of(parameters: Mapping[str, Any]) -> dict[str, float]:
     """Return the thresholds of the configured failure detectors, or {} if they do not parse."""
+    return _thresholds([_configured_detectors(parameters)])
+
+
+def _configured_detectors(parameters: Mapping[str, Any]) -> Sequence[tuple[str, Estimator]]:
     described = parameters.get("detectors")
     if not isinstance(described, Mapping):
-        return {}
+        return ()
     from splitbrain.scenarios.process.detectors import parse_detectors
 
     try:
-        return _thresholds([parse_detectors(described)])
+        return parse_detectors(described)
     except ValueError:  # custom detectors: their levels are assumed to range from 0 to 1
-        return {}
+        return ()

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.views.plots.canvas import font_scale, ink
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.replayed_levels import replay_levels
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     BLACK,
@@ -28,7 +29,7 @@ from splitbrain.views.plots.suspicion_data import (
     pair_name,
     suspicion_intervals,
 )
-from splitbrain.views.plots.swimlanes import Lane, fault_lanes, lanes_panel, shade
+from splitbrain.views.plots.swimlanes import Lane, clip_spans, fault_lanes, lanes_panel, shade
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -49,25 +50,51 @@ def suspicion_figure(run: RunView, pairs: Sequence[Pair] = ()) -> Figure:
     """
     sampled, suspicions = levels(run), suspicion_intervals(run)
     chosen = list(pairs) or choose_pairs(run, sampled)
+    sampled = sampled or replay_levels(run, chosen)
     _check(chosen, [*sampled, *suspicions])
     available = dict.fromkeys(key[0] for key in (*sampled, *suspicions) if key[1:] in chosen)
     detectors = sorted(available, key=[*run.thresholds, *available].index)
-    shown = [d for d in detectors if any((d, *pair) in sampled for pair in chosen)][:MAX_PANELS]
+    with_levels = [d for d in detectors if any((d, *pair) in sampled for pair in chosen)]
+    shown = with_levels[:MAX_PANELS]
 
     def panel(detector: str) -> Panel:
         return 1.45, lambda axes: _draw_levels(axes, run, detector, chosen, sampled)
 
     lanes = [*_suspect_lanes(suspicions, detectors, chosen, run), *fault_lanes(run)]
-    clipped = "levels are clipped at twice the threshold"
-    more = clipped if shown else "no levels: the detector has none, or sample_every is not set"
+    selection = _describe_selection(run, chosen, suspicions)
+    notes = ["choose other pairs with --pair"] * bool(selection)
+    if not shown:
+        notes.append("no levels: the detector has none, or sample_every is not set")
+    else:
+        notes.append("levels are clipped at twice the threshold")
+    if len(shown) < len(detectors) and shown:
+        notes.append(f"levels of {len(shown)} of {len(detectors)} detectors")
+    if any((d, *pair) not in sampled for d in shown for pair in chosen):
+        notes.append("some pairs have no levels")
+    more = " · ".join(notes)
     figure = time_figure(run, [*map(panel, shown), *lanes_panel(lanes, run.span)], more)
     for number, axes in enumerate(panels_of(figure)):
         if number < len(shown):
             shade(axes, run, letters=number == 0)
         _mark_crashes(axes, run, chosen, text=number == 0 and bool(shown))
     if shown:
-        _legend(panels_of(figure)[0], chosen)
+        _legend(panels_of(figure)[0], chosen, selection)
+    elif selection:
+        panels_of(figure)[0].set_title(selection, loc="right", fontsize=8 * font_scale())
     return figure
+
+
+def _describe_selection(
+    run: RunView, chosen: Sequence[Pair], suspicions: dict[Key, list[Span]]
+) -> str:
+    """Say how many of the pairs and of their suspicions are shown; "" if that is all of them."""
+    nodes = len({*run.nodes, *(node for key in suspicions for node in key[1:])})
+    if len(chosen) >= nodes * (nodes - 1):
+        return ""
+    visible = [(key[1:], len(clip_spans(times, run.span))) for key, times in suspicions.items()]
+    shown, total = sum(n for pair, n in visible if pair in chosen), sum(n for _, n in visible)
+    text = f"{len(chosen)} of {nodes * (nodes - 1):,} pairs"
+    return f"{text}, with {shown:,} of {total:,} suspicions" if total else text
 
 
 def _check(chosen: Sequence[Pair], keys: Sequence[Key]) -> None:
@@ -109,7 +136,7 @@ def _with_gaps(series: Sequence[Level]) -> tuple[list[float], list[float]]:
 
     NaN values are inserted so that the line has a gap wherever the monitoring node was down.
     """
-    steps = [b[0] - a[0] for a, b in pairwise(series)]
+    steps = [b[0] - a[0] for a, b in pairwise(series) if b[0] > a[0]]
     usual = median(steps) if steps else 0
     times: list[float] = []
     values: list[float] = []
@@ -122,13 +149,13 @@ def _with_gaps(series: Sequence[Level]) -> tuple[list[float], list[float]]:
     return times, values
 
 
-def _legend(axes: Axes, pairs: Sequence[Pair]) -> None:
+def _legend(axes: Axes, pairs: Sequence[Pair], selection: str) -> None:
     from matplotlib.lines import Line2D
 
     handles = [
         Line2D([], [], label=pair_name(pair), **curve_style(i)) for i, pair in enumerate(pairs)
     ]
-    title = "suspicion level, monitor → target"
+    title = "suspicion level, monitor → target" + f" ({selection})" * bool(selection)
     legend_above(
         axes, 1.08, len(pairs), handles=handles, title=title, title_fontsize=8 * font_scale()
     )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.views.plots.canvas import ink, paper
@@ -49,9 +49,18 @@ def timeline_figure(run: RunView) -> Figure:
         panels.append((1.3, lambda axes: _draw_counts(axes, run, detectors, of_dead=False)))
     if detectors and any(map(run.downs, run.nodes)):
         panels.append((1.3, lambda axes: _draw_counts(axes, run, detectors, of_dead=True)))
-    left_out = len(run.nodes) - len(nodes)
-    more = f"{left_out} nodes that were up all the time are not shown" * (left_out > 0)
-    return time_figure(run, panels, more)
+    touched = (node for _, node, _ in run.lifecycle)
+    return time_figure(run, panels, hidden_nodes_note(run, nodes, touched, "were up all the time"))
+
+
+def hidden_nodes_note(run: RunView, shown: Sequence[str], notable: Iterable[str], dull: str) -> str:
+    """Say how many nodes a plot leaves out, and that they are ``dull`` if none is ``notable``."""
+    hidden = set(run.nodes).difference(shown)
+    if not hidden:
+        return ""
+    if hidden.isdisjoint(notable):
+        return f"{len(hidden)} nodes that {dull} are not shown"
+    return f"{len(shown)} of {len(run.nodes)} nodes are shown"
 
 
 def _select_nodes(run: RunView) -> list[str]:
