@@ -96,7 +96,7 @@ def _operations(found: _Found) -> str:
     text += f" (median {duration(found['latency_us']['p50'])})" * (found["ok"] > 0)
     text += f", {found['open']:,} unfinished" * (found["open"] > 0)
     outage_us = found["unavailable"]["total_us"]
-    return text + f"; unavailable for {duration(outage_us)}" * bool(outage_us)
+    return f"{text}; unavailable for {duration(outage_us)}" if outage_us else text
 
 
 def _elections(found: _Found) -> str:
@@ -121,7 +121,7 @@ def _broadcasts(found: _Found) -> str:
         f"{found['to_all']:,} of {_many(found['broadcasts'], 'broadcast')} reached every live node"
     )
     text += f", in at most {duration(found['to_all_us']['max'])}" * (found["to_all"] > 0)
-    return text + f"; {found['messages_each']} messages each" * bool(found["broadcasts"])
+    return f"{text}; {found['messages_each']} messages each" if found["broadcasts"] else text
 
 
 _EMPTY = {

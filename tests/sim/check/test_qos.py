@@ -44,7 +44,7 @@ def test_mistakes_of_a_target_that_stays_up():
 
 
 def test_forward_good_time_matches_chens_formula():
-    # E(T_G)/2 · (1 + V(T_G)/E(T_G)²) with E = 17.5, V = 6.25 (population); no good period is cut off
+    # E(T_G)/2 · (1 + V(T_G)/E(T_G)²) with E = 17.5, V = 6.25 (population); none is cut off
     record = pair((15, S), (20, T), (40, S), end=45)
     assert summarise_pair_qos(record).t_fg.value == pytest.approx(17.5 / 2 * (1 + 6.25 / 17.5**2))
 
