@@ -94,7 +94,7 @@ def _describe_selection(
     visible = [(key[1:], len(clip_spans(times, run.span))) for key, times in suspicions.items()]
     shown, total = sum(n for pair, n in visible if pair in chosen), sum(n for _, n in visible)
     text = f"{len(chosen)} of {nodes * (nodes - 1):,} pairs"
-    return f"{text}, with {shown:,} of {total:,} suspicions" if total else text
+    return f"{text}, {shown:,} of {total:,} suspicions" if total else text
 
 
 def _check(chosen: Sequence[Pair], keys: Sequence[Key]) -> None:
@@ -155,7 +155,7 @@ def _legend(axes: Axes, pairs: Sequence[Pair], selection: str) -> None:
     handles = [
         Line2D([], [], label=pair_name(pair), **curve_style(i)) for i, pair in enumerate(pairs)
     ]
-    title = "suspicion level, monitor → target" + f" ({selection})" * bool(selection)
+    title = "suspicion level, monitor → target" + f"\n{selection}" * bool(selection)
     legend_above(
         axes, 1.08, len(pairs), handles=handles, title=title, title_fontsize=8 * font_scale()
     )
