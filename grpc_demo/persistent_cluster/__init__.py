@@ -268,13 +268,19 @@ class PersistentCluster(LocalCluster):
         for pid in running.values():
             _signal(pid, signal.SIGTERM)
             _signal(pid, signal.SIGCONT)
-        left = self._wait_for_exit(running, patience_s)
-        for pid in left.values():
-            _signal(pid, signal.SIGKILL)
-        left = self._wait_for_exit(left, killed_s)
-        if left:
-            raise TimeoutError(_unkillable_message(left))
+        self._kill(self._wait_for_exit(running, patience_s), killed_s)
         return list(running)
+
+    def crash(self, node: str) -> None:
+        """Kill a node's process with SIGKILL, and wait until it has exited."""
+        if pid := self.process_of(node):
+            self._kill({node: pid}, KILL_TIMEOUT_S)
+
+    def _kill(self, running: dict[str, int], patience_s: float) -> None:
+        for pid in running.values():
+            _signal(pid, signal.SIGKILL)
+        if left := self._wait_for_exit(running, patience_s):
+            raise TimeoutError(_unkillable_message(left))
 
     def _wait_for_exit(self, running: dict[str, int], patience_s: float) -> dict[str, int]:
         """Wait up to ``patience_s`` for the nodes to exit, and return those still running."""

@@ -82,6 +82,7 @@ CLUSTER = {
     "cluster partition n1": "partitioned: n1 | n2",
     "cluster pause n1": "paused: n1",
     "cluster heal": "resumed: n1",
+    "cluster crash n9  # exit 2": "there is no node 'n9'",
     "cluster proto": "service KV",
     "cluster remove n1": "n1 is no longer a member",
     "cluster status": "n2",

@@ -18,7 +18,7 @@ from splitbrain.grpc_demo.credentials import CLIENT, NODE
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
 from splitbrain.grpc_demo.protos.splitbrain.v1 import admin_pb2
 from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2_grpc import AdminStub
-from splitbrain.protocols.machines.kv import Put
+from splitbrain.protocols.machines.kv import Get, Put
 from tests.cli.conftest import environment, folder, splitbrain, start
 from tests.docs.test_docs import PAGES, save_files, shown_exit_code
 from tests.grpc_demo.protoc import protoc_folder
@@ -62,7 +62,7 @@ def test_partition_resolves_its_groups(groups, code, text, splitbrain, folder, m
 
 def test_faults_need_a_running_cluster(cluster, folder):
     PersistentCluster.create(folder / "cluster", 2)
-    for line in ("partition n1", "pause n1", "heal"):
+    for line in ("crash n1", "kill leader", "partition n1", "pause n1", "heal"):
         done = cluster(line)
         assert (done.exit_code, "the cluster is down" in done.stderr) == (2, True)
 
@@ -133,6 +133,44 @@ def test_faults_need_an_administrator_and_bytes_print_as_base64(cluster, start, 
     }
     assert "n2 is paused" in cluster("add").stderr
     assert not (folder / "cluster" / "n3").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(400)
+def test_acknowledged_writes_survive_a_crash_of_the_leader(cluster, folder):
+    def write(line):
+        done = cluster(f"{line} --timeout 60")
+        assert (done.exit_code, done.stdout) == (0, "")
+        return re.fullmatch(r"ok \(leader (n\d)(, term \d+)?\)\n", done.stderr)[1]
+
+    assert cluster("up --detach").exit_code == 0
+    for line in ("put before 1", "put swapped old", "put deleted 1"):
+        write(line)
+    done = cluster("crash leader")
+    crashed = re.fullmatch(r"crashed: (n\d)\n", done.stdout)[1]
+    assert "`splitbrain cluster up --detach`" in done.stderr
+    assert re.search(rf"{crashed} +– +down", cluster("status").stdout)
+    assert f"{crashed} is down" in cluster(f"kill {crashed}").stderr
+    for line in ("put during 2", "cas swapped old new", "delete deleted"):
+        assert write(line) != crashed
+    for line in ("cas swapped old newer", "delete deleted"):
+        done = cluster(f"{line} --timeout 60")
+        assert (done.exit_code, "ok" in done.stderr) == (1, False)
+
+    assert cluster("up --detach").exit_code == 0
+    running = PersistentCluster.find(folder / "cluster")
+    assert running.nodes == ("n1", "n2", "n3")  # a node without its disk would be replaced
+
+    async def read(client):
+        keys = ("before", "during", "swapped", "deleted")
+        return [((await client.call(Get(key))).value, client.servers.current) for key in keys]
+
+    servers = set()
+    while servers != {crashed}:  # only a leader answers, and an election may depose it
+        cluster(f"transfer {crashed}")
+        values, answered = zip(*with_client(running, 60, read), strict=True)
+        assert values == ("1", "2", "new", None)
+        servers = set(answered)
 
 
 def steps(heading):

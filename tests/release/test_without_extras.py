@@ -84,6 +84,7 @@ NEEDING = {
     "cluster watch": "grpc",
     "cluster partition n1": "grpc",
     "cluster pause n1": "grpc",
+    "cluster crash n1": "grpc",
     "cluster heal": "grpc",
     "cluster add": "grpc",
     "cluster remove n1": "grpc",

@@ -43,6 +43,9 @@ class OrderedGroup(click.Group):
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(self.commands)
 
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        return super().get_command(ctx, "crash" if cmd_name == "kill" else cmd_name)
+
     def invoke(self, ctx: click.Context) -> Any:
         """Run the subcommand, reporting a node's start or stop timeout as a command error."""
         try:
@@ -57,6 +60,8 @@ class OrderedGroup(click.Group):
         "splitbrain cluster up --nodes 5 --detach",
         "splitbrain cluster put greeting hello",
         "splitbrain cluster get greeting",
+        "splitbrain cluster crash leader",
+        "splitbrain cluster up --detach",
         "splitbrain cluster partition leader",
         "splitbrain cluster status",
         "splitbrain cluster heal",
@@ -97,7 +102,7 @@ def command() -> None:
 )
 @cluster_dir_option
 def up(nodes: int | None, detach: bool, parameters: tuple[str, ...], folder: Path) -> None:
-    """Start a new cluster, or restart the stopped nodes of an existing one. Ctrl-C stops it.
+    """Start a new cluster, or restart stopped and crashed nodes. Ctrl-C stops the cluster.
 
     A node that lost its data folder is replaced by a new node, if a majority still has its data.
     """

@@ -113,8 +113,8 @@ def require_node(there: PersistentCluster, node: str) -> str:
     return node
 
 
-def statuses(there: PersistentCluster) -> dict[str, dict[str, Any]]:
-    """Fetch each node's status; ``{"up": False}`` if it is down or does not respond.
+def statuses(there: PersistentCluster, *only: str) -> dict[str, dict[str, Any]]:
+    """Fetch the status of all nodes or ``only`` some; ``{"up": False}`` if one does not respond.
 
     A stopped node is not contacted, because another program may now be using its port. A paused
     node has ``"paused": True``. ``"faults"`` is None if a node's release does not report them.
@@ -145,9 +145,9 @@ def statuses(there: PersistentCluster) -> dict[str, dict[str, Any]]:
             return {"up": True, **dict(sorted(state.items())), "counters": dict(found.counters)}
 
     async def ask_all() -> list[dict[str, Any]]:
-        return await asyncio.gather(*map(ask, there.nodes))
+        return await asyncio.gather(*map(ask, only or there.nodes))
 
-    return dict(zip(there.nodes, asyncio.run(ask_all()), strict=True))
+    return dict(zip(only or there.nodes, asyncio.run(ask_all()), strict=True))
 
 
 def followed_leader(nodes: dict[str, dict[str, Any]]) -> str | None:

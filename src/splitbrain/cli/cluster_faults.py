@@ -1,4 +1,4 @@
-"""The fault subcommands of ``splitbrain cluster``: partition, pause and heal."""
+"""The fault subcommands of ``splitbrain cluster``: crash, partition, pause and heal."""
 
 from __future__ import annotations
 
@@ -27,6 +27,21 @@ if TYPE_CHECKING:
 
 ELECTION_S = 10.0
 """Seconds that the target ``leader`` waits for an election."""
+
+
+@with_examples("splitbrain cluster crash leader", "splitbrain cluster crash n2")
+@click.argument("node")
+@cluster_dir_option
+def crash(node: str, folder: Path) -> None:
+    """Kill the process of NODE, or of the `leader`, with SIGKILL. Alias: kill.
+
+    The node keeps its disk, and `cluster up` restarts it.
+    """
+    cluster = _running_cluster(folder)
+    node = _resolve_running(cluster, node)
+    cluster.crash(node)
+    print_text(f"crashed: {node}")
+    note(f"restart {node} from its disk with `splitbrain cluster up --detach`")
 
 
 @with_examples(
@@ -72,9 +87,7 @@ def pause(node: str, folder: Path) -> None:
     cluster = _running_cluster(folder)
     from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2 import StatusRequest
 
-    node = _resolve(cluster, node)
-    if cluster.process_of(node) is None:
-        raise CommandError(f"{node} is down; run `splitbrain cluster up` to start it")
+    node = _resolve_running(cluster, node)
     if not cluster.is_paused(node):
         # A signal carries no credentials, so the node first checks them on an Admin call.
         administer(cluster, "Status", StatusRequest(), node)
@@ -105,6 +118,13 @@ def _resolve(cluster: PersistentCluster, name: str) -> str:
     if name.strip() == "leader":
         return leader_of(cluster, time.monotonic() + ELECTION_S)
     return require_node(cluster, name.strip())
+
+
+def _resolve_running(cluster: PersistentCluster, name: str) -> str:
+    node = _resolve(cluster, name)
+    if cluster.process_of(node) is None:
+        raise CommandError(f"{node} is down; run `splitbrain cluster up` to start it")
+    return node
 
 
 def _set_rules(cluster: PersistentCluster, rules: Sequence[WireRule]) -> None:
@@ -175,4 +195,4 @@ def fault_lines(faults: dict[str, Any]) -> Iterator[str]:
         yield f"faults of {', '.join(faults['unknown'])}: not reported by that release"
 
 
-COMMANDS = (partition, pause, heal)
+COMMANDS = (crash, partition, pause, heal)

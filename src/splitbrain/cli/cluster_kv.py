@@ -25,6 +25,7 @@ from splitbrain.cli.common import json_option, print_json, print_text, with_exam
 from splitbrain.cli.error_handling import INCONCLUSIVE, CommandError
 
 if TYPE_CHECKING:
+    from splitbrain.grpc_demo.client import KvClient
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
     from splitbrain.protocols.client import Outcome
 
@@ -61,17 +62,31 @@ def _call(cluster: PersistentCluster, timeout: float, command: Any, as_json: boo
 
     if not any(map(cluster.process_of, cluster.nodes)):
         raise CommandError("the cluster is down; run `splitbrain cluster up` to start it")
-    outcome: Outcome = with_client(cluster, timeout, lambda client: client.call(command))
+
+    async def send(client: KvClient) -> tuple[Outcome, str]:
+        return await client.call(command), client.servers.current
+
+    outcome, server = with_client(cluster, timeout, send)
     if as_json:
         key = "answer" if outcome.kind == "ok" else "reason"
         print_json({"schema": ANSWER, "outcome": outcome.kind, key: _json_value(outcome.value)})
     if outcome.kind == "ok":
+        # `cas` and `delete` answer False if they changed nothing, and then say so themselves.
+        if not (as_json or is_read_only(command) or outcome.value is False):
+            note(_confirmation(cluster, server))
         return outcome.value
     if outcome.kind == "info" and not is_read_only(command):
         note(f"splitbrain: the write may have taken effect, or not ({outcome.value}); read the key")
         raise click.exceptions.Exit(INCONCLUSIVE)
     leader_of(cluster)  # raises a more specific error if there is no leader
     raise CommandError(f"the request failed: {outcome.value}")
+
+
+def _confirmation(cluster: PersistentCluster, leader: str) -> str:
+    """Name the leader that acknowledged a write, and its term if it still leads."""
+    status = statuses(cluster, leader)[leader] if leader in cluster.nodes else {}
+    term = f", term {status['current_term']}" if status.get("role") == "leader" else ""
+    return f"ok (leader {leader}{term})"
 
 
 @with_examples("splitbrain cluster put greeting hello")
