@@ -251,12 +251,12 @@ def call_of(item: WorkItem, cls: type, number: int) -> object:
 
 
 def substitute_index(value: Any, number: int) -> Any:
-    """Replace ``{i}`` with ``number`` in every string nested in ``value``."""
+    """Replace ``{i}`` with ``number`` in every string nested in ``value``, keys included."""
     if isinstance(value, str):
         return value.replace("{i}", str(number))
     if type(value) in (list, tuple):
         return type(value)(substitute_index(item, number) for item in value)
     if isinstance(value, (dict, Map)):
-        items = {key: substitute_index(item, number) for key, item in value.items()}
+        items = dict(substitute_index(pair, number) for pair in value.items())
         return Map(items) if isinstance(value, Map) else items
     return value
