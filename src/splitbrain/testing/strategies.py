@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.testing.fault_strategies import fault_plans, max_time_of_strategy
@@ -34,6 +35,20 @@ def _node_ids(protocol: object, nodes: Nodes | Mapping[str, Nodes]) -> list[Node
         else:
             raise FieldError(group, "a positive count or a list of node ids", path=("nodes",))
     return ids
+
+
+def _require_clients(protocol: object, subject: object) -> None:
+    """Reject traffic for a protocol without clients, before Hypothesis shrinks that error."""
+    try:
+        kinds = parse_kinds(protocol)
+    except FieldError:  # a class may be importable only once the test runs
+        return
+    if not kinds.serving:
+        hint = (
+            "replace traffic= with workload=, a list of the protocol's operations such as "
+            '[{"at": "1s", "node": "n1", "invoke": NAME, "with": {...}}]'
+        )
+        raise FieldError(subject, "a protocol that serves clients", path=("traffic",), hint=hint)
 
 
 def scenarios(
@@ -67,7 +82,8 @@ def scenarios(
             addition to your ``faults``.
 
     Raises:
-        FieldError: If ``nodes`` is invalid, or a fault or call could fall after the run's end.
+        FieldError: If ``nodes`` is invalid, a fault or call could fall after the run's end, or
+            ``traffic`` is given for a protocol that serves no clients; that takes ``workload=``.
     """
     end_us = parse_duration(duration)
     names = _node_ids(protocol, nodes)
@@ -84,6 +100,8 @@ def scenarios(
         if isinstance(protocol, Mapping)
         else getattr(protocol, "__name__", protocol)
     )
+    if traffic is not None:
+        _require_clients(protocol, subject)
     head: Raw = {"name": "drawn", "title": f"A drawn scenario of {subject}", "protocol": protocol}
     head |= {"parameters": dict(parameters or {}), "nodes": nodes}
     links = networks() if link is None else link

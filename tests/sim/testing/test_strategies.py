@@ -230,3 +230,11 @@ def test_node_kinds_are_numbered_as_in_a_file(raw: dict[str, Any]) -> None:
 def test_node_kinds_need_the_nodes_of_each_kind() -> None:
     with pytest.raises(FieldError, match="the nodes of each kind"):
         scenarios(KINDS)
+
+
+def test_traffic_for_a_protocol_without_clients_is_rejected_before_any_draw() -> None:
+    with pytest.raises(FieldError, match=r"two-phase-commit.*workload="):
+        scenarios("two-phase-commit", traffic=workloads(until="3s"))
+    scenarios("importable_later:Server", traffic=workloads(until="3s"))
+    kinds = {"a": "importable_later:A", "b": "importable_later:B"}
+    scenarios(kinds, nodes={"a": 1, "b": 1}, traffic=workloads(until="3s"))
