@@ -32,10 +32,11 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
+from splitbrain.sim.faults.describe import describe_for_trace
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
-from splitbrain.sim.faults.plan import Plan, describe
+from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.usage import postponed
 from splitbrain.sim.programs.lifecycle import CannotRun, RestartRun
 from splitbrain.sim.programs.output import TRACE_ONLY
@@ -142,7 +143,7 @@ class ActiveRun:
             **_fault_targets(self.scenario),
         )
         coming = (*kept, *drawn.faults)
-        injector.replace_upcoming_faults(coming, [describe(fault) for fault in coming])
+        injector.replace_upcoming_faults(coming, [describe_for_trace(fault) for fault in coming])
 
     def result(self, error: RunError | None = None) -> RunResult:
         """Return the run so far, without evaluating checks; ``error`` is a protocol's exception."""
@@ -201,7 +202,7 @@ def begin(
     injector = Injector(
         cluster,
         plan.faults,
-        [describe(x) for x in plan.faults],
+        [describe_for_trace(x) for x in plan.faults],
         subjects=scenario.nodes,
         restarted=scenario.restarted,
     )

@@ -1,7 +1,7 @@
 """One-line descriptions of faults, for reports, traces and the viewer.
 
-The descriptions are stored in ``fault`` and ``heal`` events and so are covered by the trace digest.
-Changing their wording makes previously stored traces replay as different.
+The texts of `describe_for_trace` are stored in ``fault`` and ``heal`` events and so are
+covered by the trace digest. Changing their wording makes stored traces replay as different.
 """
 
 from __future__ import annotations
@@ -43,6 +43,28 @@ from splitbrain.sim.units import format_duration as t
 
 def describe(fault: Fault) -> str:
     """Describe a fault in one line, such as "n1 crashes at 5s and recovers at 8s"."""
+    return reword_drift(describe_for_trace(fault))
+
+
+def format_drift(ppm: int) -> str:
+    """Describe a clock's rate: in ppm, or as a factor if it is off by a tenth or more."""
+    if abs(ppm) < 100_000:
+        return f"{abs(ppm)} ppm too {'fast' if ppm >= 0 else 'slow'}"
+    factor = max(1, 1_000_000 + ppm) / 1_000_000  # overlapping drifts never stop a clock
+    return f"{factor:f}".rstrip("0").rstrip(".") + " times as fast"
+
+
+def reword_drift(text: str) -> str:
+    """Rewrite the drift in a text of `describe_for_trace`, which always gives it in ppm."""
+    return re.sub(
+        r"(\d+) ppm too (fast|slow)",
+        lambda found: format_drift(int(found[1]) * (1 if found[2] == "fast" else -1)),
+        text,
+    )
+
+
+def describe_for_trace(fault: Fault) -> str:
+    """Describe a fault in the fixed wording of traces."""
     if fault.after is not None:
         return (
             f"{_format_trigger(fault, fault.after)}, {_format_triggered_action(fault, fault.after)}"
@@ -64,7 +86,7 @@ def _format_trigger(fault: Fault, after: Trigger) -> str:
 
 def _format_triggered_action(fault: Fault, after: Trigger) -> str:
     """Describe what an event-triggered fault does, without mentioning a start time."""
-    text = describe(replace(fault, at_us=0, until_us=None, after=None))
+    text = describe_for_trace(replace(fault, at_us=0, until_us=None, after=None))
     text = re.sub(rf" ?\b(at {t(0)}|from {t(0)} on)\b", "", text, count=1).strip()
     text = text.replace(
         "the first step", "that step" if is_mid_step_crash(fault) else "its next step"

@@ -11,11 +11,12 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.describe import describe_for_trace
 from splitbrain.sim.faults.downtime import peak_nodes_down
 from splitbrain.sim.faults.network_effects import NetworkEffects
 from splitbrain.sim.faults.node_effects import NodeEffects
 from splitbrain.sim.faults.node_effects import RestartFactory as RestartFactory
-from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.faults.target_resolver import TargetResolver
 from splitbrain.sim.faults.triggers import TriggerMonitor
 from splitbrain.sim.faults.usage import Undo as Undo
@@ -130,7 +131,7 @@ class Injector:
         usage = Usage(len(self.usage), fault, is_injected=True)
         usage.postpone(self.cluster.startup.offset_us)
         self.usage.append(usage)
-        self.texts.append(describe(fault))
+        self.texts.append(describe_for_trace(fault))
         byzantine = self.cluster.byzantine
         self._prepare_cluster_for_plan([fault])
         self.cluster.byzantine = byzantine | self.cluster.byzantine
@@ -209,7 +210,7 @@ class Injector:
             return -1
         text = self.texts[usage.index]
         if usage.offset_us:  # a trace gives the times of the run
-            text = describe(postponed(usage.fault, usage.offset_us))
+            text = describe_for_trace(postponed(usage.fault, usage.offset_us))
         if usage.is_injected and kind == "fault":  # the header's plan lacks it
             more["entry"] = serialize_plan(Plan((usage.fault,)))[0]
         return recorder.record_event(

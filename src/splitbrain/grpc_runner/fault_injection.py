@@ -14,8 +14,9 @@ from splitbrain.grpc_runner.run_log import PartitionInterval
 from splitbrain.grpc_runner.wire_rules import Pairs, pairs_of, rules_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.describe import describe_for_trace
 from splitbrain.sim.faults.inject import ENVIRONMENT_FAULTS, RestartFactory, Usage
-from splitbrain.sim.faults.plan import Plan, describe
+from splitbrain.sim.faults.plan import Plan
 
 Undo = Callable[[], Awaitable[None]]
 
@@ -84,7 +85,7 @@ class Injector:
         await undo()
 
     def _note(self, usage: Usage, kind: str) -> None:
-        self.conditions.note("", kind, usage.index, text=describe(usage.fault))
+        self.conditions.note("", kind, usage.index, text=describe_for_trace(usage.fault))
 
     async def close(self) -> None:
         """Cancel all fault injection tasks in progress."""

@@ -16,6 +16,7 @@ from splitbrain.report.explanation.facts import facts_in
 from splitbrain.report.explanation.model import MAX_STEPS, Explanation
 from splitbrain.report.explanation.values import format_payload
 from splitbrain.report.failure_narrative import counterexample, narrate_failure, summarize_violation
+from splitbrain.sim.trace.read import read_trace
 
 
 @sb.message
@@ -273,3 +274,31 @@ VALUES = st.recursive(
 def test_any_value_is_formatted_on_one_short_line(value):
     text = format_payload(value, 60, dict.fromkeys([*facts_in(value)][:2], 1.0))
     assert text and "\n" not in text and len(text) < 400
+
+
+def test_drift_is_given_as_the_clocks_rate_until_it_ends(tmp_path) -> None:
+    write = {"write": {"n2/x": 1, "n3/y": 1}}
+    run = sb.run(
+        {
+            "protocol": "two-phase-commit",
+            "mistake": "aborts-in-doubt",
+            "parameters": {"shards": ["n2", "n3"]},
+            "nodes": 3,
+            "link": {"latency": "10ms"},
+            "workload": [{"at": "1s", "node": "n1", "invoke": "Transact", "with": write}],
+            "faults": [{"at": "1s", "until": "1025ms", "clock_drift": "n2", "ppm": 32_000_000}],
+            "checks": ["atomic-commit"],
+            "duration": "3s",
+        },
+        out=tmp_path,
+    )
+    explanation = sb.explain(run)
+    assert [step.action for step in explanation.steps if step.kind == "clock"] == [
+        "its clock runs 33 times as fast",
+        "its clock runs normally again",
+    ]
+    assert "the clock of n2 runs 33 times as fast" in str(explanation)
+    # The digest covers this text, so it keeps its wording.
+    events = read_trace(tmp_path / "trace.jsonl.gz").events
+    (fault,) = (event for event in events if event["kind"] == "fault")
+    assert fault["text"] == "from 1s to 1.025s the clock of n2 runs 32000000 ppm too fast"

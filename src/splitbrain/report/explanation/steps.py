@@ -24,6 +24,7 @@ from splitbrain.report.explanation.values import (
     without_fields,
 )
 from splitbrain.report.number_format import duration, format_timestamp
+from splitbrain.sim.faults.describe import format_drift
 from splitbrain.sim.trace.validate import STEPS, WIRE, Event
 
 _PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths
@@ -65,7 +66,7 @@ class StepWriter:
         elif kind in _OUTAGES:
             action, effects = self._outage(event), [*self._erased(event)]
         else:
-            action = _node_event(event)
+            action = self._drift(event) if "ppm" in event else _node_event(event)
             effects = [self._list_changes(changes)] if (changes := self._changes[number]) else []
         return Step(
             event=number,
@@ -189,6 +190,12 @@ class StepWriter:
                 texts.append(f"{change.name} {'changes' if old == new else f'{old} → {new}'}")
         return ", ".join(texts + ["…"] * (len(texts) < len(changes)))
 
+    def _drift(self, event: Event) -> str:
+        """Describe the clock's rate after an event, which records only the change."""
+        changes = self._found.events.of_kinds(("clock",), event["id"])
+        ppm = sum(one.get("ppm", 0) for one in changes if one["node"] == event["node"])
+        return f"its clock runs {format_drift(ppm) if ppm else 'normally again'}"
+
     def _outage(self, event: Event) -> str:
         verb, ending = _OUTAGES[event["kind"]]
         ends = self._found.events.of_kinds((ending,), self._found.end)
@@ -240,8 +247,6 @@ def _node_event(event: Event) -> str:
     match event:
         case {"kind": "join", "twin_of": original}:
             return f"joins as a Byzantine twin of {original}"
-        case {"kind": "clock", "ppm": drift}:
-            return f"its clock drifts by {drift} ppm"
         case {"kind": "clock", "by": offset}:
             return f"its clock jumps by {duration(offset)}"
         case {"kind": "disk", "why": why}:

@@ -30,9 +30,10 @@ from splitbrain.sim.explore.model import Model, without
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.explore.steps import Envelope, Step
+from splitbrain.sim.faults.describe import describe_for_trace
 from splitbrain.sim.faults.faults import Crash, Fault, Partition, Twin, node_targets
 from splitbrain.sim.faults.inject import Usage
-from splitbrain.sim.faults.plan import Plan, describe
+from splitbrain.sim.faults.plan import Plan
 
 STEP_US = 1 * MS
 SendsByMessage = dict[Envelope, list[tuple[int, int]]]
@@ -271,5 +272,7 @@ class _PathReplayer:
             for n, f in enumerate(self.run.plan)
             if getattr(f, ends) == now and getattr(f, "targets", None) == targets
         )
-        event = recorder.record_event(now, None, kind, -1, fault=index, text=describe(fault))
+        event = recorder.record_event(
+            now, None, kind, -1, fault=index, text=describe_for_trace(fault)
+        )
         self.causes[about] = event
