@@ -40,7 +40,7 @@ def invoke(words, folder):
 @pytest.mark.skipif(sys.platform == "win32", reason="the workflow's steps need bash")
 def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, monkeypatch):
     runner, laptop = tmp_path / "runner" / "project", tmp_path / "laptop"
-    save_files("README", tmp_path)
+    save_files("fuzzing", tmp_path)
     protocol = (tmp_path / "election.py").read_text()
     for checkout in (runner, laptop):
         save_files("ci", checkout)

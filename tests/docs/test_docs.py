@@ -41,20 +41,19 @@ NOT_RUN = (
 tests/cli/test_tune.py runs the commands of "tune", which need a recording, and tests/servers those
 that need real servers. test_ci_page.py runs those of "ci".
 """
-FETCH_SERVERS = "examples/servers/fetch.sh"
-"""Marks a block whose commands need real servers; only their options are checked here."""
+README_NOT_RUN = ("serve ", "site ", "cluster ")
+"""The README's commands that serve, download or leave processes running."""
 
 
 def blocks(page: str, *languages: str) -> list[str]:
     return [text for info, text in FENCE.findall(PAGES[page]) if info in languages]
 
 
-def commands(page: str, *, with_servers: bool = True) -> list[tuple[str, str]]:
+def commands(page: str) -> list[tuple[str, str]]:
     """Return the arguments and the shown output of each splitbrain command on a page."""
     return [
         (line, output if block.startswith("$ ") else "")
         for block in blocks(page, "", "console")
-        if with_servers or FETCH_SERVERS not in block
         for line, output in COMMAND.findall(block.replace("\\\n", " "))
     ]
 
@@ -79,17 +78,17 @@ def run_pytest(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str
     return python(folder, "-m", "pytest", "-q", "-p", "no:cacheprovider", *arguments)
 
 
-def test_readme_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
-    save_files("README", tmp_path)
+def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
+    save_files("fuzzing", tmp_path)
     result = run_pytest(tmp_path, "test_election.py")
-    (story,) = blocks("README", "text")
+    (story,) = [text for text in blocks("fuzzing", "text") if "one_winner" in text]
     assert result.returncode == 1
     assert story in re.sub(r"(?m)^E {7}", "", result.stdout)
 
 
 @pytest.mark.slow
-def test_readme_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
-    save_files("README", tmp_path)
+def test_election_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
+    save_files("fuzzing", tmp_path)
     run_pytest(tmp_path)
     assert "2 failed" in run_pytest(tmp_path).stdout
     protocol = tmp_path / "election.py"
@@ -97,12 +96,40 @@ def test_readme_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> 
     assert "2 passed" in run_pytest(tmp_path).stdout
 
 
+@pytest.mark.slow
+def test_readme_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
+    save_files("README", tmp_path)
+    (bug,) = re.findall(r'`(mistake="[\w-]+")`', PAGES["README"])
+    test = tmp_path / "test_raft.py"
+    source = test.read_text().replace("checks=CHECKS", f"checks=CHECKS, {bug}")
+    # Shrinking is slow, and tests/testing covers it.
+    test.write_text(source.replace("deadline=None", "deadline=None, phases=['generate']"))
+    result = run_pytest(tmp_path, "--hypothesis-seed=1")
+    assert "1 failed" in result.stdout and "Property: " in result.stdout, result.stdout
+
+
+@pytest.mark.slow
+def test_readme_cluster_survives_a_killed_leader(tmp_path: Path) -> None:
+    pytest.importorskip("grpc")
+    steps = [step for step in commands("README") if step[0].startswith("cluster ")]
+    assert "green\n" in dict(steps).values()
+    try:
+        for line, output in steps:
+            check_command(line, output, tmp_path)
+    finally:
+        python(tmp_path, "-m", "splitbrain", "cluster", "down")
+
+
+def test_readme_is_short() -> None:
+    assert len(PAGES["README"].splitlines()) <= 170
+
+
 def test_readme_counts_the_seeded_bugs() -> None:
     assert re.search(rf"\b{len(SEEDED_BUGS)}\s\[seeded bugs", PAGES["README"])
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("page", "count"), [("tutorial", 2), ("testing", 7)])
+@pytest.mark.parametrize(("page", "count"), [("README", 1), ("tutorial", 2), ("testing", 7)])
 def test_example_tests_pass(page: str, count: int, tmp_path: Path) -> None:
     save_files(page, tmp_path)
     result = run_pytest(tmp_path)
@@ -130,9 +157,9 @@ def own_commands(page: str) -> list[tuple[str, str]]:
     """Return the commands that are run in order in the page's folder."""
     return [
         (line, output)
-        for line, output in commands(page, with_servers=False)
+        for line, output in commands(page)
         if not (page in NOT_RUN or PLACEHOLDER.search(line) or TOO_LONG.search(line))
-        and (page == "README" or not library_run(line, output))
+        and not (line.startswith(README_NOT_RUN) if page == "README" else library_run(line, output))
     ]
 
 

@@ -7,20 +7,17 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
-from pathlib import Path
 
 import pytest
 
 from splitbrain import __version__
-from tests.docs.test_docs import FENCE, FETCH_SERVERS, PAGES, blocks, save_files
+from tests.docs.test_docs import FENCE, PAGES, blocks, save_files
 from tests.installation import ROOT, built_wheel, install, must, run
 
 pytestmark = [pytest.mark.slow, pytest.mark.long]
 
 SETUP = re.compile(r"(make|pip|uv|git clone|\.|python3? -m (venv|pip)) ")
 """Matches the commands that install splitbrain, or that work only in a clone."""
-FAILING_TEST = "pytest test_election.py"
 
 
 def readme_commands() -> list[str]:
@@ -30,8 +27,6 @@ def readme_commands() -> list[str]:
     for language, block, span in re.findall(
         f"{FENCE.pattern}|{inline}", PAGES["README"], FENCE.flags
     ):
-        if FETCH_SERVERS in block:  # needs a clone and real servers, as tests/servers has
-            continue
         lines = block.replace("\\\n", " ").splitlines()
         if span:
             found.append(" ".join(span.split()))
@@ -42,30 +37,10 @@ def readme_commands() -> list[str]:
     return [line for line in found if not SETUP.match(line)]
 
 
-def create_project(folder: Path) -> None:
-    """Write the README's files, and the Maelstrom node that the reader supplies."""
-    folder.mkdir()
-    save_files("README", folder)
-    shutil.copy(ROOT / "examples/maelstrom/node.py", folder)
-    shutil.copy(ROOT / "examples/maelstrom/broadcast.py", folder / "node")
-    (folder / "node").chmod(0o755)
-
-
-def find_and_fix_the_bug(folder: Path, variables: dict[str, str]) -> None:
-    output = run(*FAILING_TEST.split(), cwd=folder, **variables).stdout
-    assert "1 failed" in output
-    message = " ".join(re.sub(r"(?m)^E\b", "", output).split())  # without pytest's margin
-    assert " ".join(blocks("README", "text")[0].split()) in message
-    assert "1 failed" in run("pytest", "test_regression.py", cwd=folder, **variables).stdout
-    protocol = folder / "election.py"
-    protocol.write_text(protocol.read_text().replace("sb.volatile(False)", "sb.durable(False)"))
-    assert "2 passed" in must(*FAILING_TEST.split(), "test_regression.py", cwd=folder, **variables)
-
-
 @pytest.mark.parametrize(
     ("installer", "source", "extras"),
     [
-        ("pip", "wheel", "testing"),
+        ("pip", "wheel", "grpc,testing"),
         ("pip", "git", "testing"),
         ("uv", "wheel", "testing"),
         ("uv", "git", "plot,testing"),
@@ -84,26 +59,30 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
         "XDG_CACHE_HOME": str(tmp_path_factory.getbasetemp() / "cache"),
     }
     folder = tmp_path / "project"
-    create_project(folder)
+    save_files("README", folder)
     assert __version__ in must(scripts / "splitbrain", "--version", cwd=folder)
     assert (scripts / "pytest").exists()
 
-    for line in readme_commands():
-        print("$", line)
-        if line.startswith(FAILING_TEST):
-            find_and_fix_the_bug(folder, variables)
-            continue
-        done = run("sh", "-c", line, cwd=folder, **variables)
-        code = re.search(r"# exit (\d)", line)
-        assert done.returncode == int(code[1] if code else 0), done.stdout + done.stderr
-        assert "Traceback" not in done.stderr
+    # `serve` runs until Ctrl-C, and `cluster` needs its extra.
+    skipped = ("splitbrain serve", *(() if "grpc" in extras else ("splitbrain cluster",)))
+    try:
+        for line in readme_commands():
+            if line.startswith(skipped):
+                continue
+            print("$", line)
+            done = run("sh", "-c", line, cwd=folder, **variables)
+            code = re.search(r"# exit (\d)", line)
+            assert done.returncode == int(code[1] if code else 0), done.stdout + done.stderr
+            assert "Traceback" not in done.stderr
+    finally:
+        run(scripts / "splitbrain", "cluster", "down", cwd=folder, **variables)
     for program in blocks("README", "python"):
         must("python", "-c", program, cwd=folder, **variables)
 
     # The examples' products also show that no kind of example was overlooked.
-    must("pytest", "test_store.py", "test_regression.py", cwd=folder, **variables)
+    must("pytest", "test_store.py", cwd=folder, **variables)
     assert (folder / "lab.html").stat().st_size > 1_000_000
-    for pattern in ("raft-split-brain-*", "*broadcast*"):
-        stored = min((folder / "runs").glob(pattern))
-        assert list(stored.glob("*.html"))
-        must("splitbrain", "replay", stored, cwd=folder, **variables)
+    assert (folder / "my-gossip.yaml").exists()
+    stored = min((folder / "runs").glob("raft-*"))
+    assert list(stored.glob("*.html"))
+    must("splitbrain", "replay", stored, cwd=folder, **variables)
