@@ -29,8 +29,8 @@ APART := -n 2 --dist loadfile $(EXTERNAL)
 help: ## show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
-demo: .venv/.ready ## run the first scenario: three failure detectors over five regions
-	$(BIN)/splitbrain run detectors-five-regions
+demo: .venv/.ready ## run the five core protocols, each under a partition and a crash
+	@$(BIN)/python -m examples.demo
 
 test: .venv/.ready ## run the fast tests
 	$(TESTS) --tier fast --record fast $(PARALLEL); failed=$$?; \

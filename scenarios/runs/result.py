@@ -190,6 +190,15 @@ class RunResult:
         return order.merge(self.observations, omit=self.unstored)
 
     @property
+    def timeline(self) -> Any:
+        """The faults and what the system did about them, in at most 12 ``entries``.
+
+        ``print(run.timeline)`` shows them as ``splitbrain run`` does.
+        """
+        # Imported lazily because the report package depends on this one.
+        return import_module("splitbrain.report.run_timeline").timeline(self)
+
+    @property
     def unused(self) -> list[Usage]:
         """The scheduled faults that had no effect on any node or message."""
         return [usage for usage in self.usage if not usage.touched]

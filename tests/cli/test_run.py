@@ -54,7 +54,7 @@ def test_a_fault_that_touched_nothing_is_inconclusive(splitbrain: Splitbrain, fo
     name = changed(folder, "{at: 2s, for: 1s, crash: n2}", "{at: 2s, recover: n2}")
     done = splitbrain("run", name)
     assert done.exit_code == 4
-    assert "unused" in done.stdout
+    assert "had no effect" in done.stdout
 
 
 def test_an_unknown_scenario_gets_a_suggestion(splitbrain: Splitbrain) -> None:
@@ -155,7 +155,7 @@ def test_our_own_bug_exits_with_3_and_asks_for_a_report(
     def fail(*_: object, **__: object) -> None:
         raise KeyError("lost")
 
-    monkeypatch.setattr("splitbrain.report.run_summary.report", fail)
+    monkeypatch.setattr("splitbrain.report.run_brief.brief_report", fail)
     done = splitbrain("run", tiny)
     assert done.exit_code == 3
     assert "internal error: KeyError: 'lost'" in done.stderr

@@ -51,7 +51,7 @@ class TestWithMatplotlib:
         named = json.loads(result.read_text())["artifacts"]["figures"]
         assert [Path(path).name for path in named] == ["suspicion.png", "suspicion.svg"]
         assert all(Path(path).stat().st_size > 1000 for path in named)
-        assert all(path in done.stdout for path in named)
+        assert named[0] in done.stdout
 
     def test_run_and_plot_choose_the_same_kind(self, splitbrain: Splitbrain) -> None:
         splitbrain("run", "two-phase-coordinator-crash")

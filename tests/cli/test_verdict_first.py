@@ -25,7 +25,7 @@ def test_the_verdict_does_not_wait_for_files(
     done = splitbrain("run", tiny)
     assert done.exit_code == 130
     assert "HOLDS: " in done.stdout
-    assert "digest" in done.stdout
+    assert "HOLDS" in done.stdout
     assert "folder: " not in done.stdout
     assert not Path("runs").exists()
 
@@ -38,7 +38,7 @@ def test_ctrl_c_during_plotting_keeps_the_run(
     plot = ["--plot", "mine.svg"] if name == "draw_into" else []
     done = splitbrain("run", tiny, *plot, "--out", "kept")
     assert done.exit_code == 130
-    assert done.stdout.endswith("folder:   kept\nview:     kept/view.html\n")
+    assert done.stdout.endswith("splitbrain view kept --open\n")
     files = {path.name for path in Path("kept").iterdir()}
     assert files == {".splitbrain", *known_files(Path("kept"))}
     assert all(is_generated(Path("kept") / file) for file in files - {".splitbrain"})

@@ -24,6 +24,7 @@ WORKING = [
     "show ping-ack",
     "new program service",
     "new protocol mutex",
+    "new scenario raft",
     "new server etcd",
     "validate mine.yaml",
     "run detectors-five-regions",

@@ -25,7 +25,7 @@ def rows(text: str, title: str) -> list[list[str]]:
 def test_report_tabulates_leaders_and_client_operations(
     splitbrain: Splitbrain, cut_off: Path
 ) -> None:
-    done = splitbrain("run", cut_off)
+    done = splitbrain("run", cut_off, "-v")
     assert done.exit_code == 0, done.output
     _, first, second = rows(done.stdout, "leaders")
     assert first[0] == "1" and first[-1] == "stepped down"
@@ -42,7 +42,7 @@ def test_report_tabulates_leaders_and_client_operations(
 
 @pytest.mark.slow
 def test_the_tables_agree_with_the_json(splitbrain: Splitbrain, cut_off: Path) -> None:
-    text = splitbrain("run", cut_off).stdout
+    text = splitbrain("run", cut_off, "-v").stdout
     found = json.loads(splitbrain("run", cut_off, "--json").stdout)["metrics"]
     total = rows(text, "client operations")[3]
     assert total[:2] == ["all", f"{found['operations']['ok']:,}"]
@@ -91,7 +91,7 @@ def test_unfinished_false_suspicion_is_counted_as_censored() -> None:
 
 
 def test_the_report_has_a_table_of_the_quality_of_service(splitbrain: Splitbrain) -> None:
-    done = splitbrain("run", "detectors-five-regions", "--seed", 3, "--set", "metrics=[qos]")
+    done = splitbrain("run", "detectors-five-regions", "-v", "--seed", 3, "--set", "metrics=[qos]")
     lines = done.stdout.splitlines()
     start = next(i for i, line in enumerate(lines) if line.startswith("quality of service"))
     table = lines[start + 2 : start + 14]

@@ -22,7 +22,7 @@ VIOLATED = "mistake-never-trusts-again"
 def test_report_shows_title_faults_messages_digest_and_folder(
     splitbrain: Splitbrain, tiny: Path
 ) -> None:
-    done = splitbrain("run", tiny)
+    done = splitbrain("run", tiny, "-v")
     found = json.loads(splitbrain("run", tiny, "--json").stdout)
     for expected in (
         "tiny: Three sites that agree",
@@ -39,7 +39,7 @@ def test_report_shows_title_faults_messages_digest_and_folder(
 def test_violation_report_shows_later_messages_and_a_working_replay_command(
     splitbrain: Splitbrain,
 ) -> None:
-    done = splitbrain("run", VIOLATED)
+    done = splitbrain("run", VIOLATED, "-v")
     assert "n1 must trust it from 38s on" in done.stdout
     assert re.search(r"n1  receives Heartbeat.* from n2.*likewise at least 10 more", done.stdout)
     (line,) = [line for line in done.stdout.splitlines() if line.startswith("replay:")]

@@ -24,6 +24,7 @@ from splitbrain.cli.common import (
     quiet_option,
     scenario_argument,
     trust_option,
+    verbose_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import (
@@ -64,6 +65,7 @@ class Settings:
     quiet: bool = False
     time_s: float | None = None
     overridden: bool = False
+    verbose: bool = False
 
     @property
     def silent(self) -> bool:
@@ -72,7 +74,7 @@ class Settings:
 
 
 @with_examples(
-    "splitbrain run detectors-five-regions",
+    "splitbrain run raft",
     "splitbrain run detectors-five-regions --num-seeds 20",
     "splitbrain run my-scenario.yaml --seed 7 --set link.loss=5% --set nodes=7",
     "splitbrain run my-scenario.yaml --plot run.svg",
@@ -124,6 +126,7 @@ class Settings:
 @trust_option("the Python code in a shared link or file")
 @json_option
 @quiet_option
+@verbose_option
 @click.pass_context
 def command(
     ctx: click.Context,
@@ -139,9 +142,9 @@ def command(
 
     A file or link shared from the browser lab (splitbrain site) also works.
 
-    Prints verdicts and metrics. Stores the trace, the result, the scenario, the faults, a viewer
-    (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-…. Set SPLITBRAIN_RUNS
-    to use a folder other than runs/.
+    Prints a timeline of what happened, and the verdict. Stores the trace, the result, the scenario,
+    the faults, a viewer (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-….
+    Set SPLITBRAIN_RUNS to use a folder other than runs/.
 
     Exits with 0 if all checks hold, 1 if one is violated, 4 if the result is inconclusive or --time
     ran out. If the protocol raises an exception, the run is stored up to there, and the code is 3.
@@ -199,7 +202,6 @@ def _run_twice(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> 
     return compare_runs(scenario, seeds[0], as_json=settings.as_json, quiet=settings.silent)
 
 
-@rare_gc(100_000)  # nearly all that one run allocates and keeps is needed until the command ends
 def _suggest_missing_sections(run: RunResult) -> None:
     from splitbrain.scenarios.advice import missing_sections
 
@@ -207,6 +209,7 @@ def _suggest_missing_sections(run: RunResult) -> None:
         note("\n  ".join(["\nTo get a verdict, write this in the scenario:", *lines]))
 
 
+@rare_gc(100_000)  # nearly all that one run allocates and keeps is needed until the command ends
 def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> int:
     """Run a single seed, print its report, and return the exit code.
 
@@ -219,12 +222,14 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         early_painter,
         plot_in_background,
     )
+    from splitbrain.report.run_brief import brief_report, next_commands
     from splitbrain.report.run_summary import last_lines, location_lines, report, speed
     from splitbrain.views.artifacts import add_figures
 
     check_run_folder(settings.out)
     if settings.plot is not None:
         check_plot_path(settings.plot)
+    verbose = settings.verbose
     default_plots = not settings.as_json and settings.plot is None
     with ExitStack() as meanwhile:
         painter = None
@@ -240,14 +245,14 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         folder = settings.out or new_run_folder(run, overridden=settings.overridden)
         try:
             if not settings.as_json:
-                print_text("\n".join(report(run, folder)))
+                print_text("\n".join(report(run, folder) if verbose else brief_report(run)))
         finally:  # store the run even if stdout is closed
             if default_plots:
                 beside = plot_in_background(run, remarks=not settings.quiet, painter=painter)
                 figures = meanwhile.enter_context(beside)
             result = store_run(run, folder, view=not settings.no_trace)
         if not settings.as_json:
-            _print_footer(location_lines(result))
+            _print_footer(location_lines(result) if verbose else next_commands(result))
             _suggest_missing_sections(run)
         if settings.plot is not None:
             draw_into(run, settings.plot)
@@ -256,9 +261,11 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             add_figures(result, drawn)
     if settings.as_json:
         print_json(result)
-    else:
+    elif verbose:
         _print_footer(last_lines(result))
-    if not settings.silent and settings.on == "simulator":
+    elif plots := result["artifacts"]["figures"]:
+        _print_footer([f"plot:     {plots[0]}"])
+    if verbose and not settings.silent and settings.on == "simulator":
         note(speed(run))
     return worst_exit_code([run.verdict.verdict])
 

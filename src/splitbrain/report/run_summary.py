@@ -41,6 +41,8 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
     """Yield the report lines for ``run``; ``folder`` is where the run's files will be written."""
     result, first = run.to_json(), explain(run)
     yield from _title(run)
+    if lines := [*run.timeline.lines()]:
+        yield from ("", *lines)
     yield from _verdicts(run, first, os.fspath(folder))
     yield from _faults(run, run.end_us if first is None else first.time_us)
     yield from _metrics(result, None if first is None else _MAX_METRIC_LINES)
@@ -52,6 +54,21 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
         yield from client_links(run.scenario)
     yield from _trace(run)
     yield from missing_key_lines(run.scenario.raw)
+    yield from _rerun(run, result)
+
+
+def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the parts of `report` that qualify a verdict, which the short report keeps."""
+    if run.verdict.verdict != "violated":
+        yield from (*_search_advice(run), *_skipped(run))
+    yield from (*_coverage_conditions(run), *_rejections(run), *_remarks(result))
+    if run.on == "simulator":
+        yield from client_links(run.scenario)
+    yield from missing_key_lines(run.scenario.raw)
+    yield from _rerun(run, result)
+
+
+def _rerun(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     if run.replayable is not None:
         pinned = "" if result["hash_seed"] is None else f" (PYTHONHASHSEED={result['hash_seed']})"
         outcome = "identical" if run.replayable else "DIFFERENT, so the failure may not replay"
@@ -88,7 +105,7 @@ def _verdicts(run: RunResult, first: Explanation | None, folder: str) -> Iterato
     verdict, broken = run.verdict, [found.verdict for _, found in run.checks].count("violated")
     why = verdict.why if first is None else f"{broken} of {len(run.checks)} checks"
     yield ""
-    yield f"{coloured(verdict.verdict, _VERDICT_LABELS[verdict.verdict])}: {why}"
+    yield f"{coloured(verdict.verdict, VERDICT_LABELS[verdict.verdict])}: {why}"
     if first is not None:
         yield from ("", *first.lines(wrap=True))
         if first.steps and run.cluster.recorder is not None:
@@ -204,7 +221,7 @@ def _why(name: str, found: Result) -> str:
     return f"expected: {CHECKS[name].text}" if broken and name in CHECKS else found.why
 
 
-_VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE"}
+VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE"}
 
 
 def _coverage_conditions(run: RunResult) -> Iterator[str]:

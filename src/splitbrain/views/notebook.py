@@ -26,7 +26,7 @@ _MAX_ITEMS = 12
 
 
 def run_html(run: RunResult) -> str:
-    """Render a run as HTML: the explanation of its failure, its verdicts and the viewer."""
+    """Render a run as HTML: its timeline, the explanation of its failure, verdicts and viewer."""
     scenario = run.scenario
     bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""
     about = (
@@ -41,6 +41,7 @@ def run_html(run: RunResult) -> str:
     return "".join(
         (
             f"<p><b>{escape(scenario.title)}</b><br>{escape(about)}</p>",
+            html.render_preformatted(str(run.timeline)),
             "" if explanation is None else explanation_html(explanation),
             html.render_table(("check", "verdict", "reason"), rows) if rows else "",
             frame(run),

@@ -168,9 +168,10 @@ def _from_memory(run: RunResult) -> Source:
 
 
 def explained_result(run: RunResult) -> dict[str, Any]:
-    """Return the run's result as JSON data, with its explanation if it failed."""
+    """Return the run's result as JSON data, with its timeline and any explanation."""
     found = explain(run)
-    return run.to_json() | ({} if found is None else {"explanation": found.to_json()})
+    result = run.to_json() | {"timeline": run.timeline.to_json()}
+    return result | ({} if found is None else {"explanation": found.to_json()})
 
 
 def first_failure_summary(run: RunResult) -> str:

@@ -8,6 +8,7 @@ const draw = () => {
     sb.recorded() ? '' : sb.el('p', { class: 'note' }, 'This run was not recorded: run it again with a trace to see its events.'),
     result?.verdict === 'violated' ? verdicts() : '',
     paragraphs(header.scenario?.text ?? ''),
+    result?.timeline?.length ? timeline(result.timeline) : '',
     result && result.verdict !== 'violated' ? verdicts() : '',
     story ? sb.el('section', {}, sb.el('h3', {}, 'Failure summary'), sb.el('p', { class: 'text' }, story)) : '',
     sb.run.faults.length ? faults() : '',
@@ -36,6 +37,9 @@ const verdicts = () => {
   });
   return sb.el('section', {}, sb.el('h3', {}, 'Checks'), sb.el('ul', {}, rows));
 };
+
+const timeline = (entries) =>
+  sb.el('section', {}, sb.el('h3', {}, 'What happened'), sb.el('ul', {}, entries.map(({ from_us: from, text }) => sb.el('li', {}, sb.el('b', {}, sb.time(from)), ` ${text}`))));
 
 const faults = () =>
   sb.el(

@@ -1,0 +1,116 @@
+"""The default report of a run: what ran, what happened, the verdicts and the next command."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
+from splitbrain.report import run_summary
+from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.faults import format_fault
+from splitbrain.report.metrics_brief import brief_metric_lines
+from splitbrain.report.number_format import in_seconds
+from splitbrain.report.run_timeline import timeline
+from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.check.result import Result
+
+_MAX_LISTED = 4
+
+
+def brief_report(run: RunResult) -> Iterator[str]:
+    """Yield the short report of a run. Whatever weakens its verdict is included."""
+    scenario, result = run.scenario, run.to_json()
+    title = f": {scenario.title}" * (scenario.title not in ("", scenario.name))
+    bug = f" with the seeded bug {scenario.mistake}" if scenario.mistake else title
+    real = f" on real processes over {run.on}" * (run.on == "grpc")
+    length = in_seconds(format_duration(run.end_us))
+    size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
+    yield from wrapped(f"{scenario.name}{bug} ({size})")
+    if scenario.drawn:
+        yield from wrapped(f"drawn: {format_settings(scenario.drawn)}")
+    if lines := [*timeline(run).lines()]:
+        yield from ("", *lines)
+    if metrics := [*brief_metric_lines(result)]:
+        yield from ("", *metrics)
+    yield from ("", *_verdict(run))
+    if run.verdict.verdict != "violated":
+        yield from _not_tested(run)
+    yield from run_summary.caveats(run, result)
+
+
+def _verdict(run: RunResult) -> Iterator[str]:
+    def labelled(verdict: str, text: str) -> Iterator[str]:
+        label = run_summary.VERDICT_LABELS[verdict]
+        first, *rest = wrapped(f"{label}: {text}")
+        yield from (coloured(verdict, label) + first.removeprefix(label), *rest)
+
+    verdict, first = run.verdict, explain(run)
+    if first is not None:
+        yield from labelled("violated", f"{first.check}: {first.property}")
+        yield from first.brief_lines(faults=False)
+        for kind, found in failures(run)[1:]:
+            yield from wrapped(f"also violated: {kind}: {found.why}")
+    elif verdict.verdict == "ok":
+        names = [_with_main_count(name, found) for name, found in run.checks]
+        many = len(names) > _MAX_LISTED
+        yield from labelled("ok", f"all {len(names)} checks" if many else ", ".join(names))
+    else:
+        yield from labelled(verdict.verdict, verdict.why)
+    for name, found in run.checks:
+        if found.verdict == "unknown" and (first or found.why not in verdict.why):
+            yield from wrapped(f"unknown: {name}: {found.why}")
+    if verdict.verdict != "ok" and (held := [n for n, f in run.checks if f.verdict == "ok"]):
+        yield from wrapped(f"ok: {', '.join(held)}")
+
+
+def _with_main_count(name: str, found: Result) -> str:
+    check, _, about = name.partition("[")
+    if ":" in about:  # a user's predicate, for which only its evaluations are counted
+        return f"{check}[{about.rpartition(':')[2]}"
+    main = next((one for one in found.evaluated if one.obligation.required), None)
+    return f"{name} ({main})" if main and check in CHECKS else name
+
+
+def _not_tested(run: RunResult) -> Iterator[str]:
+    if run.history and "operations" not in run.metrics:
+        succeeded = sum(op.outcome is not None and op.outcome.kind == "ok" for op in run.history)
+        yield f"  {succeeded:,} of {pluralize(len(run.history), 'request')} succeeded"
+    unused = {
+        name: [one.obligation for one in found.evaluated if not one.instances]
+        for name, found in run.checks
+        if found.verdict == "ok"
+    }
+    for name, rules in unused.items():
+        if rules:
+            texts = "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
+            listed = texts if len(rules) < 3 else f"{len(rules)} rules of {name} (see --verbose)"
+            yield from wrapped(f"not tested: {listed}", "  ")
+    idle = [format_fault(usage.fault, usage.trigger_status_suffix) for usage in run.unused]
+    if idle and run.verdict.rule != "faults-take-effect":
+        listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults (see --verbose)"
+        yield from wrapped(f"no effect: {listed}", "  ")
+
+
+def next_commands(result: Mapping[str, Any]) -> Iterator[str]:
+    """Yield what to open or type next, given the JSON result of a saved run."""
+    artifacts = result["artifacts"]
+    folder = shell.quote(artifacts["folder"])
+    yield ""
+    if artifacts["trace"] is None:
+        yield f"replay:   {run_summary.replay_command(result)}"
+    else:
+        yield f"watch:    splitbrain view {folder} --open"
+    if result["verdict"] == "violated":
+        yield f"explain:  splitbrain explain {folder}"
+        if "on" not in result:  # only simulated runs can be shrunk
+            yield f"minimize: {shell.with_trust(f'splitbrain shrink {folder}')}"

@@ -1,0 +1,119 @@
+"""Says what happened in a run: its faults, and what the system did about them.
+
+Facts are read from the documented observations and roles, never from a protocol's name. Faults and
+repairs divide the run into periods, and the similar facts of one period share a line.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import Hashable
+from itertools import pairwise
+from typing import TYPE_CHECKING
+
+from splitbrain.report.run_timeline import progress
+from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
+from splitbrain.report.run_timeline.faults import fault_facts, find_stops, fold_repair
+from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
+from splitbrain.report.run_timeline.suspicions import suspicion_facts
+from splitbrain.scenarios.checks.leadership import leadership_changes
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.sim.check.commit import collect_transactions
+from splitbrain.sim.check.elections import leader_tenures
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_RANKS = {"repair": 0, "fault": 1}
+
+
+def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
+    """Return the timeline of a run, in at most ``max_lines`` entries. It ends at a violation."""
+    if (Timeline, max_lines) not in run.known:
+        try:
+            facts = read_facts(run)
+        except (AttributeError, TypeError):
+            # A user's observation may have a documented name without its fields, unless a check
+            # reads it. The faults can still be listed.
+            facts = sorted(fault_facts(run, find_stops(run), lambda *_: ""), key=_order)
+        last = []
+        for kind, found in failures(run)[:1]:
+            at, nodes = found.counterexample.time_us, found.counterexample.nodes
+            facts = [fact for fact in facts if fact.at_us <= at]
+            text = f"the run stops with {kind}" if run.error else f"{kind} is violated"
+            last = [Entry(at, at, "violation", text, nodes)]
+        entries = [
+            Entry(one[0].at_us, one[-1].at_us, one[0].kind, one[0].describe(one), nodes_of(one))
+            for one in _summarize(facts, max_lines - len(last))
+        ]
+        run.known[Timeline, max_lines] = Timeline((*entries, *last))
+    result: Timeline = run.known[Timeline, max_lines]
+    return result
+
+
+def read_facts(run: RunResult) -> list[Fact]:
+    """Return everything that a timeline could mention, in time order."""
+    stops = find_stops(run)
+    tenures = leader_tenures(leadership_changes(run), (), run.end_us)
+    transactions = collect_transactions(run.stream, run.cluster.byzantine)
+    led = group_by(tenures, lambda one: one.node)
+    coordinators = {one.coordinator for one in transactions.values()}
+
+    def role_at(node: str, at: int) -> str:
+        if any(one.from_us <= at <= one.to_us for one in led.get(node, ())):
+            return "leader"
+        return "coordinator" * (coordinators == {node})
+
+    facts = [
+        *fault_facts(run, stops, role_at),
+        *progress.leader_facts(tenures),
+        *suspicion_facts(run, stops),
+        *progress.spread_facts(run),
+        *progress.transaction_facts(transactions, run.end_us),
+        *progress.observation_facts(run),
+    ]
+    if not 0 < len(transactions) < MAX_LINES:  # else each transaction's outcome has its own line
+        facts += progress.outage_facts(run, [one.at_us for one in facts if one.kind == "fault"])
+    return sorted(facts, key=_order)
+
+
+def _order(fact: Fact) -> tuple[int, int]:
+    return fact.at_us, _RANKS.get(fact.kind, 2)
+
+
+def _summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
+    """Group facts into lines, giving up the least useful detail until they fit."""
+    starts = sorted({fact.at_us for fact in facts if fact.kind in _RANKS})
+    merged: set[Hashable] = set()
+
+    def lines() -> list[list[Fact]]:
+        def line_of(fact: Fact) -> Hashable:
+            topic = bisect_right(starts, fact.at_us), fact.describe
+            return topic, None if topic in merged or None in merged else fact.key
+
+        return [*group_by(facts, line_of).values()]
+
+    topics = Counter((bisect_right(starts, one[0].at_us), one[0].describe) for one in lines())
+    excess = topics.total() - max_lines
+    for topic, count in topics.most_common():
+        if excess > 0:
+            merged.add(topic)
+            excess -= count - 1
+    if excess <= 0:
+        return lines()
+    merged.add(None)
+    if len(lines()) > max_lines:
+        for repair in (fact for fact in facts if fact.kind == "repair"):
+            fold_repair(repair)
+        facts = [fact for fact in facts if fact.kind != "repair"]
+    if len(lines()) > max_lines:
+        facts = [fact for fact in facts if not fact.is_minor]
+    if len(lines()) > max_lines:
+        starts = sorted({fact.at_us for fact in facts if fact.kind == "fault"})
+        starts = starts[:: len(starts) // max_lines + 1]
+    while starts and len(lines()) > max_lines:  # merge the two shortest neighbouring periods
+        edges = [0, *starts, facts[-1].at_us]
+        lengths = [after - before for before, after in pairwise(edges)]
+        del starts[min(range(len(starts)), key=lambda n: lengths[n] + lengths[n + 1])]
+    return lines()[:max_lines]

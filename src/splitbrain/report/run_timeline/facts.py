@@ -1,0 +1,98 @@
+"""The facts from which a timeline is made, and the wording that all kinds of fact share."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from dataclasses import dataclass
+from typing import TypeVar
+
+from splitbrain.report.number_format import duration
+
+T, K = TypeVar("T"), TypeVar("K")
+TEXT_WIDTH = 80
+_MAX_NAMES = 5
+
+
+@dataclass(slots=True, eq=False)
+class Fact:
+    """One thing that happened.
+
+    Attributes:
+        at_us: When it happened or began.
+        kind: The kind of its entry.
+        describe: Puts one or more facts that have this same function into words.
+        nodes: Where it happened.
+        text: The fact in words, or the part of them that ``describe`` needs.
+        key: Facts with different keys get separate lines, as long as there is room.
+        until_us: When it ended; None if it never did, or is not a period.
+        label: A category by which ``describe`` counts facts, such as a detector's name.
+        is_minor: Whether it is left out before neighbouring faults are merged.
+    """
+
+    at_us: int
+    kind: str
+    describe: Callable[[Sequence[Fact]], str]
+    nodes: tuple[str, ...] = ()
+    text: str = ""
+    key: Hashable = None
+    until_us: int | None = None
+    label: str = ""
+    is_minor: bool = False
+
+
+def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
+    """Group items by a key, in the order of first occurrence."""
+    groups: dict[K, list[T]] = {}
+    for item in items:
+        groups.setdefault(key(item), []).append(item)
+    return groups
+
+
+def nodes_of(facts: Iterable[Fact]) -> tuple[str, ...]:
+    """Return the distinct nodes of some facts."""
+    return tuple(dict.fromkeys(node for fact in facts for node in fact.nodes))
+
+
+def first_fitting(*texts: str) -> str:
+    """Return the first wording that fits a line, or else the last."""
+    return next((text for text in texts if len(text) <= TEXT_WIDTH), texts[-1])
+
+
+def joined(facts: Iterable[Fact]) -> str:
+    """Join the texts of some facts."""
+    return "; ".join(fact.text for fact in facts)
+
+
+def format_nodes(nodes: Iterable[str]) -> str:
+    """Name nodes with ranges, as in ``n1, n3–n7``; count them if that is still too long."""
+    parts = [re.split(r"([1-9]\d{0,8})$", node) for node in dict.fromkeys(nodes)]
+    ranges: list[list[tuple[str, int]]] = []
+    for stem, number in sorted((one[0], int(one[1]) if one[1:] else -1) for one in parts):
+        if ranges and ranges[-1][-1] == (stem, number - 1):
+            ranges[-1].append((stem, number))
+        else:
+            ranges.append([(stem, number)])
+    words: list[str] = []
+    for one in ranges:
+        names = [stem + (str(number) if number > 0 else "") for stem, number in one]
+        words += [f"{names[0]}–{names[-1]}"] if len(names) > 2 else names
+    return ", ".join(words) if len(words) <= _MAX_NAMES else f"{len(parts)} nodes"
+
+
+def with_verb(nodes: Sequence[str], singular: str, plural: str) -> str:
+    """Name distinct nodes, followed by the form of a verb that agrees with them."""
+    return f"{format_nodes(nodes)} {singular if len(nodes) == 1 else plural}"
+
+
+def format_range(lengths_us: Sequence[int]) -> str:
+    """Format the shortest and longest of some durations."""
+    return " to ".join(dict.fromkeys((duration(min(lengths_us)), duration(max(lengths_us)))))
+
+
+def format_lengths(facts: Sequence[Fact]) -> str:
+    """Say how long some periods lasted, without hiding those that never ended."""
+    ended = [fact.until_us - fact.at_us for fact in facts if fact.until_us is not None]
+    if not ended:
+        return "until the end"
+    return f"for {format_range(ended)}" + ", or until the end" * (len(ended) < len(facts))

@@ -1,0 +1,119 @@
+"""The faults that took effect in a run, with the nodes that they really hit."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.number_format import duration, in_seconds
+from splitbrain.report.run_timeline.facts import Fact, first_fitting, format_nodes, group_by, joined
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.describe import describe
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_ENDED_BY = {"recover": ("crash", "pause"), "resume": ("pause",), "join": ("leave",)}
+_VERBS = {
+    "crash": ("crashes", "crash", "restarts", "restart"),
+    "pause": ("pauses", "pause", "resumes", "resume"),
+    "leave": ("leaves", "leave", "joins", "join"),
+}
+_STOPPING = (f.Crash, f.Recover, f.CrashLoop, f.Restart, f.Pause, f.Resume)
+_NOUNS: dict[type[f.Fault], str] = {
+    f.Partition: "partition",
+    f.Disk: "disk fault",
+    f.Slow: "slowdown",
+    **dict.fromkeys((f.Link, f.Hold, f.Release, f.OneMessage), "network fault"),
+    **dict.fromkeys((f.ClockOffset, f.ClockDrift, f.ClockStep), "clock fault"),
+}
+
+
+@dataclass(slots=True)
+class Stop:
+    """A period in which a node was down, paused or absent."""
+
+    node: str
+    kind: str
+    at_us: int
+    until_us: int | None = None
+
+
+def find_stops(run: RunResult) -> list[Stop]:
+    """Return the nodes' stops, except those by which start-up delays a server."""
+    stops: list[Stop] = []
+    current: dict[tuple[str, str], Stop] = {}
+    for at, node, kind in run.cluster.lifecycle:
+        if kind in _VERBS and at >= run.startup_us and (node, kind) not in current:
+            current[node, kind] = Stop(node, kind, at)
+            stops.append(current[node, kind])
+        for ended in _ENDED_BY.get(kind, ()):
+            if stop := current.pop((node, ended), None):
+                stop.until_us = at
+    return stops
+
+
+def fault_facts(
+    run: RunResult, stops: Sequence[Stop], role_at: Callable[[str, int], str]
+) -> Iterator[Fact]:
+    """Yield each fault, followed by its repair if it had one."""
+
+    def name(nodes: Sequence[str], at: int) -> str:
+        roles = {node: role for node in nodes if (role := role_at(node, at))}
+        others = format_nodes(node for node in nodes if node not in roles)
+        return ", ".join(filter(None, [*(f"{n} ({role})" for n, role in roles.items()), others]))
+
+    def with_repair(fault: Fact, text: str) -> Iterator[Fact]:
+        yield fault
+        if fault.until_us is not None and fault.until_us < run.end_us:
+            yield Fact(fault.until_us, "repair", _describe_repairs, fault.nodes, text, fault)
+
+    for (at, until, kind), same in group_by(stops, lambda s: (s.at_us, s.until_us, s.kind)).items():
+        nodes = tuple(stop.node for stop in same)
+        stop, restart = _VERBS[kind][len(nodes) > 1 :: 2]
+        text, noun = f"{name(nodes, at)} {stop}", kind.replace("leave", "departure")
+        fact = Fact(at, "fault", _describe_faults, nodes, text, until_us=until, label=noun)
+        yield from with_repair(fact, f"{format_nodes(nodes)} {restart}")
+    for usage in run.usage:
+        fault = usage.fault_with_actual_times
+        if not usage.touched or fault is None or isinstance(fault, _STOPPING):
+            continue
+        noun, text = _NOUNS.get(type(fault), "node fault"), _without_times(fault)
+        if usage.groups:
+            split = {node for side in usage.groups for node in side}
+            bridge = format_nodes(node for node in usage.targets if node not in split)
+            text = "partition: " + " | ".join(name(side, fault.at_us) for side in usage.groups)
+            text += f", connected only through {bridge}" * bool(bridge)
+        fact = Fact(fault.at_us, "fault", _describe_faults, usage.targets, text, label=noun)
+        fact.until_us = None if isinstance(fault, f.OneMessage) else fault.until_us
+        yield from with_repair(fact, f"the {noun} {'heals' if noun == 'partition' else 'ends'}")
+
+
+def fold_repair(repair: Fact) -> None:
+    """Add a fault's duration to its text, so that its repair needs no line."""
+    fault = repair.key
+    assert isinstance(fault, Fact)
+    down = "down " * (fault.label == "crash")
+    fault.text += f", {down}for {duration(repair.at_us - fault.at_us)}"
+
+
+def _without_times(fault: f.Fault) -> str:
+    text = describe(replace(fault, at_us=0, until_us=None, after=None))
+    return in_seconds(re.sub(r"^(at 0s|from 0s on) ", "", text))
+
+
+def _describe_faults(facts: Sequence[Fact]) -> str:
+    if len(facts) == 1:
+        return facts[0].text
+    counts = (
+        pluralize(len(same), noun, "crashes" if noun == "crash" else "")
+        for noun, same in group_by(facts, lambda fact: fact.label).items()
+    )
+    return first_fitting(joined(facts), ", ".join(counts))
+
+
+def _describe_repairs(facts: Sequence[Fact]) -> str:
+    return first_fitting(joined(facts), f"{len(facts)} faults end")

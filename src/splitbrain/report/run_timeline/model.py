@@ -1,0 +1,63 @@
+"""The timeline of a run as data. Every front end renders it, and ``result.json`` stores it.
+
+All text in it may come from users' code, so a renderer must escape it for its medium.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import msgspec
+from msgspec import Struct
+
+from splitbrain._runtime.text import truncate
+from splitbrain.report.sanitize import one_line
+
+MAX_LINES = 12
+WIDTH = 100
+MARKS = {"fault": "!", "repair": "+", "violation": "x"}
+
+
+class Entry(Struct, frozen=True):
+    """One line of a timeline.
+
+    Attributes:
+        from_us: The time of the first event that the line describes.
+        to_us: The time of the last one.
+        kind: ``fault``, ``repair``, ``violation``, ``leader``, ``suspicion``, ``spread``,
+            ``transaction``, ``doubt``, ``outage`` or ``observation``.
+        text: What happened, in words.
+        nodes: The nodes at which it happened.
+    """
+
+    from_us: int
+    to_us: int
+    kind: str
+    text: str
+    nodes: tuple[str, ...] = ()
+
+
+class Timeline(Struct, frozen=True):
+    """A run's faults and what the system did about them, in time order, up to any violation."""
+
+    entries: tuple[Entry, ...] = ()
+
+    def to_json(self) -> list[dict[str, Any]]:
+        """Return the entries as JSON data."""
+        return [{**msgspec.structs.asdict(one), "nodes": [*one.nodes]} for one in self.entries]
+
+    def lines(self) -> Iterator[str]:
+        """Yield one line for each entry: ``!`` marks a fault, ``+`` its end, ``x`` a violation."""
+        digits = 1 if self.entries and self.entries[-1].from_us >= 10**7 else 3
+        times = [
+            "–".join(dict.fromkeys(f"{us / 1e6:.{digits}f}" for us in (one.from_us, one.to_us)))
+            for one in self.entries
+        ]
+        width = max(map(len, times), default=0)
+        for time, one in zip(times, self.entries, strict=True):
+            line = f"  {time:>{width}}s {MARKS.get(one.kind, ' ')} {one_line(one.text)}"
+            yield truncate(line, WIDTH)
+
+    def __str__(self) -> str:
+        return "\n".join(self.lines())
