@@ -34,8 +34,7 @@ CHECKS: Registry[Check] = Registry("checks", "a check", _load_check, BUNDLED_CHE
 
 def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     """Install the runtime monitors of the scenario's checks and return them by check name."""
-    is_wanted = "elections" in scenario.metrics or cluster.recorder is not None  # for the timeline
-    by_role = is_wanted and not is_bundled(scenario)
+    by_role = "elections" in scenario.metrics and not is_bundled(scenario)
     monitors: dict[str, Any] = {ROLE_MONITOR: RoleMonitor(cluster)} if by_role else {}
     for spec in scenario.checks:
         if (install := CHECKS[spec.id].attach) is not None:

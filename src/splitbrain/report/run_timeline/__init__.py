@@ -79,7 +79,8 @@ def read_facts(run: RunResult) -> list[Fact]:
 
 
 def _order(fact: Fact) -> tuple[int, int]:
-    return fact.at_us, _RANKS.get(fact.kind, 2)
+    is_instant = isinstance(fact.key, Fact) and fact.key.at_us == fact.at_us
+    return fact.at_us, 2 if is_instant else _RANKS.get(fact.kind, 2)  # a repair follows its fault
 
 
 def _summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:

@@ -16,7 +16,7 @@ from splitbrain.sim.faults.describe import describe
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-_ENDED_BY = {"recover": ("crash", "pause"), "resume": ("pause",), "join": ("leave",)}
+_ENDED_BY = {"recover": "crash", "resume": "pause", "join": "leave"}
 _VERBS = {
     "crash": ("crashes", "crash", "restarts", "restart"),
     "pause": ("pauses", "pause", "resumes", "resume"),
@@ -50,9 +50,10 @@ def find_stops(run: RunResult) -> list[Stop]:
         if kind in _VERBS and at >= run.startup_us and (node, kind) not in current:
             current[node, kind] = Stop(node, kind, at)
             stops.append(current[node, kind])
-        for ended in _ENDED_BY.get(kind, ()):
-            if stop := current.pop((node, ended), None):
-                stop.until_us = at
+        if kind == "crash":  # a paused node that crashes never resumes
+            current.pop((node, "pause"), None)
+        elif stop := current.pop((node, _ENDED_BY.get(kind, "")), None):
+            stop.until_us = at
     return stops
 
 
