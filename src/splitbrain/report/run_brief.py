@@ -58,8 +58,8 @@ def _verdict(run: RunResult) -> Iterator[str]:
     if first is not None:
         yield from labelled("violated", f"{first.check}: {first.property}")
         yield from first.brief_lines(faults=False)
-        for kind, found in failures(run)[1:]:
-            yield from wrapped(f"also violated: {kind}: {found.why}")
+        for kind, other in failures(run)[1:]:
+            yield from wrapped(f"also violated: {kind}: {other.why}")
     elif verdict.verdict == "ok":
         names = [_with_main_count(name, found) for name, found in run.checks]
         many = len(names) > _MAX_LISTED
@@ -93,7 +93,7 @@ def _not_tested(run: RunResult) -> Iterator[str]:
     for name, rules in unused.items():
         if rules:
             texts = "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
-            listed = texts if len(rules) < 3 else f"{len(rules)} rules of {name} (see --verbose)"
+            listed = texts if len(rules) < 3 else f"{len(rules)} rules of {name} (see --json)"
             yield from wrapped(f"not tested: {listed}", "  ")
     idle = [format_fault(usage.fault, usage.trigger_status_suffix) for usage in run.unused]
     if idle and run.verdict.rule != "faults-take-effect":

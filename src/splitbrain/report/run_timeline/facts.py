@@ -9,7 +9,8 @@ from typing import TypeVar
 
 from splitbrain.report.number_format import duration
 
-T, K = TypeVar("T"), TypeVar("K")
+T = TypeVar("T")
+K = TypeVar("K")
 TEXT_WIDTH = 80
 _MAX_NAMES = 5
 
