@@ -6,7 +6,7 @@ text: |
 protocol: two-phase-commit
 parameters: {presume: abort, inquire: 200ms}  # a participant in doubt asks again every 200 ms
 nodes: 4  # named n1, n2, ...
-link: {latency: 10ms}  # so votes are cast 10 ms into a transaction, and counted after 20 ms
+link: {latency: 9ms..11ms}  # votes are cast about 10 ms into a transaction, and counted after 20 ms
 workload:  # n1 coordinates; the key n2/x is stored on n2
   - {at: 1s, node: n1, invoke: Transact, with: {write: {n2/x: 1, n3/y: 1, n4/z: 1}}}
   - {at: 5s, node: n1, invoke: Transact, with: {add: {n2/x: 1, n3/y: 1, n4/z: 1}}}

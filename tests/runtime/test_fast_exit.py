@@ -69,5 +69,5 @@ def test_a_file_that_a_protocol_leaves_open_is_flushed(tmp_path: Path) -> None:
     )
     command = [sys.executable, "-m", "splitbrain", "run", "idle.yaml", "--no-trace"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert "simulated" in done.stderr
+    assert "nothing was checked" in done.stdout
     assert (tmp_path / "unflushed.log").read_text() == "imported"

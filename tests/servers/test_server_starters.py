@@ -26,13 +26,13 @@ def python(tmp_path_factory):
 
 def test_etcd_starter_fuzzes_and_catches_stale_reads(python):
     assert "cannot run yet" not in python("splitbrain new server etcd")
-    assert "1 ok" in python("splitbrain fuzz etcd.yaml --num-seeds 1 --workers 1")
+    assert "1 ok" in python("splitbrain fuzz etcd.yaml -v --num-seeds 1 --workers 1")
     assert "1 passed" in python("pytest -q -W error::UserWarning -k stale")
 
 
 def test_redis_starter_fuzzes_twenty_seeds_and_its_tests_pass(python):
     python("splitbrain new server redis --dir sub")
-    assert "20 ok" in python("splitbrain fuzz sub/redis.yaml --workers 1 --set duration=2s")
+    assert "20 ok" in python("splitbrain fuzz sub/redis.yaml -v --workers 1 --set duration=2s")
     assert "4 passed" in python("pytest -q -W error::UserWarning sub")
 
 

@@ -52,7 +52,7 @@ def in_new_processes(function, values, workers=1):
 
 
 def test_two_leaders_are_reported_with_rpcs_and_log_lines():
-    report = splitbrain("run", ELECTION, "--seed", 36)
+    report = splitbrain("run", ELECTION, "--seed", 36, "--verbose")
     assert "VIOLATED" in report and "RequestVote #1 response {term: 3 vote_granted: true}" in report
     assert "LEADER(n1:7000, term=4)" in report and "LEADER(n3:7000, term=4)" in report
 

@@ -163,7 +163,7 @@ def test_campaign_finds_a_lost_write_that_shrinks_and_is_fixed(as_user, monkeypa
     )
     files = {"register_client.py": CLIENT, "a.yaml": json.dumps(scenario)}
     as_user.write({**files, "server.py": REGISTER.format(flags="os.O_TRUNC")})
-    found = splitbrain("fuzz a.yaml --trust --num-seeds 2 --workers 2 -o found")
+    found = splitbrain("fuzz a.yaml -v --trust --num-seeds 2 --workers 2 -o found")
     assert "2 violated" in found.output, found.output
     steps = re.findall(r"^ +#\d+ .*", found.output, re.MULTILINE)
     assert any("crashes" in step for step in steps) and not any("v0" in step for step in steps)
