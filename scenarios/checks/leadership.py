@@ -7,6 +7,7 @@ case. Nodes may stay down; the scenario must leave as many up as the protocol ne
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import nullcontext, suppress
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
@@ -146,14 +147,19 @@ def _can_lead(process: object) -> bool:
 
 
 class RoleMonitor:
-    """Derives leader events from ``role``, for protocols that do not emit them."""
+    """Derives leader events from ``role``, for protocols that do not emit them.
 
-    def __init__(self, cluster: Cluster) -> None:
+    An ``optional`` monitor must not change the run, so it ignores properties that raise.
+    """
+
+    def __init__(self, cluster: Cluster, optional: bool = False) -> None:
         self.events: list[LeaderEvent] = []
+        self._ignored = suppress(Exception) if optional else nullcontext()
         self._leading: dict[str, tuple[object, int]] = {}  # node → incarnation, term
         for node in cluster.non_byzantine_nodes.values():
-            if has_role(node.process, "role"):
-                add_after_step_callback(node, self._after_step)
+            with self._ignored:
+                if has_role(node.process, "role"):
+                    add_after_step_callback(node, self._after_step)
 
         def note_stop(node: str, kind: str, event: int) -> None:
             if NODE_EVENTS.get(kind) in STOPS and node in self._leading:
@@ -163,9 +169,11 @@ class RoleMonitor:
         cluster.lifecycle_observers.append(note_stop)
 
     def _after_step(self, node: Node) -> None:
-        process, before = node.process, self._leading.pop(node.id, None)
-        if role_of(process) == "leader":
-            term = term_or_ballot_of(process)
+        process, term = node.process, None
+        with self._ignored:
+            term = term_or_ballot_of(process) if role_of(process) == "leader" else None
+        before = self._leading.pop(node.id, None)
+        if term is not None:
             self._leading[node.id] = process, term
             if before is None or before[0] is not process or before[1] != term:
                 self.events.append((node.cluster.now, node.id, BECAME, term))

@@ -34,8 +34,11 @@ CHECKS: Registry[Check] = Registry("checks", "a check", _load_check, BUNDLED_CHE
 
 def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     """Install the runtime monitors of the scenario's checks and return them by check name."""
-    by_role = "elections" in scenario.metrics and not is_bundled(scenario)
-    monitors: dict[str, Any] = {ROLE_MONITOR: RoleMonitor(cluster)} if by_role else {}
+    monitors: dict[str, Any] = {}
+    is_measured = "elections" in scenario.metrics
+    # The timeline of a traced run names leaders too. Campaigns are spared the cost.
+    if (is_measured or cluster.recorder is not None) and not is_bundled(scenario):
+        monitors[ROLE_MONITOR] = RoleMonitor(cluster, optional=not is_measured)
     for spec in scenario.checks:
         if (install := CHECKS[spec.id].attach) is not None:
             monitor = install(cluster, _parameters(spec))

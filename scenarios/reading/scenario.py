@@ -90,6 +90,9 @@ class _ParseContext:
     make: ProcessFactories | None = None
 
 
+UNTITLED = "Untitled scenario"
+
+
 def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenario:
     """Build a scenario from parsed YAML or JSON, or raise FieldErrors with all validation errors.
 
@@ -97,7 +100,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     """
     raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
     # The defaults become part of the data, so that a stored copy in another file keeps its name.
-    defaults = {"name": default_name(source), "title": "Untitled scenario"}
+    defaults = {"name": default_name(source), "title": UNTITLED}
     raw = {**{key: value for key, value in defaults.items() if key not in raw}, **raw}
     raw = with_absolute_directories(raw, source)
     fields = Fields(raw, KEYS, "a scenario")

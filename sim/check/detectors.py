@@ -32,7 +32,10 @@ def _property(
     return Obligation(rule, unit, f"{name}: {if_none}", name, text=text, liveness=liveness)
 
 
-_CRASH = "no process with a correct monitor crashed permanently: completeness was not exercised"
+_CRASH = (
+    "no process with a correct monitor crashed permanently: completeness was not exercised; "
+    "add a crash without `for` or `until`"
+)
 _BOTH_UP = "monitor and target were never up together: accuracy was not exercised"
 _CORRECT_PAIR = "there is no pair of correct processes: accuracy was not exercised"
 STRONG_COMPLETENESS = _property(

@@ -85,6 +85,7 @@ class NetworkEffects:
         there = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))
         usage.targets = usage.targets or tuple(cut.bridge)
         usage.groups = sort_groups(cut.groups(there))
+        usage.blocked = () if usage.groups else cut.blocked_links(there)
         if self.cluster.recorder is not None:
             self._record(usage, "fault", cut=cut.blocked_links(there))
         return self._install_rule(usage, cut)

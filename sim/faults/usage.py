@@ -23,6 +23,7 @@ class Usage:
     If a protocol event has triggered the fault, ``fired`` is a copy of the fault with its actual
     start and end times. So it is for a timed fault that start-up has postponed by ``offset_us``.
     ``groups`` are the sides of a partition that splits the nodes, smallest first.
+    ``blocked`` pairs senders with the nodes that they cannot reach, for any other partition.
     ``is_injected`` marks a fault that a SimPy process has added during the run.
     """
 
@@ -35,6 +36,7 @@ class Usage:
     offset_us: int = 0
     is_injected: bool = False
     groups: NodeGroups = ()
+    blocked: Sequence[tuple[Sequence[NodeId], Sequence[NodeId]]] = ()
 
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""

@@ -117,6 +117,88 @@ def test_spread_agrees_with_the_trace_within_the_size_limit(seed):
     assert len(timeline(run, max_lines=4).entries) <= 4
 
 
+def said(name, *changes):
+    return [entry.text for entry in sb.run(load_scenario(name, changes)).timeline.entries]
+
+
+def with_faults(name, faults):
+    return said(name, f"faults={faults}", "checks=[]")
+
+
+def test_false_suspicion_ends_when_the_suspect_crashes():
+    run = sb.run(
+        load_scenario("demo-heartbeat", ["faults=[{at: 5s, pause: n1}, {at: 10s, crash: n1}]"])
+    )
+    (entry,) = entries(run, "suspicion")
+    seconds = float(re.search(r"wrongly suspect n1 for (?:about )?([\d.]+)s", entry.text)[1])
+    assert seconds == pytest.approx(10 - entry.from_us / 1e6, abs=0.05)
+    assert not entries(run, "repair")  # a crashed node does not resume
+
+
+def test_suspicions_across_a_one_way_partition_name_only_real_pairs():
+    faults = "[{at: 5s, partition: {from: n1, to: n2}}, {at: 5s, partition: {from: n3, to: n4}}]"
+    *_, last = with_faults("demo-heartbeat", faults)
+    assert set(last.removesuffix(" across the partition").split("; ")) == {
+        "n2 suspects n1",
+        "n4 suspects n3",
+    }
+
+
+def test_faults_name_the_nodes_that_a_role_selected():
+    first, *rest = with_faults("demo-raft", "[{at: 1s, slow: leader, factor: 2}]")
+    assert rest[0].startswith(f"{first.split()[0]} takes 2 times")
+
+
+def test_instant_restart_follows_its_crash():
+    texts = with_faults("demo-raft", "[{at: 1s, restart: n1, parameters: {pre_vote: true}}]")
+    assert texts[1:3] == ["n1 crashes", "n1 restarts"]
+
+
+def test_overlapping_partitions_are_told_apart_when_they_heal():
+    faults = "[{at: 2s, for: 2s, partition: [[n1]]}, {at: 3s, for: 2s, partition: [[n2]]}]"
+    healed = [text for text in with_faults("demo-heartbeat", faults) if "heals" in text]
+    assert healed == ["the partition that began at 2s heals", "the partition heals"]
+
+
+def test_rumor_that_nobody_spreads_any_more_dies_out():
+    assert not any("dies out" in text for text in said("demo-gossip"))
+    changes = "parameters.k=1", "parameters.mode=push", "checks=[]"
+    run = sb.run(load_scenario("demo-gossip", changes))
+    reached = len(observed(run, "Learned"))
+    assert f"dies out after reaching {reached} of 20" in str(run.timeline)
+
+
+def test_membership_requests_are_listed_with_their_outcomes():
+    texts = said("hunt-joint-majorities")
+    cut_off, accepted = (text for text in texts if text.startswith("ChangeMembership"))
+    assert "unknown outcome" in cut_off and "AddVoter(n4)" in accepted
+    assert texts[-1] == "the voters become n1–n5"
+
+
+@sb.observation
+class Voted:
+    candidate: str
+
+
+@sb.process
+class Monarch:
+    me: sb.NodeId
+    peers: tuple[sb.NodeId, ...]
+
+    @property
+    def role(self):
+        return {"n1": "leader", "n2": "follower"}[self.me]  # raises on n3
+
+    def on_start(self, ctx):
+        ctx.observe(Voted("n1"))
+
+
+def test_users_roles_and_observations_with_documented_names_are_shown():
+    run = sb.run({"protocol": Monarch, "nodes": 3, "duration": "1s"})
+    texts = [entry.text for entry in run.timeline.entries]
+    assert texts == ["n1 leads", "n1–n3 report Voted(candidate='n1')"]
+
+
 def test_timeline_ends_at_the_violation_and_is_stored():
     run = sb.run(load_scenario("two-phase-partition", ["mistake=aborts-in-doubt"]))
     *earlier, last = explained_result(run)["timeline"]

@@ -45,6 +45,15 @@ def _line(family: str, found: Any) -> str:
     return f"{family}: {', '.join(values)}"
 
 
+def _straggler(metric: Mapping[str, Any]) -> str:
+    """Name the rank that the others wait for, if its own wait is clearly the shortest."""
+    if (rank := metric.get("waits_least")) is None:
+        return ""
+    wait_us = metric["ranks"][rank]["wait_us"]
+    is_clear = wait_us < 0.9 * metric["mean_us"]
+    return f"; {rank} arrives last and waits only {duration(wait_us)}" * is_clear
+
+
 def _many(number: int, noun: str) -> str:
     return f"{number:,} {noun}{'s' * (number != 1)}"
 
@@ -164,6 +173,7 @@ _LINES: Mapping[str, Callable[[_Found], str]] = {
     "collectives": lambda m: (
         f"{_many(m['completed'], 'all-reduce')} completed, with a mean wait of "
         + duration(m["mean_us"])
+        + _straggler(m)
         + f"; {_many(m.get('unfinished', 0), 'wait')} unfinished" * bool(m.get("unfinished"))
     ),
     "training": lambda m: (

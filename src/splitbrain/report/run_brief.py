@@ -6,18 +6,21 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import pluralize, truncate
 from splitbrain.report import run_summary
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.brief import WIDTH, wrapped
 from splitbrain.report.explanation.faults import format_fault
 from splitbrain.report.metrics_brief import brief_metric_lines
 from splitbrain.report.number_format import in_seconds
 from splitbrain.report.run_timeline import timeline
+from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.scenarios.reading.scenario import UNTITLED
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -25,19 +28,21 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
 
 _MAX_LISTED = 4
+_MORE = " (see --verbose)"
 
 
 def brief_report(run: RunResult) -> Iterator[str]:
     """Yield the short report of a run. Whatever weakens its verdict is included."""
     scenario, result = run.scenario, run.to_json()
-    title = f": {scenario.title}" * (scenario.title not in ("", scenario.name))
+    title = f": {scenario.title}" * (scenario.title not in ("", UNTITLED, scenario.name))
     bug = f" with the seeded bug {scenario.mistake}" if scenario.mistake else title
     real = f" on real processes over {run.on}" * (run.on == "grpc")
     length = in_seconds(format_duration(run.end_us))
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
     yield from wrapped(f"{scenario.name}{bug} ({size})")
     if scenario.drawn:
-        yield from wrapped(f"drawn: {format_settings(scenario.drawn)}")
+        drawn = one_line(f"drawn: {format_settings(scenario.drawn)}")
+        yield drawn if len(drawn) <= WIDTH else truncate(drawn, WIDTH - len(_MORE)) + _MORE
     if lines := [*timeline(run).lines()]:
         yield from ("", *lines)
     if metrics := [*brief_metric_lines(result)]:
@@ -82,9 +87,9 @@ def _with_main_count(name: str, found: Result) -> str:
 
 
 def _not_tested(run: RunResult) -> Iterator[str]:
-    if run.history and "operations" not in run.metrics:
-        succeeded = sum(op.outcome is not None and op.outcome.kind == "ok" for op in run.history)
-        yield f"  {succeeded:,} of {pluralize(len(run.history), 'request')} succeeded"
+    if (requests := operations_of(run)) and "operations" not in run.metrics:
+        succeeded = sum(op.outcome is not None and op.outcome.kind == "ok" for op in requests)
+        yield f"  {succeeded:,} of {pluralize(len(requests), 'request')} succeeded"
     unused = {
         name: [one.obligation for one in found.evaluated if not one.instances]
         for name, found in run.checks

@@ -76,7 +76,7 @@ def test_without_a_crash_completeness_was_not_exercised():
     result = fd.check_strong_completeness([pair("n1", "n2")], BOUND)
     assert result == Unknown(
         "strong completeness: no process with a correct monitor crashed permanently: "
-        "completeness was not exercised"
+        "completeness was not exercised; add a crash without `for` or `until`"
     )
     assert fd.check_strong_completeness([], BOUND).verdict == "unknown"
     recovers = pair("n1", "n2", downs=((40, 60),))

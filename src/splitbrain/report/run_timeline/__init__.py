@@ -12,10 +12,11 @@ from collections.abc import Hashable
 from itertools import pairwise
 from typing import TYPE_CHECKING
 
-from splitbrain.report.run_timeline import progress
+from splitbrain.report.run_timeline import operations, progress
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import fault_facts, find_stops, fold_repair
 from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
+from splitbrain.report.run_timeline.observations import observation_facts
 from splitbrain.report.run_timeline.suspicions import suspicion_facts
 from splitbrain.scenarios.checks.leadership import leadership_changes
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -31,12 +32,7 @@ _RANKS = {"repair": 0, "fault": 1}
 def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
     """Return the timeline of a run, in at most ``max_lines`` entries. It ends at a violation."""
     if (Timeline, max_lines) not in run.known:
-        try:
-            facts = read_facts(run)
-        except (AttributeError, TypeError):
-            # A user's observation may have a documented name without its fields, unless a check
-            # reads it. The faults can still be listed.
-            facts = sorted(fault_facts(run, find_stops(run), lambda *_: ""), key=_order)
+        facts = read_facts(run)
         last = []
         for kind, found in failures(run)[:1]:
             at, nodes = found.counterexample.time_us, found.counterexample.nodes
@@ -56,25 +52,33 @@ def read_facts(run: RunResult) -> list[Fact]:
     """Return everything that a timeline could mention, in time order."""
     stops = find_stops(run)
     tenures = leader_tenures(leadership_changes(run), (), run.end_us)
-    transactions = collect_transactions(run.stream, run.cluster.byzantine)
+    try:
+        transactions = collect_transactions(run.stream, run.cluster.byzantine)
+    except (AttributeError, TypeError):  # users' observations that only share the names
+        transactions = {}
+    spread = [*progress.spread_facts(run), *progress.extinction_facts(run)]
     led = group_by(tenures, lambda one: one.node)
     coordinators = {one.coordinator for one in transactions.values()}
+    few = [*transactions.values()] if len(transactions) < MAX_LINES else []
 
     def role_at(node: str, at: int) -> str:
         if any(one.from_us <= at <= one.to_us for one in led.get(node, ())):
             return "leader"
-        return "coordinator" * (coordinators == {node})
+        begun = [one.coordinator for one in few if one.began_us <= at]
+        return "coordinator" * (coordinators == {node} or begun[-1:] == [node])
 
     facts = [
         *fault_facts(run, stops, role_at),
         *progress.leader_facts(tenures),
         *suspicion_facts(run, stops),
-        *progress.spread_facts(run),
+        *spread,
         *progress.transaction_facts(transactions, run.end_us),
-        *progress.observation_facts(run),
+        *operations.operation_facts(run, are_covered=bool(spread or transactions)),
+        *operations.membership_facts(run),
+        *observation_facts(run, bool(transactions)),
     ]
-    if not 0 < len(transactions) < MAX_LINES:  # else each transaction's outcome has its own line
-        facts += progress.outage_facts(run, [one.at_us for one in facts if one.kind == "fault"])
+    if not few:  # else each transaction's outcome has its own line
+        facts += operations.outage_facts(run, [one.at_us for one in facts if one.kind == "fault"])
     return sorted(facts, key=_order)
 
 

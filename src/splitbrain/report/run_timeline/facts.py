@@ -13,6 +13,8 @@ T = TypeVar("T")
 K = TypeVar("K")
 TEXT_WIDTH = 80
 _MAX_NAMES = 5
+NOTICEABLE = 100
+"""A wait is mentioned if it takes more than the run's duration divided by this."""
 
 
 @dataclass(slots=True, eq=False)
@@ -88,7 +90,11 @@ def with_verb(nodes: Sequence[str], singular: str, plural: str) -> str:
 
 def format_range(lengths_us: Sequence[int]) -> str:
     """Format the shortest and longest of some durations."""
-    return " to ".join(dict.fromkeys((duration(min(lengths_us)), duration(max(lengths_us)))))
+    shortest, longest = (duration(us) if us else "0s" for us in (min(lengths_us), max(lengths_us)))
+    if shortest == longest:
+        return longest
+    is_narrow = min(lengths_us) > 0.95 * max(lengths_us)
+    return f"about {longest}" if is_narrow else f"{shortest} to {longest}"
 
 
 def format_lengths(facts: Sequence[Fact]) -> str:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
@@ -15,6 +15,7 @@ from splitbrain.sim.faults.describe import describe
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.faults.usage import Usage
 
 _ENDED_BY = {"recover": "crash", "resume": "pause", "join": "leave"}
 _VERBS = {
@@ -27,7 +28,7 @@ _NOUNS: dict[type[f.Fault], str] = {
     f.Partition: "partition",
     f.Disk: "disk fault",
     f.Slow: "slowdown",
-    **dict.fromkeys((f.Link, f.Hold, f.Release, f.OneMessage), "network fault"),
+    **dict.fromkeys((f.Link, f.Hold, f.OneMessage), "network fault"),
     **dict.fromkeys((f.ClockOffset, f.ClockDrift, f.ClockStep), "clock fault"),
 }
 
@@ -72,25 +73,52 @@ def fault_facts(
         if fault.until_us is not None and fault.until_us < run.end_us:
             yield Fact(fault.until_us, "repair", _describe_repairs, fault.nodes, text, fault)
 
-    for (at, until, kind), same in group_by(stops, lambda s: (s.at_us, s.until_us, s.kind)).items():
-        nodes = tuple(stop.node for stop in same)
+    for key, same in group_by(stops, lambda s: (s.at_us, s.until_us, s.kind)).items():
+        (at, until, kind), nodes = key, tuple(stop.node for stop in same)
         stop, restart = _VERBS[kind][len(nodes) > 1 :: 2]
         text, noun = f"{name(nodes, at)} {stop}", kind.replace("leave", "departure")
-        fact = Fact(at, "fault", _describe_faults, nodes, text, until_us=until, label=noun)
+        fact = Fact(at, "fault", _describe_faults, nodes, text, key, until, noun)
         yield from with_repair(fact, f"{format_nodes(nodes)} {restart}")
-    for usage in run.usage:
-        fault = usage.fault_with_actual_times
-        if not usage.touched or fault is None or isinstance(fault, _STOPPING):
+    used = [(u, u.fault_with_actual_times) for u in run.usage if u.touched]
+    releases = [fault.at_us for _, fault in used if isinstance(fault, f.Release)]
+    facts = []
+    for usage, fault in used:
+        if fault is None or isinstance(fault, (*_STOPPING, f.Release)):
             continue
-        noun, text = _NOUNS.get(type(fault), "node fault"), _without_times(fault)
-        if usage.groups:
-            split = {node for side in usage.groups for node in side}
-            bridge = format_nodes(node for node in usage.targets if node not in split)
-            text = "partition: " + " | ".join(name(side, fault.at_us) for side in usage.groups)
-            text += f", connected only through {bridge}" * bool(bridge)
-        fact = Fact(fault.at_us, "fault", _describe_faults, usage.targets, text, label=noun)
-        fact.until_us = None if isinstance(fault, f.OneMessage) else fault.until_us
-        yield from with_repair(fact, f"the {noun} {'heals' if noun == 'partition' else 'ends'}")
+        ends = [fault.until_us] if fault.until_us and not isinstance(fault, f.OneMessage) else []
+        ends += [at for at in releases if at >= fault.at_us and isinstance(fault, f.Hold)]
+        text = _describe_fault(usage, partial(name, at=fault.at_us))
+        fact = Fact(fault.at_us, "fault", _describe_faults, usage.targets, text, usage.index)
+        fact.until_us, fact.label = min(ends, default=None), _NOUNS.get(type(fault), "node fault")
+        facts.append(fact)
+    for noun, alike in group_by(facts, lambda fact: fact.label).items():
+        ending = "heals" if noun == "partition" else "ends"
+        for fact in alike:
+            end = fact.until_us or run.end_us
+            active = sum(one.at_us < end <= (one.until_us or run.end_us) for one in alike)
+            which = f" that began at {duration(fact.at_us)}" * (active > 1)
+            yield from with_repair(fact, f"the {noun}{which} {ending}")
+
+
+def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
+    """Describe a fault without its times, naming the nodes that a role or a draw selected."""
+    fault = usage.fault_with_actual_times
+    if usage.groups:
+        split = {node for side in usage.groups for node in side}
+        bridge = format_nodes(node for node in usage.targets if node not in split)
+        through = f", connected only through {bridge}" * bool(bridge)
+        return f"partition: {' | '.join(map(name, usage.groups))}{through}"
+    if usage.blocked and fault.shape == "one_way":
+        senders = [node for nodes, _ in usage.blocked for node in nodes]
+        receivers = [node for node in usage.blocked[0][1] if [node] != senders]
+        return f"nothing gets from {name(senders)} to {name(receivers)}"
+    chosen = ""
+    if usage.targets and hasattr(fault, "targets"):
+        fault = replace(fault, targets=f.node_targets(usage.targets))
+    elif usage.targets and not isinstance(fault, f.Partition):
+        chosen = f" (here {format_nodes(usage.targets)})"
+    text = describe(replace(fault, at_us=0, until_us=None, after=None))
+    return in_seconds(text.removeprefix("at 0s ").removeprefix("from 0s on ")) + chosen
 
 
 def fold_repair(repair: Fact) -> None:
@@ -101,11 +129,6 @@ def fold_repair(repair: Fact) -> None:
     fault.text += f", {down}for {duration(repair.at_us - fault.at_us)}"
 
 
-def _without_times(fault: f.Fault) -> str:
-    text = describe(replace(fault, at_us=0, until_us=None, after=None))
-    return in_seconds(re.sub(r"^(at 0s|from 0s on) ", "", text))
-
-
 def _describe_faults(facts: Sequence[Fact]) -> str:
     if len(facts) == 1:
         return facts[0].text
@@ -113,7 +136,8 @@ def _describe_faults(facts: Sequence[Fact]) -> str:
         pluralize(len(same), noun, "crashes" if noun == "crash" else "")
         for noun, same in group_by(facts, lambda fact: fact.label).items()
     )
-    return first_fitting(joined(facts), ", ".join(counts))
+    more = f"{facts[0].text}; {pluralize(len(facts) - 1, 'more fault')}"
+    return first_fitting(joined(facts), *[more] * (len(facts) == 2), ", ".join(counts))
 
 
 def _describe_repairs(facts: Sequence[Fact]) -> str:

@@ -12,10 +12,10 @@ import msgspec
 from msgspec import Struct
 
 from splitbrain._runtime.text import truncate
+from splitbrain.report.explanation.brief import WIDTH
 from splitbrain.report.sanitize import one_line
 
 MAX_LINES = 12
-WIDTH = 100
 MARKS = {"fault": "!", "repair": "+", "violation": "x"}
 
 
@@ -26,7 +26,8 @@ class Entry(Struct, frozen=True):
         from_us: The time of the first event that the line describes.
         to_us: The time of the last one.
         kind: ``fault``, ``repair``, ``violation``, ``leader``, ``suspicion``, ``spread``,
-            ``transaction``, ``doubt``, ``outage`` or ``observation``.
+            ``transaction``, ``doubt``, ``operation``, ``membership``, ``outage`` or
+            ``observation``.
         text: What happened, in words.
         nodes: The nodes at which it happened.
     """

@@ -1,4 +1,4 @@
-"""Leaders, the spread of updates, transactions, outages and other observations, as facts."""
+"""Leaders, the spread of updates and transactions, as facts."""
 
 from __future__ import annotations
 
@@ -7,37 +7,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
-from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.protocols.contract import field_of
 from splitbrain.report.run_timeline.facts import (
+    NOTICEABLE,
     Fact,
     first_fitting,
     format_lengths,
-    format_nodes,
-    group_by,
     joined,
     nodes_of,
     with_verb,
 )
-from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.sim.check.availability import find_outages, to_client_operations
+from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.sim.check.commit import Transaction, in_doubt_periods
 from splitbrain.sim.check.elections import Leadership
-from splitbrain.sim.programs.output import TRACE_ONLY
+from splitbrain.sim.check.stream import STOPS
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
-
-_NOTICEABLE = 100
-"""A wait is mentioned if it takes more than the run's duration divided by this."""
-_COVERED = frozenset(
-    ("BecameLeader", "SteppedDown", "Suspect", "Trust", "Learned", "Updated", "Began", "Voted")
-)
-_ROUTINE = frozenset(
-    (
-        *("Counted", "InDoubt", "Forced", "Wrote", "SuspicionLevel", "Stamped", "Sent"),
-        *("ClientStarted", "Committed", "SnapshotTaken", "Removed"),
-    )
-)
 
 
 def leader_facts(tenures: Sequence[Leadership]) -> Iterator[Fact]:
@@ -67,9 +53,9 @@ def spread_facts(run: RunResult) -> Iterator[Fact]:
     reached: dict[object, dict[str, None]] = {}
     total = len({*run.scenario.nodes, *run.cluster.nodes})
     for at, node, seen, _ in run.honest(run.settled):
-        if kind_of(seen) == "Learned":
+        if (kind := documented_kind(seen)) == "Learned":
             name = update = f"the rumor {field_of(seen, 'rumor')}"
-        elif kind_of(seen) == "Updated" and (writer := field_of(seen, "writer")):
+        elif kind == "Updated" and (writer := field_of(seen, "writer")):
             name = f"{writer}'s write of {field_of(seen, 'key')}"
             update = f"{name} {field_of(seen, 'version')}"
         else:
@@ -81,6 +67,34 @@ def spread_facts(run: RunResult) -> Iterator[Fact]:
             fact = Fact(at, "spread", _describe_spread, (node,), text, (update, len(nodes) == 1))
             fact.label, fact.until_us = update, at if len(nodes) == total else None
             yield fact
+
+
+def extinction_facts(run: RunResult) -> Iterator[Fact]:
+    """Yield each rumor that every node that knew it stopped spreading before it reached all."""
+    informed: dict[str, set[str]] = {}
+    spreading: dict[str, set[str]] = {}
+    last_us: dict[str, int] = {}
+    for at, node, seen, _ in run.honest(run.stream):
+        if (kind := documented_kind(seen)) == "Learned":
+            for nodes in (informed, spreading):
+                nodes.setdefault(str(field_of(seen, "rumor")), set()).add(node)
+        elif kind == "Removed" and (rumor := str(field_of(seen, "rumor"))) in spreading:
+            spreading[rumor].discard(node)
+            last_us[rumor] = at
+        elif seen in STOPS:
+            for rumor, active in spreading.items():
+                if node in active and rumor in last_us:
+                    last_us[rumor] = at
+                active.discard(node)
+    total = len({*run.scenario.nodes, *run.cluster.nodes})
+    for rumor, at in last_us.items():
+        if not spreading[rumor] and len(informed[rumor]) < total:
+            text = f"the rumor {rumor} dies out after reaching {len(informed[rumor])} of {total}"
+            yield Fact(at, "spread", _describe_extinctions, (), f"{text} nodes", rumor)
+
+
+def _describe_extinctions(facts: Sequence[Fact]) -> str:
+    return first_fitting(joined(facts), f"{len(facts)} rumors die out before reaching every node")
 
 
 def _describe_spread(facts: Sequence[Fact]) -> str:
@@ -106,7 +120,7 @@ def transaction_facts(found: Mapping[Any, Transaction], end_us: int) -> Iterator
                 text = f"{node} {does} {names[tx]}, which {one.decided[0][1]} has {did}"
                 yield Fact(at, "transaction", _describe_conflicts, (node,), text, tx)
     for tx, node, since, until in in_doubt_periods(found, end_us):
-        if (end_us if until is None else until) - since > end_us / _NOTICEABLE:
+        if (end_us if until is None else until) - since > end_us / NOTICEABLE:
             yield Fact(since, "doubt", _describe_doubts, (node,), names[tx], tx, until)
 
 
@@ -125,52 +139,3 @@ def _describe_doubts(facts: Sequence[Fact]) -> str:
     about = ", ".join(names) if len(names) < 4 else f"{len(names)} transactions"
     who = with_verb(nodes_of(facts), "is", "are")
     return f"{who} in doubt about {about} {format_lengths(facts)}"
-
-
-def outage_facts(run: RunResult, fault_times: Sequence[int]) -> Iterator[Fact]:
-    """Yield the periods in which requests were pending and none succeeded."""
-    operations = to_client_operations(operations_of(run), run.cluster.lifecycle)
-    last_us = max((one.completed_us or 0 for one in operations if one.kind == "ok"), default=-1)
-    for gap in find_outages(operations, run.end_us, run.scenario.unavailable_after_us).windows:
-        if gap.length_us > run.end_us / _NOTICEABLE:
-            until = gap.to_us if gap.to_us <= last_us else None
-            # A gap begins at the last success, which is often just before the fault that caused it.
-            soon = range(gap.from_us, gap.from_us + gap.length_us // 10)
-            since = min((at for at in fault_times if at in soon), default=gap.from_us)
-            yield Fact(since, "outage", _describe_outages, until_us=until)
-
-
-def _describe_outages(facts: Sequence[Fact]) -> str:
-    times = f" ({len(facts)} times)" * (len(facts) > 1)
-    return f"no request succeeds {format_lengths(facts)}{times}"
-
-
-def observation_facts(run: RunResult) -> Iterator[Fact]:
-    """Yield the observations that no other fact covers, such as those that users define."""
-    for at, node, seen, _ in run.honest(run.settled):
-        kind = kind_of(seen)
-        is_covered = kind in _COVERED or (kind == "Decided" and field_of(seen, "tx") is not None)
-        if not (is_covered or kind in _ROUTINE or type(seen) in TRACE_ONLY):
-            text = kind + _format_fields(seen)
-            yield Fact(at, "observation", _describe_observations, (node,), text, kind, label=kind)
-
-
-def _format_fields(seen: object) -> str:
-    """Format the scalar fields only: the text of other values may vary between processes."""
-    values = {name: getattr(seen, name, None) for name in getattr(seen, "__match_args__", ())}
-    shown = [f"{name}={v!r}" for name, v in values.items() if type(v) in (bool, int, str)]
-    return f"({', '.join(shown)})" if shown else ""
-
-
-def _describe_observations(facts: Sequence[Fact]) -> str:
-    def listed(groups: Mapping[str, Sequence[Fact]]) -> str:
-        return "; ".join(
-            f"{with_verb(nodes_of(same), 'reports', 'report')} {text}"
-            + f" ({len(same):,} times in all)" * (len(same) > len(nodes_of(same)))
-            for text, same in groups.items()
-        )
-
-    kinds = group_by(facts, lambda fact: fact.label)
-    counts = ", ".join(f"{len(same):,} × {kind}" for kind, same in kinds.items())
-    total = f"{format_nodes(nodes_of(facts))}: {counts}"
-    return first_fitting(listed(group_by(facts, lambda fact: fact.text)), listed(kinds), total)

@@ -8,71 +8,99 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
-from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.protocols.contract import field_of
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
     format_lengths,
     format_nodes,
     group_by,
-    nodes_of,
     with_verb,
 )
 from splitbrain.report.run_timeline.faults import Stop
+from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.sim.check.stream import STOPS
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.faults.usage import Usage
 
 
 def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
     """Yield each suspicion, and each return of trust in a node that was down or cut off."""
     stream: list[tuple[int, str, Any, int]] = run.honest(run.stream)
-    detectors = {field_of(o, "detector") for _, _, o, _ in stream if kind_of(o) == "Suspect"}
+    detectors = {str(field_of(o, "detector")) for *_, o, _ in stream if _is_suspicion(o)}
     down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)
-    cuts = [(u.fault_with_actual_times, u.groups) for u in run.usage if u.touched and u.groups]
-    of_down, across = partial(_describe, "who is down"), partial(_describe, "across the partition")
+    cuts = [usage for usage in run.usage if usage.touched and (usage.groups or usage.blocked)]
+    of_down = partial(_describe, ", who is down")
+    across = partial(_describe, " across the partition")
 
     def is_down(node: str, at: int) -> bool:
         own = down.get(node, ())
         index = bisect_right(own, at, key=lambda stop: stop.at_us)
         return index > 0 and at < (own[index - 1].until_us or at + 1)
 
-    def are_apart(node: str, peer: str, at: int) -> bool:
-        return any(
-            fault.at_us <= at < (fault.until_us or at + 1)
-            and sum((node in side) != (peer in side) for side in sides) == 2
-            for fault, sides in cuts
-        )
-
     held: dict[str, dict[tuple[str, str], Fact]] = {}
+    false: dict[str, list[Fact]] = {}
     for at, node, seen, _ in stream:
         if seen in STOPS:
             for fact in held.pop(node, {}).values():
-                fact.until_us = at
-        if (kind := kind_of(seen)) not in ("Suspect", "Trust") or field_of(seen, "peer") is None:
+                fact.until_us = fact.until_us or at
+            for fact in false.pop(node, ()):  # a suspicion of this node is now right
+                fact.until_us = fact.until_us or at
+        if (kind := documented_kind(seen)) not in ("Suspect", "Trust"):
             continue
         peer, own = str(seen.peer), held.setdefault(node, {})
         detector = str(field_of(seen, "detector")) if len(detectors) > 1 else ""
         if kind == "Suspect" and (peer, detector) not in own:
-            apart = across if are_apart(node, peer, at) else _describe_false
+            apart = across if any(_separates(u, node, peer, at) for u in cuts) else _describe_false
             describe = of_down if is_down(peer, at) else apart
             own[peer, detector] = Fact(at, "suspicion", describe, (node,), peer, label=detector)
+            if describe is _describe_false:
+                false.setdefault(peer, []).append(own[peer, detector])
             yield own[peer, detector]
         elif kind == "Trust" and (was := own.pop((peer, detector), None)):
-            was.until_us = at
-            if was.describe is not _describe_false:
+            if was.describe is _describe_false and was.until_us is None:
+                was.until_us = at
+            else:
                 yield Fact(at, "suspicion", _describe_trust, (node,), peer, is_minor=True)
 
 
+def _is_suspicion(seen: object) -> bool:
+    return documented_kind(seen) == "Suspect"
+
+
+def _separates(cut: Usage, node: str, peer: str, at: int) -> bool:
+    fault, directions = cut.fault_with_actual_times, ((node, peer), (peer, node))
+    return fault.at_us <= at < (fault.until_us or at + 1) and (
+        sum((node in side) != (peer in side) for side in cut.groups) == 2
+        or any(a in src and b in dst for src, dst in cut.blocked for a, b in directions)
+    )
+
+
+def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
+    """Say who suspects or trusts whom, without implying a pair that did not occur."""
+    by_node = group_by(facts, lambda fact: fact.nodes[0])
+    peers = {node: tuple(sorted({fact.text for fact in own})) for node, own in by_node.items()}
+    by_peers = group_by(peers, peers.__getitem__)
+    is_mutual = all(node in peers.get(peer, ()) for node in peers for peer in peers[node])
+    if is_mutual and len(by_peers) == 2:
+        sides = (f"{{{format_nodes(one)}}}" if one[1:] else one[0] for one in by_peers.values())
+        return f"{' and '.join(sides)} {plural} each other"
+    if is_mutual and all(len(own) == len(peers) - 1 for own in peers.values()):
+        return f"{format_nodes(peers)} {plural} each other"
+    return "; ".join(
+        f"{with_verb(nodes, singular, plural)} {format_nodes(own)}"
+        for own, nodes in by_peers.items()
+    )
+
+
 def _describe(circumstance: str, facts: Sequence[Fact]) -> str:
-    pairs, peers = {(f.nodes[0], f.text) for f in facts}, {f.text: None for f in facts}
+    peers = {fact.text: None for fact in facts}
     if len(peers) > 1:
         circumstance = circumstance.replace("who is", "who are")
-    who = f"{with_verb(nodes_of(facts), 'suspects', 'suspect')} {format_nodes(peers)}"
-    text = f"{who}{',' * circumstance.startswith('who')} {circumstance}"
-    if all((peer, node) in pairs for node, peer in pairs):
-        text = first_fitting(f"{format_nodes(peers)} suspect each other {circumstance}", text)
+    counted = f"{pluralize(len(facts), 'suspicion')} of {format_nodes(peers)}{circumstance}"
+    text = first_fitting(_who(facts, "suspects", "suspect") + circumstance, counted)
     by_detector = group_by(facts, lambda fact: fact.label).items()
     times = ", ".join(f"{name} by {same[-1].at_us / 1e6:.1f}s" for name, same in by_detector)
     return first_fitting(f"{text} ({times})", text) if facts[0].label else text
@@ -81,18 +109,14 @@ def _describe(circumstance: str, facts: Sequence[Fact]) -> str:
 def _describe_false(facts: Sequence[Fact]) -> str:
     by_detector = group_by(facts, lambda fact: fact.label).items()
     counts = ", ".join(f"{len(same)} by {name}" for name, same in by_detector)
-    who = with_verb(nodes_of(facts), "wrongly suspects", "wrongly suspect")
+    who = _who(facts, "wrongly suspects", "wrongly suspect")
     total, lengths = pluralize(len(facts), "false suspicion"), format_lengths(facts)
-    split = f" ({counts})" if facts[0].label else f" ({len(facts)} times)" * (len(facts) > 1)
-    peers = format_nodes(fact.text for fact in facts)
+    repeats = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
+    split = f" ({counts})" if facts[0].label else f" ({len(facts)} times)" * repeats
     counted = f"{total}{split * bool(facts[0].label)}, each {lengths}", f"{total}, each {lengths}"
-    if len(nodes_of(facts)) > 1 and peers == format_nodes(nodes_of(facts)):
-        return first_fitting(*counted)
-    return first_fitting(f"{who} {peers} {lengths}{split}", *counted)
+    return first_fitting(f"{who} {lengths}{split}", *counted)
 
 
 def _describe_trust(facts: Sequence[Fact]) -> str:
-    nodes, peers = nodes_of(facts), format_nodes(fact.text for fact in facts)
-    if len(nodes) > 1 and peers == format_nodes(nodes):
-        return f"{peers} trust each other again"
-    return f"{with_verb(nodes, 'trusts', 'trust')} {peers} again"
+    counted = f"{pluralize(len(facts), 'suspicion')} of {format_nodes(f.text for f in facts)} end"
+    return first_fitting(f"{_who(facts, 'trusts', 'trust')} again", counted)
