@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import nullcontext, suppress
 from enum import Enum
+from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import field_of, has_role
@@ -16,6 +17,7 @@ from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.sim.check.elections import (
     BECAME,
     STEPPED,
+    TERM_FIELDS,
     LeaderEvent,
     extract_leader_events,
     term_or_ballot_of,
@@ -146,6 +148,12 @@ def _can_lead(process: object) -> bool:
     return role is None or isinstance(role, str)
 
 
+def _caches(process: object) -> bool:
+    """Return whether reading the role or the term would store it in the process."""
+    found = (getattr(type(process), name, None) for name in ("role", *TERM_FIELDS))
+    return any(isinstance(one, cached_property) for one in found)
+
+
 class RoleMonitor:
     """Derives leader events from ``role``, for protocols that do not emit them.
 
@@ -158,7 +166,7 @@ class RoleMonitor:
         self._leading: dict[str, tuple[object, int]] = {}  # node → incarnation, term
         for node in cluster.non_byzantine_nodes.values():
             with self._ignored:
-                if has_role(node.process, "role"):
+                if not (optional and _caches(node.process)) and has_role(node.process, "role"):
                     add_after_step_callback(node, self._after_step)
 
         def note_stop(node: str, kind: str, event: int) -> None:

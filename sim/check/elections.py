@@ -28,6 +28,7 @@ Lifecycle = tuple[int, str, str]
 """A node lifecycle event: ``(time in µs, node, kind)``, such as ``crash`` or ``leave``."""
 
 BECAME, STEPPED = "BecameLeader", "SteppedDown"
+TERM_FIELDS = ("current_term", "term", "ballot", "view")
 _GONE = {"crash": "crashed", "leave": "left"}
 
 
@@ -127,7 +128,7 @@ class Elections:
 
 def term_or_ballot_of(holder: object) -> int:
     """Return the term, ballot number or view of a process or observation, or 0 if it has none."""
-    for name in ("current_term", "term", "ballot", "view"):
+    for name in TERM_FIELDS:
         value = field_of(holder, name)
         number = value[0] if isinstance(value, tuple) and value else value
         if type(number) is int:

@@ -138,7 +138,7 @@ def test_false_suspicion_ends_when_the_suspect_crashes():
 def test_suspicions_across_a_one_way_partition_name_only_real_pairs():
     faults = "[{at: 5s, partition: {from: n1, to: n2}}, {at: 5s, partition: {from: n3, to: n4}}]"
     *_, last = with_faults("demo-heartbeat", faults)
-    assert set(last.removesuffix(" across the partition").split("; ")) == {
+    assert set(last.removesuffix(" across the partition").split(", and ")) == {
         "n2 suspects n1",
         "n4 suspects n3",
     }
@@ -197,6 +197,12 @@ def test_users_roles_and_observations_with_documented_names_are_shown():
     run = sb.run({"protocol": Monarch, "nodes": 3, "duration": "1s"})
     texts = [entry.text for entry in run.timeline.entries]
     assert texts == ["n1 leads", "n1–n3 report Voted(candidate='n1')"]
+
+
+def test_leaders_of_separate_groups_are_no_rivals():
+    groups = {"protocol": {"a": "raft", "b": "raft"}, "nodes": {"a": 3, "b": 3}, "duration": "1s"}
+    texts = [entry.text for entry in sb.run(groups).timeline.entries]
+    assert len(texts) == 2 and all(re.fullmatch(r"n\d leads term \d", text) for text in texts)
 
 
 def test_timeline_ends_at_the_violation_and_is_stored():

@@ -50,7 +50,7 @@ def _straggler(metric: Mapping[str, Any]) -> str:
     if (rank := metric.get("waits_least")) is None:
         return ""
     wait_us = metric["ranks"][rank]["wait_us"]
-    is_clear = wait_us < 0.9 * metric["mean_us"]
+    is_clear: bool = wait_us < 0.9 * metric["mean_us"]
     return f"; {rank} arrives last and waits only {duration(wait_us)}" * is_clear
 
 

@@ -9,19 +9,19 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Hashable
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import TYPE_CHECKING
 
 from splitbrain.report.run_timeline import operations, progress
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import fault_facts, find_stops, fold_repair
+from splitbrain.report.run_timeline.leaders import leader_facts, tenures_by_group
 from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
-from splitbrain.report.run_timeline.observations import observation_facts
+from splitbrain.report.run_timeline.observations import documented_kind, observation_facts
 from splitbrain.report.run_timeline.suspicions import suspicion_facts
-from splitbrain.scenarios.checks.leadership import leadership_changes
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.sim.check.commit import collect_transactions
-from splitbrain.sim.check.elections import leader_tenures
+from splitbrain.sim.check.stream import NodeEvent
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -51,25 +51,27 @@ def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
 def read_facts(run: RunResult) -> list[Fact]:
     """Return everything that a timeline could mention, in time order."""
     stops = find_stops(run)
-    tenures = leader_tenures(leadership_changes(run), (), run.end_us)
+    groups = tenures_by_group(run)
     try:
-        transactions = collect_transactions(run.stream, run.cluster.byzantine)
-    except (AttributeError, TypeError):  # users' observations that only share the names
+        documented = [record for record in run.stream if _is_readable(record[2])]
+        transactions = collect_transactions(documented, run.cluster.byzantine)
+    except TypeError:  # users' observations whose fields only share the names
         transactions = {}
     spread = [*progress.spread_facts(run), *progress.extinction_facts(run)]
-    led = group_by(tenures, lambda one: one.node)
+    led = group_by(chain(*groups), lambda one: one.node)
     coordinators = {one.coordinator for one in transactions.values()}
     few = [*transactions.values()] if len(transactions) < MAX_LINES else []
 
     def role_at(node: str, at: int) -> str:
-        if any(one.from_us <= at <= one.to_us for one in led.get(node, ())):
+        own = led.get(node, ())
+        if (n := bisect_right(own, at, key=lambda one: one.from_us)) and at <= own[n - 1].to_us:
             return "leader"
         begun = [one.coordinator for one in few if one.began_us <= at]
         return "coordinator" * (coordinators == {node} or begun[-1:] == [node])
 
     facts = [
         *fault_facts(run, stops, role_at),
-        *progress.leader_facts(tenures),
+        *chain(*map(leader_facts, groups)),
         *suspicion_facts(run, stops),
         *spread,
         *progress.transaction_facts(transactions, run.end_us),
@@ -80,6 +82,10 @@ def read_facts(run: RunResult) -> list[Fact]:
     if not few:  # else each transaction's outcome has its own line
         facts += operations.outage_facts(run, [one.at_us for one in facts if one.kind == "fault"])
     return sorted(facts, key=_order)
+
+
+def _is_readable(seen: object) -> bool:
+    return isinstance(seen, NodeEvent) or bool(documented_kind(seen))
 
 
 def _order(fact: Fact) -> tuple[int, int]:
@@ -95,7 +101,8 @@ def _summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
     def lines() -> list[list[Fact]]:
         def line_of(fact: Fact) -> Hashable:
             topic = bisect_right(starts, fact.at_us), fact.describe
-            return topic, None if topic in merged or None in merged else fact.key
+            key = (fact.at_us, fact.text) if fact.kind == "repair" else fact.key
+            return topic, None if topic in merged or None in merged else key
 
         return [*group_by(facts, line_of).values()]
 

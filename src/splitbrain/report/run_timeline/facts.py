@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields, is_dataclass
 from typing import TypeVar
 
 from splitbrain.report.number_format import duration
@@ -81,6 +81,21 @@ def format_nodes(nodes: Iterable[str]) -> str:
         names = [stem + (str(number) if number > 0 else "") for stem, number in one]
         words += [f"{names[0]}–{names[-1]}"] if len(names) > 2 else names
     return ", ".join(words) if len(words) <= _MAX_NAMES else f"{len(parts)} nodes"
+
+
+def format_value(value: object, depth: int = 3) -> str:
+    """Format a user's value, without the parts whose text may vary between processes."""
+    if type(value) in (bool, int, float, str, type(None)):
+        return str(value)
+    if depth and isinstance(value, tuple):
+        return ", ".join(format_value(item, depth - 1) for item in value)
+    if not (depth and is_dataclass(value)):
+        return "…"
+    given = [getattr(value, one.name) for one in fields(value)]
+    while given and given[-1] is fields(value)[len(given) - 1].default:
+        given.pop()
+    arguments = ", ".join(format_value(item, depth - 1) for item in given)
+    return type(value).__name__ + f"({arguments})" * bool(arguments)
 
 
 def with_verb(nodes: Sequence[str], singular: str, plural: str) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -9,7 +10,14 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.number_format import duration, in_seconds
-from splitbrain.report.run_timeline.facts import Fact, first_fitting, format_nodes, group_by, joined
+from splitbrain.report.run_timeline.facts import (
+    Fact,
+    first_fitting,
+    format_nodes,
+    format_range,
+    group_by,
+    joined,
+)
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.describe import describe
 
@@ -93,10 +101,12 @@ def fault_facts(
         facts.append(fact)
     for noun, alike in group_by(facts, lambda fact: fact.label).items():
         ending = "heals" if noun == "partition" else "ends"
+        starts = sorted(fact.at_us for fact in alike)
+        ends = sorted(fact.until_us or run.end_us for fact in alike)
         for fact in alike:
             end = fact.until_us or run.end_us
-            active = sum(one.at_us < end <= (one.until_us or run.end_us) for one in alike)
-            which = f" that began at {duration(fact.at_us)}" * (active > 1)
+            active = bisect_left(starts, end) - bisect_left(ends, end)
+            which = f" that began at {format_range([fact.at_us])}" * (active > 1)
             yield from with_repair(fact, f"the {noun}{which} {ending}")
 
 
@@ -141,4 +151,6 @@ def _describe_faults(facts: Sequence[Fact]) -> str:
 
 
 def _describe_repairs(facts: Sequence[Fact]) -> str:
-    return first_fitting(joined(facts), f"{len(facts)} faults end")
+    count = f"{len(facts)} faults end"
+    are_distinct = len({one.text for one in facts}) == len(facts)
+    return first_fitting(joined(facts), count) if are_distinct else count

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.protocols.contract import field_of, has_role, kind_of
+from splitbrain.protocols.contract import has_role, kind_of
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
@@ -14,6 +14,7 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
     with_verb,
 )
+from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.programs.output import TRACE_ONLY
 
 if TYPE_CHECKING:
@@ -38,14 +39,22 @@ _FIELDS: Mapping[str, tuple[str, ...]] = {
     **dict.fromkeys(("Stamped", "ClientStarted"), ()),
     "Sent": ("number",),
 }
+_IS_READABLE: Mapping[str, Callable[[object], bool]] = {
+    "peer": lambda value: isinstance(value, str),
+    "configuration": lambda value: has_role(value, "voters"),
+    **dict.fromkeys(("yes", "commit"), lambda value: parse_vote_or_decision(value) is not None),
+}
 
 
 def documented_kind(seen: object) -> str:
     """Return an observation's kind if it has that kind's documented fields, or else ""."""
-    fields = _FIELDS.get(kind := kind_of(seen))
-    if kind == "ConfigurationChanged" and not has_role(field_of(seen, "configuration"), "voters"):
+    if (fields := _FIELDS.get(kind := kind_of(seen))) is None:
         return ""
-    return kind if fields is not None and all(has_role(seen, name) for name in fields) else ""
+    for name in fields:
+        is_readable = _IS_READABLE.get(name)
+        if not has_role(seen, name) or (is_readable and not is_readable(getattr(seen, name))):
+            return ""
+    return kind
 
 
 def observation_facts(run: RunResult, has_transactions: bool) -> Iterator[Fact]:
@@ -62,7 +71,7 @@ def observation_facts(run: RunResult, has_transactions: bool) -> Iterator[Fact]:
 def _format_fields(seen: object) -> str:
     """Format the scalar fields only: the text of other values may vary between processes."""
     values = {name: getattr(seen, name, None) for name in getattr(seen, "__match_args__", ())}
-    shown = [f"{name}={v!r}" for name, v in values.items() if type(v) in (bool, int, str)]
+    shown = [f"{name}={v!r}" for name, v in values.items() if type(v) in (bool, int, float, str)]
     return f"({', '.join(shown)})" if shown else ""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import fields, is_dataclass
+from dataclasses import is_dataclass
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.contract import field_of
@@ -15,6 +15,7 @@ from splitbrain.report.run_timeline.facts import (
     first_fitting,
     format_lengths,
     format_nodes,
+    format_value,
     group_by,
     joined,
 )
@@ -52,8 +53,7 @@ def operation_facts(run: RunResult, are_covered: bool) -> Iterator[Fact]:
                 outcome += f" after {duration(took)}" * (took > run.end_us / NOTICEABLE)
                 if type(value := one.outcome.value) in (int, str):
                     outcome += f": {value}"
-            name, rest = type(one.call).__name__, f" at {one.node} {outcome}"
-            call = _format_value(one.call) if is_dataclass(one.call) else name
+            (name, call), rest = _format_call(one.call), f" at {one.node} {outcome}"
             text = first_fitting(call + rest, name + rest)
             fact = Fact(one.invoked_us, "operation", _describe_operations, (one.node,), text)
             fact.key, fact.label = one.id, label
@@ -61,19 +61,15 @@ def operation_facts(run: RunResult, are_covered: bool) -> Iterator[Fact]:
             yield fact
 
 
-def _format_value(value: object, depth: int = 3) -> str:
-    """Format a call or an argument, without the values whose text may vary between processes."""
-    if type(value) in (bool, int, str, type(None)):
-        return str(value)
-    if depth and isinstance(value, tuple):
-        return ", ".join(_format_value(item, depth - 1) for item in value)
-    if not (depth and is_dataclass(value)):
-        return "…"
-    given = [getattr(value, one.name) for one in fields(value)]
-    while given and given[-1] is fields(value)[len(given) - 1].default:
-        given.pop()
-    arguments = ", ".join(_format_value(item, depth - 1) for item in given)
-    return type(value).__name__ + f"({arguments})" * bool(arguments)
+def _format_call(call: object) -> tuple[str, str]:
+    """Return a call's name, and the call with its arguments."""
+    from splitbrain.sim.programs.aio.handle import RecordedCall  # slow to import
+
+    if isinstance(call, RecordedCall):
+        arguments = tuple(one for one in (call.key, call.value) if one is not None)
+        return call.op, f"{call.op}({format_value(arguments)})"
+    name = type(call).__name__
+    return name, format_value(call) if is_dataclass(call) else name
 
 
 def _describe_operations(facts: Sequence[Fact]) -> str:

@@ -1,4 +1,4 @@
-"""Leaders, the spread of updates and transactions, as facts."""
+"""The spread of updates and the outcomes of transactions, as facts."""
 
 from __future__ import annotations
 
@@ -13,51 +13,39 @@ from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
     format_lengths,
+    format_value,
     joined,
     nodes_of,
     with_verb,
 )
 from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.sim.check.commit import Transaction, in_doubt_periods
-from splitbrain.sim.check.elections import Leadership
 from splitbrain.sim.check.stream import STOPS
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-
-def leader_facts(tenures: Sequence[Leadership]) -> Iterator[Fact]:
-    """Yield each election, with any node that still considers itself leader, and each step-down."""
-    current: list[Leadership] = []
-    for one in tenures:
-        current = [old for old in current if old.to_us > one.from_us]
-        text = f"{one.node} leads" + f" term {one.term}" * bool(one.term)
-        if rivals := [old.node for old in current]:
-            text += f", but {with_verb(rivals, 'still thinks it leads', 'still think they lead')}"
-        current.append(one)
-        yield Fact(one.from_us, "leader", _describe_leaders, (one.node,), text, one, label="won")
-        if one.ended == "stepped down":
-            text = f"{one.node} steps down"
-            yield Fact(one.to_us, "leader", _describe_leaders, (one.node,), text, one.to_us)
+_SPREADING = ("Learned", "Updated")
 
 
-def _describe_leaders(facts: Sequence[Fact]) -> str:
-    if not (won := [fact for fact in facts if fact.label]):
-        return with_verb(nodes_of(facts), "steps down", "step down")
-    count = f"{pluralize(len(won), 'election')}; after the last, {won[-1].text}"
-    return first_fitting(joined(facts), joined(won), count)
+def _count_receivers(run: RunResult) -> int:
+    """Count the nodes that an update can reach: those of the protocols that report any."""
+    reporting = {n for _, n, seen, _ in run.settled if documented_kind(seen) in _SPREADING}
+    kinds = [*run.scenario.kinds]
+    names = {kind.protocol.name for kind in kinds if not reporting.isdisjoint(kind.nodes)}
+    return len(reporting.union(*(kind.nodes for kind in kinds if kind.protocol.name in names)))
 
 
 def spread_facts(run: RunResult) -> Iterator[Fact]:
     """Yield how far each rumor or write has spread, whenever it reaches another node."""
     reached: dict[object, dict[str, None]] = {}
-    total = len({*run.scenario.nodes, *run.cluster.nodes})
+    total = _count_receivers(run)
     for at, node, seen, _ in run.honest(run.settled):
         if (kind := documented_kind(seen)) == "Learned":
-            name = update = f"the rumor {field_of(seen, 'rumor')}"
+            name, update = f"the rumor {_rumor(seen)}", str(field_of(seen, "rumor"))
         elif kind == "Updated" and (writer := field_of(seen, "writer")):
-            name = f"{writer}'s write of {field_of(seen, 'key')}"
-            update = f"{name} {field_of(seen, 'version')}"
+            name = f"{writer}'s write of {format_value(field_of(seen, 'key'))}"
+            update = f"{writer} {field_of(seen, 'key')} {field_of(seen, 'version')}"
         else:
             continue
         if node not in (nodes := reached.setdefault(update, {})):
@@ -69,6 +57,10 @@ def spread_facts(run: RunResult) -> Iterator[Fact]:
             yield fact
 
 
+def _rumor(seen: object) -> str:
+    return format_value(field_of(seen, "rumor"))
+
+
 def extinction_facts(run: RunResult) -> Iterator[Fact]:
     """Yield each rumor that every node that knew it stopped spreading before it reached all."""
     informed: dict[str, set[str]] = {}
@@ -77,8 +69,8 @@ def extinction_facts(run: RunResult) -> Iterator[Fact]:
     for at, node, seen, _ in run.honest(run.stream):
         if (kind := documented_kind(seen)) == "Learned":
             for nodes in (informed, spreading):
-                nodes.setdefault(str(field_of(seen, "rumor")), set()).add(node)
-        elif kind == "Removed" and (rumor := str(field_of(seen, "rumor"))) in spreading:
+                nodes.setdefault(_rumor(seen), set()).add(node)
+        elif kind == "Removed" and (rumor := _rumor(seen)) in spreading:
             spreading[rumor].discard(node)
             last_us[rumor] = at
         elif seen in STOPS:
@@ -86,7 +78,7 @@ def extinction_facts(run: RunResult) -> Iterator[Fact]:
                 if node in active and rumor in last_us:
                     last_us[rumor] = at
                 active.discard(node)
-    total = len({*run.scenario.nodes, *run.cluster.nodes})
+    total = _count_receivers(run)
     for rumor, at in last_us.items():
         if not spreading[rumor] and len(informed[rumor]) < total:
             text = f"the rumor {rumor} dies out after reaching {len(informed[rumor])} of {total}"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
@@ -15,6 +14,7 @@ from splitbrain.report.run_timeline.facts import (
     format_lengths,
     format_nodes,
     group_by,
+    nodes_of,
     with_verb,
 )
 from splitbrain.report.run_timeline.faults import Stop
@@ -32,8 +32,8 @@ def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
     detectors = {str(field_of(o, "detector")) for *_, o, _ in stream if _is_suspicion(o)}
     down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)
     cuts = [usage for usage in run.usage if usage.touched and (usage.groups or usage.blocked)]
-    of_down = partial(_describe, ", who is down")
-    across = partial(_describe, " across the partition")
+    cuts.sort(key=lambda usage: -usage.start_time_us)
+    active: list[Usage] = []
 
     def is_down(node: str, at: int) -> bool:
         own = down.get(node, ())
@@ -53,8 +53,12 @@ def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
         peer, own = str(seen.peer), held.setdefault(node, {})
         detector = str(field_of(seen, "detector")) if len(detectors) > 1 else ""
         if kind == "Suspect" and (peer, detector) not in own:
-            apart = across if any(_separates(u, node, peer, at) for u in cuts) else _describe_false
-            describe = of_down if is_down(peer, at) else apart
+            while cuts and cuts[-1].start_time_us <= at:
+                active.append(cuts.pop())
+            active = [u for u in active if at < (u.fault_with_actual_times.until_us or at + 1)]
+            is_apart = any(_separates(cut, node, peer) for cut in active)
+            apart = _describe_apart if is_apart else _describe_false
+            describe = _describe_down if is_down(peer, at) else apart
             own[peer, detector] = Fact(at, "suspicion", describe, (node,), peer, label=detector)
             if describe is _describe_false:
                 false.setdefault(peer, []).append(own[peer, detector])
@@ -70,11 +74,10 @@ def _is_suspicion(seen: object) -> bool:
     return documented_kind(seen) == "Suspect"
 
 
-def _separates(cut: Usage, node: str, peer: str, at: int) -> bool:
-    fault, directions = cut.fault_with_actual_times, ((node, peer), (peer, node))
-    return fault.at_us <= at < (fault.until_us or at + 1) and (
-        sum((node in side) != (peer in side) for side in cut.groups) == 2
-        or any(a in src and b in dst for src, dst in cut.blocked for a, b in directions)
+def _separates(cut: Usage, node: str, peer: str) -> bool:
+    directions = (node, peer), (peer, node)
+    return sum((node in side) != (peer in side) for side in cut.groups) == 2 or any(
+        a in src and b in dst for src, dst in cut.blocked for a, b in directions
     )
 
 
@@ -89,18 +92,28 @@ def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
         return f"{' and '.join(sides)} {plural} each other"
     if is_mutual and all(len(own) == len(peers) - 1 for own in peers.values()):
         return f"{format_nodes(peers)} {plural} each other"
-    return "; ".join(
+    return ", and ".join(
         f"{with_verb(nodes, singular, plural)} {format_nodes(own)}"
         for own, nodes in by_peers.items()
     )
 
 
-def _describe(circumstance: str, facts: Sequence[Fact]) -> str:
-    peers = {fact.text: None for fact in facts}
-    if len(peers) > 1:
-        circumstance = circumstance.replace("who is", "who are")
-    counted = f"{pluralize(len(facts), 'suspicion')} of {format_nodes(peers)}{circumstance}"
-    text = first_fitting(_who(facts, "suspects", "suspect") + circumstance, counted)
+def _describe_down(facts: Sequence[Fact]) -> str:
+    peers, pairs = {f.text: None for f in facts}, {(f.nodes, f.text) for f in facts}
+    down = f", who {'are' if len(peers) > 1 else 'is'} down"
+    # After several clauses, the relative clause would seem to apply only to the last.
+    return _describe(down, facts, by_name=len(pairs) == len(peers) * len(nodes_of(facts)))
+
+
+def _describe_apart(facts: Sequence[Fact]) -> str:
+    return _describe(" across the partition", facts, by_name=True)
+
+
+def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
+    text = f"{pluralize(len(facts), 'suspicion')} of {format_nodes(f.text for f in facts)}"
+    text += circumstance
+    if by_name:
+        text = first_fitting(_who(facts, "suspects", "suspect") + circumstance, text)
     by_detector = group_by(facts, lambda fact: fact.label).items()
     times = ", ".join(f"{name} by {same[-1].at_us / 1e6:.1f}s" for name, same in by_detector)
     return first_fitting(f"{text} ({times})", text) if facts[0].label else text
