@@ -1,4 +1,4 @@
-"""Tells documented observations from others with the same name, and lists the others."""
+"""Recognizes the documented observations by their fields, and lists all other observations."""
 
 from __future__ import annotations
 
