@@ -23,6 +23,7 @@ from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.sim.check.availability import find_outages, to_client_operations
+from splitbrain.sim.history.from_simulation import call_to_op_key_value
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -63,13 +64,14 @@ def operation_facts(run: RunResult, are_covered: bool) -> Iterator[Fact]:
 
 def _format_call(call: object) -> tuple[str, str]:
     """Return a call's name, and the call with its arguments."""
-    from splitbrain.sim.programs.aio.handle import RecordedCall  # slow to import
-
-    if isinstance(call, RecordedCall):
-        arguments = tuple(one for one in (call.key, call.value) if one is not None)
-        return call.op, f"{call.op}({format_value(arguments)})"
     name = type(call).__name__
-    return name, format_value(call) if is_dataclass(call) else name
+    if not is_dataclass(call):
+        return name, name
+    op, *arguments = call_to_op_key_value(call)
+    if op == name.lower():
+        return name, format_value(call)
+    given = tuple(one for one in arguments if one is not None)  # a program names its own calls
+    return op, f"{op}({format_value(given)})"
 
 
 def _describe_operations(facts: Sequence[Fact]) -> str:
