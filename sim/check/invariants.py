@@ -228,6 +228,8 @@ class _PredicateCheck:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
             evidence.undecided(rule, why)
         has_held = bool(evidence[rule])
+        if not has_held and self._startup_errors.is_failing:
+            evidence.undecided(rule, self._startup_errors.last_error)
         for why in self._half_updates.unresolved(from_us, self.cluster.now, has_held=has_held):
             evidence.undecided(rule, why)
         code = getattr(self.predicate, "__code__", None)

@@ -84,7 +84,7 @@ class Skipped(NamedTuple):
     needs: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, slots=True, kw_only=True, eq=False)
 class _ResultBase:
     """Base class of :class:`Ok`, :class:`Violated` and :class:`Unknown`."""
 
@@ -111,6 +111,18 @@ class _ResultBase:
         }
         present = {key: value for key, value in optional.items() if value}
         return {"verdict": self.verdict, "why": why, **more, **present}
+
+    def __eq__(self, other: object) -> bool:
+        """Compare with a result, or with a name: ``verdict != "violated"`` must be able to fail."""
+        if isinstance(other, str):
+            return other == self.verdict
+        if type(other) is not type(self):
+            return NotImplemented
+        names = (one.name for one in fields(self) if one.compare)
+        return all(getattr(self, name) == getattr(other, name) for name in names)
+
+    def __hash__(self) -> int:
+        return hash(self.verdict)  # so that ``verdict in {"ok", "unknown"}`` works too
 
     def __bool__(self) -> NoReturn:
         """Raise TypeError, because a bool would conflate Unknown with passing or failing."""
@@ -187,7 +199,7 @@ class Counterexample:
         )
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Ok(_ResultBase):
     """The property held, and the run did enough to test it.
 
@@ -217,7 +229,7 @@ class Ok(_ResultBase):
         return self._to_json(self.why, evidence=facts)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Violated(_ResultBase):
     """The property was violated: ``rule`` says which one, and ``counterexample`` where."""
 
@@ -245,7 +257,7 @@ class Violated(_ResultBase):
         return self._to_json(self.why, counterexample=self.counterexample.to_json())
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Unknown(_ResultBase):
     """The check was inconclusive, for the reason in ``why``. This never counts as a pass.
 
@@ -264,7 +276,7 @@ class Unknown(_ResultBase):
 
 
 Result: TypeAlias = Ok | Violated | Unknown
-"""The verdict of a check or a run. Only `Ok` is a pass."""
+"""The verdict of a check or a run. Only `Ok` is a pass. It equals its name, such as ``"ok"``."""
 
 
 def _unpickle(result: Any, state: list[Any]) -> None:

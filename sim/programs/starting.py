@@ -45,6 +45,11 @@ class StartupErrors:
         """Whether the reader's last call raised."""
         return self._failing_since_us is not None
 
+    @property
+    def last_error(self) -> str:
+        """The latest exception that was excused, and where it was raised."""
+        return self._error
+
     def call(self, reader: Callable[[], T], boot: int | None, otherwise: T) -> T:
         """Return the reader's result, or ``otherwise`` if a start explains its exception."""
         self._report_suspect_error()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -34,6 +34,7 @@ from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.result import Exploration
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing.messages import explained_error, explained_violation, is_reported
+from splitbrain.testing.vacuous_seeds import TOO_MANY
 from splitbrain.views.artifacts import free_folder, write_run
 
 
@@ -104,13 +105,15 @@ class ScenarioRunner:
         }
         return properties if run.digest is None else {**properties, "splitbrain_digest": run.digest}
 
-    def require_pass(self, run: RunResult) -> None:
-        """Fail the test unless all checks hold. An inconclusive verdict also fails it."""
+    def require_pass(self, run: RunResult, vacuous: Sequence[int] = ()) -> None:
+        """Fail the test unless all checks hold. ``vacuous`` are its seeds without activity."""
         __tracebackhide__ = True
         verdict = run.verdict
         if verdict.verdict == "ok":
             return
         lines = [f"{run.scenario.name}, seed {run.seed}: {verdict.verdict}: {verdict.why}"]
+        if run.seed in vacuous[1:]:
+            lines.append(f"{TOO_MANY}: {', '.join(map(str, vacuous))}")
         if run.scenario.drawn:
             lines.append(f"drawn:   {format_settings(run.scenario.drawn)}")
         if is_reported():

@@ -22,6 +22,7 @@ from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
 from splitbrain.testing.session import SESSIONS, Session
+from splitbrain.testing.vacuous_seeds import VacuousSeeds
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 MARK = "splitbrain"
 _SEED = "splitbrain_seed"
+_VACUOUS = pytest.StashKey[VacuousSeeds]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -79,6 +81,8 @@ def pytest_configure(config: pytest.Config) -> None:
     option = config.getoption
     SESSIONS.append(Session(option("verbose") > 0, option("--splitbrain-artifacts")))
     config.add_cleanup(SESSIONS.pop)  # type: ignore[arg-type]
+    config.stash[_VACUOUS] = VacuousSeeds(_SEED)
+    config.pluginmanager.register(config.stash[_VACUOUS])
 
 
 def pytest_report_header(config: pytest.Config) -> str:
@@ -166,7 +170,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     ``simulate(scenario=None, *, seed=None, must_pass=True, trace=True, **changes)``: the scenario
     defaults to the mark's. ``changes`` override its values, with ``__`` for dots (``nodes=7``,
     ``link__loss="5%"``). The test fails unless all checks hold; pass ``must_pass=False`` to make
-    your own assertions instead.
+    your own assertions instead. As in a campaign, a quarter of a test's seeds may be inconclusive
+    because the faults left too little activity.
 
     Unless ``seed``, the marker or an option gives seeds, one call checks all of the scenario's own
     seeds, and returns the first run. With ``must_pass=False``, it runs only the first. If the test
@@ -182,6 +187,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         trace: bool = True,
         **changes: object,
     ) -> RunResult:
+        from splitbrain.search.campaign.tally import is_vacuous, tolerated_vacuous_runs
         from splitbrain.testing.fixtures import ScenarioRunner
 
         __tracebackhide__ = True
@@ -198,6 +204,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             shown = seeds if _reads_the_seed(request.node) else ()
             seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
             runs.only_seed = splitbrain_seed
+        vacuous: list[int] = []
 
         def run_seed(number: int) -> RunResult:
             __tracebackhide__ = True
@@ -205,8 +212,14 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if number == seeds[0] or not result.passed:
                 # Like the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
+            if must_pass and seed is None and is_vacuous(result):
+                vacuous.append(number)
+                if len(vacuous) <= tolerated_vacuous_runs(len(seeds)):
+                    return result
+                if len(seeds) == 1:
+                    request.config.stash[_VACUOUS].skip_if_tolerable(request.node, result)
             if must_pass:
-                runs.require_pass(result)
+                runs.require_pass(result, vacuous)
             return result
 
         first = run_seed(seeds[0])

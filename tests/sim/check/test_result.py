@@ -29,6 +29,15 @@ def test_a_result_has_no_truth_value(result):
         assert not result
 
 
+def test_a_result_equals_its_name_and_no_other():
+    result = Unknown("idle")
+    assert [name for name in ("ok", "violated", "unknown") if result == name] == ["unknown"]
+    assert not result != "unknown"  # noqa: SIM202
+    assert result in {"ok", "unknown"}
+    assert result == Unknown("idle", vacuous=True)
+    assert result not in (Unknown("busy"), Ok("idle"), None)
+
+
 def test_each_result_type_has_its_verdict():
     assert [r.verdict for r in RESULTS] == ["ok", "violated", "unknown"]
 

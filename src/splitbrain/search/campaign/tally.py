@@ -26,7 +26,6 @@ FAILING_VERDICTS = ("violated", "error")
 """The verdicts that make a seed count as failing."""
 MAX_LISTED_SEEDS = 10
 """The maximum number of example seeds listed per failure kind."""
-_MAX_VACUOUS_SHARE = 0.25
 _MAX_WARNINGS = 100  # a warning whose text contains a value may differ in every seed
 
 RUNS_PASS = Obligation("runs-pass", "runs", if_none="nothing was run")
@@ -96,6 +95,15 @@ def is_vacuous(run: RunResult) -> bool:
         return False
     is_decided = all(one.vacuous for _, one in run.checks if isinstance(one, Unknown))
     return is_decided and (verdict.vacuous or verdict.obligation is FAULTS_TAKE_EFFECT)
+
+
+def tolerated_vacuous_runs(runs: int) -> int:
+    """Return how many of ``runs`` may be vacuous.
+
+    Generated faults sometimes stop all activity. Such a run tests nothing, but the others still
+    do, so a few are tolerated. Many suggest that the system is stuck.
+    """
+    return runs // 4
 
 
 def _check_label(run: RunResult, name: str) -> str:
@@ -181,9 +189,7 @@ class Tally:
             at_us = min((one.get("time_us", 0) for one in row.get("failures", ())), default=0)
             share = f"{counts['violated'] + counts['error']:,} of {runs:,} runs failed"
             evidence.violate(RUNS_PASS, f"{share}; {_describe(row)}", time_us=at_us)
-        # Generated faults sometimes stop all activity. Such a run tests nothing, but it cannot
-        # hide a violation, so a few are tolerated. Many suggest that the system is stuck.
-        is_rare = self._vacuous <= runs * _MAX_VACUOUS_SHARE
+        is_rare = self._vacuous <= tolerated_vacuous_runs(runs)
         if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
             evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")

@@ -1,0 +1,73 @@
+"""Tolerates a few seeds without activity among the cases of a test, as a campaign does.
+
+A case cannot tell whether it is one too many, because under pytest-xdist the others run in other
+processes. So it skips itself and labels its report. The process that receives all reports counts
+the labels, and turns the skips beyond the limit into failures.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+TOO_MANY = "more than a quarter of the test's seeds had too little activity"
+_LABEL = "splitbrain_vacuous"  # pytest-xdist transfers a report's extra attributes
+
+
+class VacuousSeeds:
+    """The pytest hooks for one session. ``parameter`` is the name of the seed's fixture."""
+
+    def __init__(self, parameter: str) -> None:
+        self._parameter = parameter
+        self._labels: dict[str, dict[str, Any]] = {}  # by the id of a case
+        self._seeds: dict[str, list[int]] = {}  # by the id of a test's first case
+
+    def skip_if_tolerable(self, item: pytest.Item, run: RunResult) -> None:
+        """Skip the case of a vacuous run, unless its test has too few seeds to tolerate one."""
+        from splitbrain.report.sanitize import printable
+        from splitbrain.search.campaign.tally import tolerated_vacuous_runs
+
+        __tracebackhide__ = True
+        own = self._apart_from_seed(item)
+        cases = [one.nodeid for one in item.session.items if self._apart_from_seed(one) == own]
+        limit = tolerated_vacuous_runs(len(cases))
+        if limit and not item.get_closest_marker("xfail"):
+            why = printable(f"{run.scenario.name}, seed {run.seed}: unknown: {run.verdict.why}")
+            label = {"test": cases[0], "limit": limit, "seed": run.seed, "why": why}
+            self._labels[item.nodeid] = label
+            pytest.skip(why)
+
+    def _apart_from_seed(self, item: pytest.Item) -> object:
+        """Return a value that cases share if they differ only in their seed."""
+        if not isinstance(item, pytest.Function) or not hasattr(item, "callspec"):
+            return item.nodeid
+        # Parameters may not support ==, and pytest numbers them by case. The objects are shared.
+        others = [id(one) for name, one in item.callspec.params.items() if name != self._parameter]
+        return item.parent, item.originalname, others
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(
+        self, item: pytest.Item
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Label the report of a case that `skip_if_tolerable` skipped."""
+        report = yield
+        if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
+            setattr(report, _LABEL, label)
+            report.longrepr = str(item.path), (item.location[1] or 0) + 1, label["why"]
+        return report
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Turn a skip beyond the limit into a failure, before other plugins see the report."""
+        if label := getattr(report, _LABEL, None):
+            seeds = self._seeds.setdefault(label["test"], [])
+            seeds.append(label["seed"])
+            if len(seeds) > label["limit"]:
+                report.outcome = "failed"
+                listed = ", ".join(map(str, sorted(seeds)))
+                report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"

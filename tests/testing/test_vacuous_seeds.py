@@ -1,0 +1,66 @@
+"""A test tolerates seeds without activity in a quarter of its seeds, as a campaign does."""
+
+from collections import Counter
+from xml.etree import ElementTree
+
+import pytest
+
+from tests.testing.test_pytest_plugin import _pytest
+
+USER = """
+import pytest
+import splitbrain as sb
+
+@sb.process
+class Quiet:
+    value: int = sb.volatile(0)
+
+def active(run, idle=0, undecided=0):
+    rule = sb.Obligation("acts", "steps", if_none="nothing happened")
+    evidence = sb.Evidence(rule)
+    evidence.count(rule, run.seed > idle)
+    return evidence.undecided(rule, "too hard") if run.seed == undecided else evidence
+
+def case(seeds="1..8", **parameters):
+    return dict(name="quiet", title="Quiet", protocol=Quiet, nodes=1, duration="1s", seeds=seeds,
+                nemesis="auto", checks=[{"test_user:active": parameters}])
+
+@pytest.mark.splitbrain(seeds=8)
+@pytest.mark.parametrize("idle", [2, 3])
+def test_cases(simulate, idle):
+    simulate(case(idle=idle))
+
+@pytest.mark.splitbrain(seeds=4)
+def test_undecided(simulate):
+    simulate(case(undecided=1))
+
+@pytest.mark.splitbrain(seeds=3)
+def test_few(simulate):
+    simulate(case(idle=1))
+
+@pytest.mark.parametrize("idle", [2, 3])
+def test_one_case(simulate, idle):
+    simulate(case(idle=idle))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("options", [(), ("-n", "2")], ids=["one process", "xdist"])
+def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
+    (tmp_path / "test_user.py").write_text(USER)
+    done = _pytest(tmp_path, "--junitxml=report.xml", *options)
+    outcomes = {}
+    for case in ElementTree.parse(tmp_path / "report.xml").iter("testcase"):
+        test, _, ids = case.get("name").rstrip("]").partition("[")
+        idle = "".join(one for one in ids.split("-") if one.isdigit())
+        tags = [one.tag for one in case if one.tag != "properties"]
+        outcomes.setdefault(test + idle, Counter()).update(tags or ["passed"])
+    assert outcomes == {
+        "test_cases2": {"passed": 6, "skipped": 2},
+        "test_cases3": {"passed": 5, "skipped": 2, "failure": 1},
+        "test_undecided": {"passed": 3, "failure": 1},
+        "test_few": {"passed": 2, "failure": 1},
+        "test_one_case2": {"passed": 1},
+        "test_one_case3": {"failure": 1},
+    }, done.stdout
+    assert done.returncode == 1 and "too little activity: 1, 2, 3" in done.stdout
