@@ -51,6 +51,14 @@ def test_max_events_stops_in_time_and_a_later_run_goes_on_there() -> None:
     assert (log, engine.now) == ([1, 2, 2, 3], 50)  # nothing is left to do: the end is reached
 
 
+def test_max_events_keeps_the_clock_before_an_event_that_is_due_at_the_end() -> None:
+    engine, log = Engine(), []
+    for at in (1, 10):
+        engine.call_at(at, log.append, at)
+    assert engine.run_until_us(10, max_events=1) == 1
+    assert (log, engine.now, engine.peek()) == ([1], 1, 10)
+
+
 def test_max_events_ends_a_livelock_at_one_instant() -> None:
     engine = Engine()
 

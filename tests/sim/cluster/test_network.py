@@ -123,6 +123,14 @@ def test_links_may_reorder_unless_declared_fifo(fifo: bool) -> None:
     assert (numbers == sorted(numbers)) == fifo
 
 
+def test_a_duplicate_on_a_fifo_link_arrives_before_later_messages() -> None:
+    cluster = pair(latency=Uniform(1, 50 * MS), fifo=True, duplicate=1.0)
+    send(cluster, 20, MS)
+    numbers = [number for _, number in got(cluster)]
+    assert len(numbers) == 40
+    assert numbers == sorted(numbers)
+
+
 def test_duplicates_and_reordering_of_the_link() -> None:
     cluster = pair(duplicate=0.5)
     send(cluster, 1000, MS)

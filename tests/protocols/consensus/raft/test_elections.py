@@ -36,6 +36,18 @@ from tests.protocols.consensus.raft.single_server import (
     server,
 )
 
+
+def test_a_vote_from_an_earlier_term_is_not_counted() -> None:
+    """§5.2: n2 may have given its vote in the current term to another candidate."""
+    s = figure2()
+    fire(s, ElectionTimeout())
+    fire(s, ElectionTimeout())
+    assert hear(s, "n2", VoteReply(1, True)) == ()
+    assert (s.role, s.current_term) == (Role.CANDIDATE, 2)
+    hear(s, "n2", VoteReply(2, True))
+    assert s.role is Role.LEADER
+
+
 # -- PreVote, §9.6 ----------------------------------------------------------------------------
 
 
