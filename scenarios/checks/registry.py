@@ -10,6 +10,7 @@ from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.contracts import check_under_contract
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
+from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
 from splitbrain.scenarios.checks.user_functions import RunFunction
@@ -78,7 +79,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
         else:
             results.append((display_name(spec.id, spec.parameters), outcome))
     run.known.clear()  # drop the cache: the run may continue and be checked again
-    return results
+    return [(name, with_failures(result, run.history)) for name, result in results]
 
 
 def with_deferral(scenario: Scenario, deferral: Deferral) -> Scenario:

@@ -15,6 +15,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.runs import graph_export
+from splitbrain.scenarios.runs.after_faults import SERVICE_RESUMES, describe_stall
 from splitbrain.scenarios.runs.code_digest import code_digest, program_references
 from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.scenarios.runs.failed_admin_operations import (
@@ -234,6 +235,8 @@ class RunResult:
             why = f"the checks hold, but an operation never succeeded: {texts}"
             evidence.undecided(OPERATIONS_SUCCEED, why)
         result = evidence.verdict()
+        if result.verdict == "ok" and (stall := describe_stall(self)):
+            return evidence.lacks(SERVICE_RESUMES, f"the checks hold, but {stall}")
         if result.verdict == "unknown" and self.cluster.inconclusive:
             return result
         return checks if result.verdict == checks.verdict else result  # with the checks' own counts

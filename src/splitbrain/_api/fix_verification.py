@@ -269,7 +269,10 @@ class FixTrial:
     def _count_new_seeds(self, folder: Folder) -> tuple[int, int]:
         """Count the new seeds, and those of them that could have shown the failure."""
         new = [row for row in folder.rows() if row["seed"] not in self.known.searched]
-        return len(new), 0 if Tally(new).nemesis_idle else sum(map(self.known.could_show_in, new))
+        tally = Tally(new)
+        if tally.nemesis_idle or tally.untested_recovery:
+            return len(new), 0
+        return len(new), sum(map(self.known.could_show_in, new))
 
     def finish(self, folder: Folder) -> FixResult:
         """Write the campaign summary, and decide from the seeds' results whether the fix holds."""
@@ -277,6 +280,8 @@ class FixTrial:
         new, conclusive = self._count_new_seeds(folder)
         failing = next(filter(self._refutes_fix, folder.rows()), None)
         unusable = (row for row in folder.rows() if not self.known.could_show_in(row))
+        untested = Tally(r for r in folder.rows() if r["seed"] not in self.known.searched)
+        reasons = (f"seed {row['seed']}: {row['why']}" for row in unusable)
         return FixResult(
             kind=self.known.kind,
             confidence=self.confidence,
@@ -290,7 +295,7 @@ class FixTrial:
             passes_if_halved=self.known.passes_anyway(self.confidence, 0.5, min_seeds=self.needed),
             known_seeds=self.known.failing_seeds,
             known_seeds_run=sum(seed in folder for seed in self.known.failing_seeds),
-            inconclusive_why=next((f"seed {row['seed']}: {row['why']}" for row in unusable), ""),
+            inconclusive_why=next(reasons, untested.untested_recovery),
             edited_settings=self.edits.test,
         )
 

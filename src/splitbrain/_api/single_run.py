@@ -15,6 +15,7 @@ from splitbrain.scenarios import runner
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
+from splitbrain.scenarios.traffic.client_queues import warn_of_client_queues
 
 
 def run(
@@ -103,6 +104,7 @@ def _simulate(
 ) -> RunResult:
     """Run in the simulator, and confirm a program's failure."""
     result = runner.run_scenario(scenario, seed, trace=trace, progress=progress, raises=False)
+    warn_of_client_queues(result)
     if scenario.kinds.has_asyncio:
         from splitbrain.search.confirmation import confirm_failure
 

@@ -43,9 +43,10 @@ def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
 
 
 def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
-    """Yield why many runs are inconclusive together, if each of them passed."""
+    """Yield why many runs are inconclusive together, unless one run gives that reason."""
     counts = summary["verdicts"]
-    if summary["verdict"] == "unknown" and counts["ok"] and not counts["unknown"]:
+    is_said = any(summary.get("why", "").endswith(one["why"]) for one in summary.get("unknown", ()))
+    if summary["verdict"] == "unknown" and counts["ok"] and not is_said:
         yield ""
         yield f"{coloured('unknown')}: {summary['why']}"
 

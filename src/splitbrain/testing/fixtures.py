@@ -24,6 +24,7 @@ from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scalar_fields import parse_seeds
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.traffic.client_queues import warn_of_client_queues
 from splitbrain.search.confirmation import confirm_failure
 from splitbrain.search.model_checking import model_of_protocol, model_of_scenario
 from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, decide
@@ -62,6 +63,7 @@ class ScenarioRunner:
         """Run a loaded scenario. Re-raises an exception of the protocol."""
         run = run_scenario(scenario, seed, trace=trace, raises=False)
         if run.error is None:
+            warn_of_client_queues(run)
             return run
         error = explained_error(run)
         if run.scenario.kinds.has_programs and is_reported():

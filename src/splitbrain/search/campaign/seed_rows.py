@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime.error_attribution import innermost, is_user_code
 from splitbrain._runtime.watchdog import TimeUp
 from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
+from splitbrain.scenarios.traffic.client_queues import warn_of_client_queues
 from splitbrain.search.campaign.coverage import Probe, faults_of
 from splitbrain.search.campaign.tally import evidence_fields
 from splitbrain.sim.campaign.result_store import Row
@@ -23,6 +24,7 @@ WORKER_DIED = "error: its worker died"
 
 def result_fields(run: RunResult) -> Row:
     """Build the result fields of a run that finished."""
+    warn_of_client_queues(run)
     return {
         **evidence_fields(run),
         "metrics": run.metrics,

@@ -50,6 +50,8 @@ _ROW_FIELDS = (
         "evaluated",
         "nemesis",
         "vacuous",
+        "spans_crash",
+        "reads_back",
         "optional_operations",
         "warnings",
     ),

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.runs.after_faults import SERVICE_RESUMES, reads_across_crash, spans_crash
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT
 from splitbrain.sim.check.evidence import Evidence
@@ -34,6 +35,12 @@ NEMESIS_ACTS = Obligation(
     "faults of the nemesis",
     if_none="the checks hold, but no fault of the nemesis took effect in any run; "
     "check its kinds and targets, or run more seeds",
+)
+CRASH_SURVIVED = Obligation("success-after-crash", "runs")
+_MIN_CRASH_RUNS = 10  # fewer may all lack later activity by chance
+_NEVER_READ_BACK = (
+    "no value written before a crash was read after the recovery, so lost data would go "
+    "unnoticed; read more often, or use more keys"
 )
 OPERATIONS_ACT = Obligation("optional-operations-succeed", "optional operations")
 
@@ -78,6 +85,10 @@ def evidence_fields(run: RunResult) -> Row:
             for u in run.usage
             if u.touched
         )
+    if (spans := spans_crash(run)) is not None:
+        row["spans_crash"] = spans
+        if any("observed-state" in counts for counts in evaluated.values()):  # a history check
+            row["reads_back"] = reads_across_crash(run)
     if is_vacuous(run):
         row["vacuous"] = True
     if successes := optional_successes(run.scenario, run.history, run.settled):
@@ -88,9 +99,12 @@ def evidence_fields(run: RunResult) -> Row:
 def is_vacuous(run: RunResult) -> bool:
     """Return whether a run of ``nemesis: auto`` is inconclusive only because too little happened.
 
-    That includes a listed fault that had no effect, as when a generated one covers it.
+    That includes a listed fault that had no effect, as when a generated one covers it. A run in
+    which no operation succeeded after the faults is vacuous whatever generated them.
     """
     verdict = run.verdict
+    if verdict.obligation is SERVICE_RESUMES:
+        return True
     if not (run.scenario.from_auto_nemesis and isinstance(verdict, Unknown)):
         return False
     is_decided = all(one.vacuous for _, one in run.checks if isinstance(one, Unknown))
@@ -140,6 +154,8 @@ class Tally:
         self._first: dict[str, Row] = {}  # the first failing and the first inconclusive row
         self._nemesis: int | None = None
         self._vacuous = 0
+        self._spans_crash: Counter[bool | None] = Counter()
+        self._reads_back: dict[bool, _Group] = {}
         self._optional_successes: Counter[str] = Counter()
         self._evaluated: dict[str, dict[str, int]] = {}
         self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
@@ -155,6 +171,9 @@ class Tally:
         self._vacuous += row.get("vacuous", False)
         if verdict == "unknown" and not row.get("vacuous"):
             self._first.setdefault("undecided", row)
+        self._spans_crash[row.get("spans_crash")] += 1
+        if "reads_back" in row:
+            self._reads_back.setdefault(row["reads_back"], _Group(row)).add(row)
         if "nemesis" in row:
             self._nemesis = (self._nemesis or 0) + row["nemesis"]
         self._optional_successes.update(row.get("optional_operations", {}))
@@ -175,6 +194,20 @@ class Tally:
         """Whether the runs had a nemesis, and none of its faults took effect."""
         return self._nemesis == 0
 
+    @property
+    def untested_recovery(self) -> str:
+        """Why the runs say nothing about recovery although many had one; otherwise empty."""
+        if self._spans_crash[True] or (runs := self._spans_crash[False]) < _MIN_CRASH_RUNS:
+            return ""
+        return f"nodes recovered in {runs:,} runs, but no operation succeeded after a recovery"
+
+    def _all_warnings(self) -> list[tuple[Row, _Group]]:
+        found, blind = [*self._warnings.values()], self._reads_back.get(False)
+        is_blind = True not in self._reads_back and self.verdict().verdict == "ok"
+        if is_blind and blind and blind.count >= _MIN_CRASH_RUNS:
+            found.append(({"category": "builtins:UserWarning", "message": _NEVER_READ_BACK}, blind))
+        return found
+
     def verdict(self, *, stopped_early: bool = False) -> Result:
         """Derive the verdict of all runs. A run that raised an exception counts as a violation.
 
@@ -193,6 +226,8 @@ class Tally:
         if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
             evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")
+        if self.untested_recovery:
+            evidence.undecided(CRASH_SURVIVED, f"the checks hold, but {self.untested_recovery}")
         if never := sorted(name for name, count in self._optional_successes.items() if not count):
             why = f"the checks hold, but an operation succeeded in no run: {'; '.join(never)}"
             evidence.undecided(OPERATIONS_ACT, f"{why}; check its arguments, or run more seeds")
@@ -226,7 +261,7 @@ class Tally:
             "evaluated": self._evaluated,
             "warnings": [
                 {**warning, "count": group.count, "seed": group.seeds[0]}
-                for warning, group in self._warnings.values()
+                for warning, group in self._all_warnings()
             ],
         }
 

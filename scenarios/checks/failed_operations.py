@@ -1,0 +1,45 @@
+"""Says how a run's operations failed, for the reason of an inconclusive verdict."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain.sim.check.evidence import format_trace_value
+from splitbrain.sim.check.result import Result, Unknown
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import OperationRecord
+
+_MAX_REASONS = 3
+
+
+def has_succeeded(record: OperationRecord) -> bool:
+    """Return whether an operation ended with ``ok``."""
+    return record.outcome is not None and record.outcome.kind == "ok"
+
+
+def describe_failures(records: Iterable[OperationRecord]) -> str:
+    """Count operations by their most frequent reasons, as in ``3 × ConnectionRefusedError``."""
+    counts = Counter(map(_reason, records)).most_common()
+    listed = ", ".join(f"{count:,} × {reason}" for reason, count in counts[:_MAX_REASONS])
+    others = sum(count for _, count in counts[_MAX_REASONS:])
+    return f"{listed} and {others:,} more" if others else listed
+
+
+def with_failures(result: Result, history: Sequence[OperationRecord]) -> Result:
+    """Add the outcomes to a result that lacks activity, if no operation succeeded."""
+    is_vacuous = isinstance(result, Unknown) and result.vacuous
+    if not (is_vacuous and history) or any(map(has_succeeded, history)):
+        return result
+    lacking = "" if result.rule == "completed-operations" else f"{result.why}; "
+    return replace(result, why=f"{lacking}no operation succeeded: {describe_failures(history)}")
+
+
+def _reason(record: OperationRecord) -> str:
+    if record.outcome is None:
+        return "no answer"
+    reason = record.outcome.value or record.outcome.kind
+    return f"{reason if isinstance(reason, str) else format_trace_value(reason):.80}"
