@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.scenarios.checks.after_faults import describe_stall
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.contracts import check_under_contract
@@ -78,6 +79,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
             results.append((display_name(spec.id, spec.parameters), outcome))
+    run.stall = describe_stall(run)
     run.known.clear()  # drop the cache: the run may continue and be checked again
     return [(name, with_failures(result, run.history)) for name, result in results]
 

@@ -15,7 +15,6 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.runs import graph_export
-from splitbrain.scenarios.runs.after_faults import SERVICE_RESUMES, describe_stall
 from splitbrain.scenarios.runs.code_digest import code_digest, program_references
 from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.scenarios.runs.failed_admin_operations import (
@@ -41,6 +40,7 @@ Observation = tuple[int, NodeId, object, int]
 """An emitted observation: time (µs), node, value and trace event id (-1 without a trace)."""
 
 FAULTS_TAKE_EFFECT = Obligation("faults-take-effect", "listed faults")
+SERVICE_RESUMES = Obligation("service-resumes", "operations after the faults")
 OPERATIONS_SUCCEED = Obligation("operations-succeed", "types of administrative operation")
 
 
@@ -74,6 +74,7 @@ class RunResult:
             observations that the protocol would have to provide.
         replayable: A failed run of a program is run again to confirm the failure. This says whether
             the second run was identical, and is None if there was no second run.
+        stall: How operations kept failing after all faults had ended; empty if they did not.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -95,6 +96,7 @@ class RunResult:
     nondeterminism: tuple[Finding, ...] = field(default=(), kw_only=True)
     skipped_metrics: dict[str, str] = field(default_factory=dict)
     replayable: bool | None = field(default=None, kw_only=True)
+    stall: str = field(default="", kw_only=True)
 
     on: ClassVar[str] = "simulator"
 
@@ -235,8 +237,8 @@ class RunResult:
             why = f"the checks hold, but an operation never succeeded: {texts}"
             evidence.undecided(OPERATIONS_SUCCEED, why)
         result = evidence.verdict()
-        if result.verdict == "ok" and (stall := describe_stall(self)):
-            return evidence.lacks(SERVICE_RESUMES, f"the checks hold, but {stall}")
+        if result.verdict == "ok" and self.stall:
+            return evidence.lacks(SERVICE_RESUMES, f"the checks hold, but {self.stall}")
         if result.verdict == "unknown" and self.cluster.inconclusive:
             return result
         return checks if result.verdict == checks.verdict else result  # with the checks' own counts

@@ -32,7 +32,11 @@ from splitbrain.search.campaign.fix_confidence import (
     known_failure,
     new_seeds,
 )
-from splitbrain.search.campaign.scenario_edits import ScenarioEdits, scenario_edits
+from splitbrain.search.campaign.scenario_edits import (
+    ScenarioEdits,
+    predicate_digests,
+    scenario_edits,
+)
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.evidence import Evidence
@@ -358,6 +362,8 @@ def fix_trial(
         changed = changed or bool(known.inputs and known.inputs.changed())
         edits = scenario_edits(known.raw, original)
         overridden = [path for path in overrides if path.partition(".")[0] not in _FIX_SETTINGS]
-        edits = replace(edits, test=tuple(dict.fromkeys((*edits.test, *overridden))))
+        digests = predicate_digests(original).items()
+        rewritten = [path for path, new in digests if known.predicates.get(path, new) != new]
+        edits = replace(edits, test=tuple(dict.fromkeys((*edits.test, *overridden, *rewritten))))
         changed = changed or bool(edits.configuration)
         yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits)

@@ -12,10 +12,10 @@ from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import load
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios import runner
+from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
-from splitbrain.scenarios.traffic.client_queues import warn_of_client_queues
 
 
 def run(

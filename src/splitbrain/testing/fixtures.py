@@ -15,6 +15,7 @@ from splitbrain._api.loading import load_with
 from splitbrain._api.model_checking import with_invariants
 from splitbrain._runtime import shell
 from splitbrain.report.sanitize import printable
+from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.model import Scenario
@@ -24,7 +25,6 @@ from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scalar_fields import parse_seeds
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.traffic.client_queues import warn_of_client_queues
 from splitbrain.search.confirmation import confirm_failure
 from splitbrain.search.model_checking import model_of_protocol, model_of_scenario
 from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, decide

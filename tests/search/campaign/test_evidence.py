@@ -95,6 +95,14 @@ def test_inconclusive_seeds_are_grouped_by_rule_whatever_their_messages():
     assert [group["seeds"] for group in groups] == [[2, 3], [1], [4]]
 
 
+def test_an_edited_invariant_is_not_a_fix():
+    before = sb.campaign(dice("fixed", "no_six"), 20)
+    Path("dice.py").write_text(DICE.replace("!= 6 for", "!= 6  # six\n for"))
+    assert not sb.fixed(before).scenario_changed
+    Path("dice.py").write_text(DICE.replace("!= 6", "!= 7"))
+    assert sb.fixed(before).edited_settings == ("dice:no_six",)
+
+
 def test_a_row_names_the_check_and_rule_of_its_failure():
     result = sb.campaign(dice("fixed", "no_six"), 20)
     ((check, violation),) = result.run().checks

@@ -52,6 +52,7 @@ class KnownFailure:
         inputs: The user's files that the campaign depended on, besides those in ``code``.
         usual_kinds: The kinds that at least half of the seeds had.
         time_scale_us: The time scale that ``nemesis: auto`` estimated, if it did.
+        predicates: The digests of the checks' functions, by ``module:name``.
     """
 
     kind: str
@@ -69,6 +70,7 @@ class KnownFailure:
     inputs: StoredInputs | None = field(default=None, compare=False)
     usual_kinds: Collection[str] = ()
     time_scale_us: int | None = None
+    predicates: Mapping[str, str] = field(default_factory=dict, kw_only=True)
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
@@ -149,6 +151,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         StoredInputs(folder),
         tuple(name for name, seeds in places.items() if 2 * len(seeds) >= len(rows)),
         None if auto.get("time_scale_given") else auto.get("time_scale_us"),
+        predicates=summary.get("predicates", {}),
     )
 
 

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import ast
+import hashlib
 import json
+import sys
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from splitbrain.scenarios.model import Scenario, without_description
@@ -72,3 +77,27 @@ def _differences(old: object, new: object, path: tuple[str, ...]) -> list[tuple[
         for key in {**before, **after}
         for found in _differences(before.get(key, _ABSENT), after.get(key, _ABSENT), (*path, key))
     ] or [path]
+
+
+def predicate_digests(scenario: Scenario) -> dict[str, str]:
+    """Hash the code of each ``that`` function of the checks, apart from comments and layout."""
+    digests = {}
+    for path in (
+        str(one.parameters["that"]) for one in scenario.checks if "that" in one.parameters
+    ):
+        module, _, name = path.partition(":")
+        with suppress(OSError, SyntaxError):  # a notebook's functions have no file
+            source = Path(getattr(sys.modules.get(module), "__file__", None) or "").read_bytes()
+            for node in ast.parse(source).body:
+                if isinstance(node, ast.FunctionDef) and node.name == name:
+                    body = node.body[ast.get_docstring(node) is not None :]
+                    words = [_word(part) for statement in body for part in ast.walk(statement)]
+                    digests[path] = hashlib.sha256(repr(words).encode()).hexdigest()[:16]
+    return digests
+
+
+def _word(node: ast.AST) -> object:
+    """Describe a syntax node. Unlike ``ast.dump``, this does not list a version's empty fields."""
+    if isinstance(node, ast.Constant):
+        return node.value
+    return type(node).__name__, getattr(node, "id", ""), getattr(node, "attr", "")

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import innermost, is_user_code
 from splitbrain._runtime.watchdog import TimeUp
+from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
-from splitbrain.scenarios.traffic.client_queues import warn_of_client_queues
 from splitbrain.search.campaign.coverage import Probe, faults_of
 from splitbrain.search.campaign.tally import evidence_fields
 from splitbrain.sim.campaign.result_store import Row

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
+from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
@@ -41,6 +42,7 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         "command": shlex.join(campaign.command),
         "campaign": campaign.digest,
         **({"auto_nemesis": auto} if (auto := campaign.auto_nemesis) else {}),
+        **({"predicates": code} if (code := predicate_digests(campaign.scenario)) else {}),
         "seeds": {"done": len(done), "which": ranges(done), **deferred},
         **tally.to_json(),
         "failing": _share(bad, len(done)),

@@ -11,10 +11,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.scenarios.checks.after_faults import reads_across_crash, spans_crash
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.runs.after_faults import SERVICE_RESUMES, reads_across_crash, spans_crash
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
-from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT
+from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 

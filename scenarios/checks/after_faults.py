@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
-from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.from_simulation import call_to_op_key_value
 from splitbrain.sim.units import format_duration
@@ -16,7 +15,6 @@ from splitbrain.sim.units import format_duration
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-SERVICE_RESUMES = Obligation("service-resumes", "operations after the faults")
 _MIN_FAILURES = 3  # a call or two may still meet a connection that a fault broke
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.scenarios.runs.after_faults import reads_across_crash, spans_crash
+from splitbrain.scenarios.checks.after_faults import reads_across_crash, spans_crash
 from splitbrain.search.campaign.tally import Tally
 
 CRASH = {"at": "250ms", "for": "10ms", "crash": "n1"}
