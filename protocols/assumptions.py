@@ -12,6 +12,11 @@ Crashes = Literal["none", "stop", "recover"]
 CRASH_MODELS: tuple[Crashes, ...] = get_args(Crashes)
 """The crash models, each of which allows more than the one before."""
 
+_UNITS = {
+    **dict.fromkeys(("max_delay", "max_clock_skew", "max_fsync"), "microseconds, such as 50 * MS"),
+    **{"max_failures": "nodes", "max_drift": "parts per million"},
+}
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Assumptions:
@@ -26,6 +31,11 @@ class Assumptions:
         max_delay: The longest time in µs until a running node handles a message sent to it. A bound
             makes the system synchronous, which rules out loss, partitions and pauses.
         max_failures: The maximum number of nodes that are crashed at the same time.
+        max_clock_skew: The largest difference between two nodes' wall clocks, in µs.
+        clock_steps: Whether a wall clock may jump forwards or back, by up to ``max_clock_skew``.
+        max_drift: The largest difference between the rates of two clocks, in ppm.
+        max_fsync: The longest that a slow disk delays an fsync, in µs. With 0, there are no slow
+            disks, and no crash is aimed at a file operation.
     """
 
     crashes: Crashes = "recover"
@@ -34,17 +44,21 @@ class Assumptions:
     loss: bool = True
     max_delay: int | None = None
     max_failures: int | None = None
+    max_clock_skew: int = 0
+    clock_steps: bool = False
+    max_drift: int = 0
+    max_fsync: int = 0
 
     def __post_init__(self) -> None:
         if self.crashes not in CRASH_MODELS:
             raise TypeError(f"crashes: expected one of {CRASH_MODELS}, got {self.crashes!r}")
-        for name in ("fifo", "duplicates", "loss"):
+        for name in ("fifo", "duplicates", "loss", "clock_steps"):
             if not isinstance(given := getattr(self, name), bool):
                 raise TypeError(f"{name}: expected True or False, got {given!r}")
-        for name in ("max_delay", "max_failures"):
+        for name, unit in _UNITS.items():
             given = getattr(self, name)
-            if given is not None and (type(given) is not int or given < 0):
-                unit = "microseconds, such as 50 * MS" if name == "max_delay" else "nodes"
+            is_unbounded = given is None and name in ("max_delay", "max_failures")
+            if not is_unbounded and (type(given) is not int or given < 0):
                 raise TypeError(f"{name}: expected a whole number of {unit}, got {given!r}")
 
     def __and__(self, other: Assumptions) -> Assumptions:
@@ -56,6 +70,10 @@ class Assumptions:
             loss=self.loss and other.loss,
             max_delay=_tighter(self.max_delay, other.max_delay),
             max_failures=_tighter(self.max_failures, other.max_failures),
+            max_clock_skew=min(self.max_clock_skew, other.max_clock_skew),
+            clock_steps=self.clock_steps and other.clock_steps,
+            max_drift=min(self.max_drift, other.max_drift),
+            max_fsync=min(self.max_fsync, other.max_fsync),
         )
 
 
@@ -70,11 +88,13 @@ def assumes(**assumptions: Any) -> Callable[[C], C]:
     """Declare the system model that a protocol needs, so that ``nemesis: auto`` stays within it.
 
     The default is crash-recovery on an asynchronous network that loses, duplicates and reorders
-    messages. Put this decorator above ``@process``. A subclass inherits what it does not redeclare.
+    messages, with exact clocks. Put this decorator above ``@process``. A subclass inherits what it
+    does not redeclare.
 
     Args:
         **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
-            ``duplicates``, ``loss``, ``max_delay`` (µs) and ``max_failures``; see docs/fuzzing.md.
+            ``duplicates``, ``loss``, ``max_delay`` (µs), ``max_failures``, ``max_clock_skew`` (µs),
+            ``clock_steps``, ``max_drift`` (ppm) and ``max_fsync`` (µs); see docs/fuzzing.md.
             If a value depends on the protocol's parameters, pass a function that takes the process
             and returns the value.
 

@@ -25,6 +25,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.grpc_demo.codec.class_discovery import (
+    FORMER_FIELD_COUNTS,
     classes_in,
     full_name,
     known_classes,
@@ -95,7 +96,19 @@ class Codec:
         return cls(dict.fromkeys(found))
 
     def _add(self, cls: type) -> None:
-        named = signature(cls)
+        number = self._number_of(signature(cls))
+        if issubclass(cls, Enum):
+            self._plain[cls] = lambda v: [number, v.name]
+            self._build[number] = lambda x: cls[x[1]]
+            return
+        names = [f.name for f in dataclasses.fields(cls) if f.init]  # type: ignore[arg-type]
+        self._plain[cls] = self._plain_instance(number, names)
+        self._build[number] = self._build_instance(cls, names)
+        if count := FORMER_FIELD_COUNTS.get(full_name(cls)):
+            former = self._number_of(signature(cls, count))
+            self._build[former] = self._build_instance(cls, names[:count])
+
+    def _number_of(self, named: str) -> int:
         number = int.from_bytes(hashlib.blake2b(named.encode(), digest_size=4).digest(), "big")
         number |= _FIRST_CLASS
         if self.names.setdefault(number, named) != named:
@@ -104,13 +117,7 @@ class Codec:
                 "a field of either class to change its hash, because the number identifies the "
                 "class in encoded data"
             )
-        if issubclass(cls, Enum):
-            self._plain[cls] = lambda v: [number, v.name]
-            self._build[number] = lambda x: cls[x[1]]
-            return
-        fields = [f for f in dataclasses.fields(cls) if f.init]  # type: ignore[arg-type]
-        self._plain[cls] = self._plain_instance(number, [f.name for f in fields])
-        self._build[number] = self._build_instance(cls, [f.name for f in fields])
+        return number
 
     def _plain_instance(self, number: int, names: list[str]) -> Plain:
         # Generate one expression per class to avoid a loop over the fields of each message.

@@ -27,6 +27,11 @@ MOVED = {"protocols.spec.FieldDeclaration": "protocols.api.Declared"}
 
 The codec hashes the old name, so that encoded data stays compatible.
 """
+FORMER_FIELD_COUNTS = {"protocols.assumptions.Assumptions": 6}
+"""How many fields each class had before fields with defaults were appended to it.
+
+The codec also decodes the former layout.
+"""
 
 
 def known_classes(process: type) -> tuple[type, ...]:
@@ -129,12 +134,12 @@ def full_name(cls: type) -> str:
     return MOVED.get(name, name)
 
 
-def signature(cls: type) -> str:
-    """Return the class name with its field names; encoder and decoder must agree on both."""
+def signature(cls: type, count: int | None = None) -> str:
+    """Return the class name with its first ``count`` fields; encoder and decoder must agree."""
     if issubclass(cls, Enum):
         return f"{full_name(cls)}[{','.join(cls.__members__)}]"
-    names = ",".join(f.name for f in dataclasses.fields(cls) if f.init)  # type: ignore[arg-type]
-    return f"{full_name(cls)}({names})"
+    names = [f.name for f in dataclasses.fields(cls) if f.init]  # type: ignore[arg-type]
+    return f"{full_name(cls)}({','.join(names[:count])})"
 
 
 def class_named(name: str) -> type:

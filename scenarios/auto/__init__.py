@@ -6,6 +6,7 @@ needs        derives from the checks what a run must offer
 load         varies the clients and moves the workload
 timeline     places the period with faults and the healed phase
 faults       draws frequent faults of a few kinds
+host_faults  draws the faults of clocks and disks
 departures   keeps shrinking within the assumptions
 generator    puts these together behind `Scenario.for_seed`
 """

@@ -14,6 +14,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.system_model import (
     describe_crashes,
+    describe_hosts,
     describe_model,
     describe_network,
 )
@@ -69,6 +70,10 @@ class FaultModel:
             "loss": self.allows_loss,
             "max_delay": common.max_delay and format_duration(common.max_delay),
             "max_failures": common.max_failures,
+            "max_clock_skew": format_duration(common.max_clock_skew),
+            "clock_steps": common.clock_steps,
+            "max_drift": common.max_drift,
+            "max_fsync": format_duration(common.max_fsync),
         }
 
     def __str__(self) -> str:
@@ -79,7 +84,7 @@ class FaultModel:
             f"{kind}: {describe_crashes(replace(common, crashes=model))}"
             for kind, model in models.items()
         )
-        return "; ".join((*crashes, describe_network(common)))
+        return "; ".join((*crashes, describe_network(common), *describe_hosts(common)))
 
 
 def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) -> FaultModel:

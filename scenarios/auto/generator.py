@@ -9,7 +9,8 @@ from typing import Any
 
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
-from splitbrain.scenarios.auto.load import Load
+from splitbrain.scenarios.auto.host_faults import HostFaults
+from splitbrain.scenarios.auto.load import Load, must_stop_traffic
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
@@ -65,20 +66,24 @@ class AutoSettings:
             mid_step=not scenario.kinds.has_programs,
         )
         faults = planner.plan(permanent_crash=needs.permanent_crash)
+        # These come last, so that a seed's other faults and its load do not depend on them.
+        clocks, host_faults = HostFaults(scenario, model, pilot).plan(line, draw)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
         return {
             **raw,
             **load.to_value(),
+            **({"clocks": clocks} if clocks else {}),
             "time_scale": format_duration(scale_us),
-            "faults": serialize_plan(Plan((*scenario.faults, *faults))),
+            "faults": serialize_plan(Plan((*scenario.faults, *faults, *host_faults))),
             "duration": format_duration(line.duration_us),
         }
 
     def to_json(self) -> dict[str, Any]:
         """Return the settings and the measurements behind them as plain data."""
         pilot, model = self.pilot, self.model
+        host = HostFaults(self.scenario, model, pilot)
         return {
             "time_scale_us": self.time_scale_us,
             "time_scale_given": self.scenario.time_scale_us is not None,
@@ -88,7 +93,8 @@ class AutoSettings:
                 "recovery_us": pilot.recovery_us,
             },
             "assumptions": model.to_value(),
-            "faults": possible_kinds(model, self._has_fallible_clients),
+            "faults": [*possible_kinds(model, self._has_fallible_clients), *host.kinds()],
+            "not_tried": host.not_tried(),
         }
 
     def lines(self) -> list[str]:
@@ -115,7 +121,10 @@ class AutoSettings:
                 f"a timeout of {_roughly(slow_us)} is too long for this duration, so few faults "
                 f"outlast it; raise duration to {_roughly(10 * slow_us)}, or set time_scale"
             )
-        bound_us = self.model.assumptions.max_delay
+        assumptions = self.model.assumptions
+        if assumptions.clock_steps and not assumptions.max_clock_skew:
+            yield "clock_steps has no effect without max_clock_skew, which bounds a step"
+        bound_us = assumptions.max_delay
         if bound_us is not None and pilot.latency_us > bound_us:
             yield f"the links are slower than max_delay, {format_duration(bound_us)}"
 
@@ -169,3 +178,9 @@ def auto_settings(scenario: Scenario) -> AutoSettings:
     draw = scenario.draw
     pilot = draw.pilot(scenario) if isinstance(draw, AutoNemesis) else run_pilot(scenario)
     return AutoSettings(scenario, pilot)
+
+
+def settings_of_release_0_4(scenario: Scenario) -> dict[str, Any]:
+    """Return the overrides under which each seed draws what it drew in release 0.4."""
+    disks = {"assumptions.max_fsync": "0s"} if scenario.kinds.has_asyncio else {}
+    return {**disks, **({"traffic.until": None} if must_stop_traffic(scenario) else {})}

@@ -128,6 +128,10 @@ class Load:
             times = max(times, min(_MAX_REPEATS * times, 1 + (end_us - at_us) // every_us))
         return replace(item, at_us=at_us, every_us=every_us, times=times)
 
+    def stop_traffic(self, until_us: int) -> None:
+        """Let the clients invoke no operation after ``until_us``."""
+        self.traffic_changes["until"], self.last_us = format_duration(until_us), until_us
+
     # -- clients --------------------------------------------------------------------------
 
     def vary_clients(self, pace_us: int, operation_us: int) -> None:
@@ -176,6 +180,17 @@ class Load:
             f"{one}.".startswith(f"{path}.") or path.startswith(f"{one}.")
             for one in self.scenario.drawn
         )
+
+
+def must_stop_traffic(scenario: Scenario) -> bool:
+    """Return whether a check of the final state could see operations that are still in flight.
+
+    A scenario that writes ``until: null`` asks for that. Maelstrom traffic has its own final phase.
+    """
+    traffic = scenario.traffic
+    if traffic is None or traffic.calls or isinstance(traffic, MaelstromTraffic):
+        return False
+    return Needs.of(scenario.checks).idle_end and "until" not in scenario.raw["traffic"]
 
 
 def _call_times(items: Iterable[WorkItem]) -> list[int]:

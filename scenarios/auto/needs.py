@@ -21,6 +21,7 @@ class Needs:
         bound_us: The longest time bound, which runs from the end of the last fault.
         final_state: Whether a check looks at the end of the run, without saying how long the
             system may take to get there.
+        idle_end: Whether that check expects the clients to have finished.
         late_operations: Whether operations must be invoked after the last fault.
         permanent_crash: Whether a node must crash for good.
         same_calls: Whether the user's code checks the run, and so may count on its operations.
@@ -29,6 +30,7 @@ class Needs:
 
     bound_us: int
     final_state: bool
+    idle_end: bool
     late_operations: bool
     permanent_crash: bool
     same_calls: bool
@@ -48,6 +50,7 @@ class Needs:
         return cls(
             bound_us=max((us for parameters in given for us in _bounds(parameters)), default=0),
             final_state=opaque or unbounded,
+            idle_end=unbounded or any(check.id == "finally" for check, _ in checks),
             late_operations=PROGRESS in obligations,
             permanent_crash=STRONG_COMPLETENESS in obligations or DETECTION_TIME in obligations,
             same_calls=opaque or any("that" in parameters for parameters in given),

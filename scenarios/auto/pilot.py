@@ -54,6 +54,7 @@ class Pilot:
         client_kinds: The kinds of program that only act as clients of the others.
         leader_candidates: The nodes whose log can claim the role of leader.
         is_assumed: Whether the time scale is a default, because nothing could be measured.
+        file_kinds: The kinds of program that changed a file.
     """
 
     time_scale_us: int
@@ -69,6 +70,7 @@ class Pilot:
     client_kinds: frozenset[str]
     leader_candidates: frozenset[NodeId] = frozenset()
     is_assumed: bool = False
+    file_kinds: frozenset[str] = frozenset()
 
 
 def run_pilot(scenario: Scenario) -> Pilot:
@@ -110,6 +112,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
         client_kinds=client_kinds,
         leader_candidates=frozenset().union(*electing),
         is_assumed=is_assumed,
+        file_kinds=_file_kinds(scenario, cluster),
     )
 
 
@@ -264,3 +267,9 @@ def _client_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
     kinds, callers = scenario.kinds, {operation.node for operation in cluster.history}
     calling = frozenset(kind.name for kind in kinds if callers.intersection(kind.nodes))
     return calling if kinds.has_asyncio and len(calling) < len(kinds.each) else frozenset()
+
+
+def _file_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
+    nodes = cluster.nodes.items()
+    writers = {name for name, node in nodes if getattr(node.process, "has_files", False)}
+    return frozenset(kind.name for kind in scenario.kinds if writers.intersection(kind.nodes))

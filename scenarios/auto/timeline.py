@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from splitbrain.scenarios.auto.load import Load
+from splitbrain.scenarios.auto.load import Load, must_stop_traffic
 from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
@@ -59,6 +59,13 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
         quiet_us = max(quiet_us, heal_us - start_us)
     end_us = max(heal_us, scenario.faults.last_end_us()) + max(quiet_us, needs.bound_us + tail_us)
     end_us = max(end_us, (load.last_us or 0) + quiet_us, least_us, *load.calls_us()[-1:])
+    if vary_load and must_stop_traffic(scenario):
+        # The user's own check may count on every operation that fits into the scenario's duration.
+        until_us = end_us if needs.same_times else end_us - quiet_us
+        busy_us = max(heal_us, scenario.faults.last_end_us(), load.first_us, *load.calls_us()[-1:])
+        until_us = max(until_us, busy_us + needs.bound_us + tail_us)
+        load.stop_traffic(until_us)
+        end_us = until_us + quiet_us
     return Timeline(pace_us, start_us, heal_us, end_us)
 
 

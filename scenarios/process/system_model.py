@@ -30,6 +30,17 @@ def describe_network(model: Assumptions) -> str:
     return ", ".join(parts)
 
 
+def describe_hosts(model: Assumptions) -> list[str]:
+    """Describe how wrong clocks and how slow disks may be; empty if they are perfect."""
+    skew = f"clock skew{' and steps' * model.clock_steps}"
+    bounds = {
+        skew: model.max_clock_skew and format_duration(model.max_clock_skew),
+        "drift": model.max_drift and f"{model.max_drift} ppm",
+        "fsync": model.max_fsync and format_duration(model.max_fsync),
+    }
+    return [f"{what} up to {bound}" for what, bound in bounds.items() if bound]
+
+
 def describe_model(model: Assumptions) -> str:
     """Describe a system model in one line."""
-    return f"{describe_crashes(model)}; {describe_network(model)}"
+    return "; ".join((describe_crashes(model), describe_network(model), *describe_hosts(model)))

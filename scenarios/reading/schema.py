@@ -429,7 +429,9 @@ def _assumptions() -> Schema:
     model: Schema = {"enum": list(CRASH_MODELS)}
     keys: dict[str, Schema] = {
         "crashes": _any(model, {"type": "object", "additionalProperties": model}),
-        **{key: {"type": "boolean"} for key in ("fifo", "duplicates", "loss")},
+        **{key: {"type": "boolean"} for key in ("fifo", "duplicates", "loss", "clock_steps")},
+        **{key: _ref("duration") for key in ("max_clock_skew", "max_fsync")},
+        "max_drift": _integer(0),
         "max_delay": _any(_ref("duration"), {"type": "null"}),
         "max_failures": _any(_integer(0), {"type": "null"}),
     }

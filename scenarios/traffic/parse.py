@@ -250,7 +250,7 @@ _KEYS: Keys = {
     "balance": ("balance", parse_integer),
     "amount": ("amount", _COUNT),
     "from": ("from_us", parse_duration),
-    "until": ("until_us", parse_duration),
+    "until": ("until_us", lambda value: None if value is None else parse_duration(value)),
     "client": ("options", partial(_options, keys=_CLIENT, what="a client", make=_client_options)),
     "calls": ("calls", parse_calls),
     "also": ("also", parse_calls),

@@ -189,6 +189,8 @@ class ClockStep(Fault):
     by_us: int
 
 
+CLOCK_FAULTS = (ClockOffset, ClockDrift, ClockStep)
+
 Shape = Literal["groups", "one_way", "isolate", "majority", "minority", "ring", "bridge", "halves"]
 
 

@@ -11,7 +11,8 @@ from collections.abc import Callable, Mapping
 from typing import TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError
-from splitbrain.protocols.api import Context, ProtocolError
+from splitbrain.protocols.api import MS, Context, ProtocolError
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.context import SimContext
 from splitbrain.sim.cluster.node import Node
@@ -59,6 +60,7 @@ class ProgramNode:
         return None
 
 
+@assumes(max_fsync=50 * MS)
 class AsyncioNode(ProgramNode):
     """Base of the programs that run in this interpreter, and so depend on its hash seed."""
 

@@ -56,5 +56,8 @@ class DirectoryChange:
     operation: str
 
 
-TRACE_ONLY = frozenset({Output, FileWrite, FileTruncate, FileSync, DirectoryChange})
+FILE_OPERATIONS = (FileWrite, FileTruncate, FileSync, DirectoryChange)
+FILE_OPERATION_NAMES = tuple(cls.__name__ for cls in FILE_OPERATIONS)
+
+TRACE_ONLY = frozenset({Output, *FILE_OPERATIONS})
 """Observations that an untraced run does not keep: they would fill the memory of long runs."""

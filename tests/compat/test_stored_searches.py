@@ -155,8 +155,11 @@ def test_campaign_with_automatic_faults_keeps_its_rows_and_time_scale() -> None:
     shutil.rmtree(folder / "minimal")
     resumed = resume("campaign auto.yaml --seeds 1..8", folder)
     assert read_jsonl(folder / "seeds.jsonl") == rows
-    for key in ("seeds", "verdicts", "failing", "auto_nemesis"):
+    for key in ("seeds", "verdicts", "failing"):
         assert resumed[key] == summary[key]
+    before, now = summary["auto_nemesis"], resumed["auto_nemesis"]
+    assert before.pop("assumptions").items() <= now["assumptions"].items()  # keys may be added
+    assert before.items() <= now.items()
 
 
 @since("3308a4ea")

@@ -8,8 +8,11 @@ from __future__ import annotations
 
 from pkgutil import resolve_name
 
-from splitbrain.grpc_demo.codec import Codec
+from msgspec import msgpack
+
+from splitbrain.grpc_demo.codec import VERSION, Codec
 from splitbrain.grpc_demo.protos.splitbrain.v1.transport_pb2 import Frame
+from splitbrain.protocols.assumptions import Assumptions
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.registry import resolve
 from tests.compat.support import (
@@ -25,7 +28,16 @@ ADDED_DURABLE = {"ChainServer": ("set_back_us",)}
 @since("4b29ed2")
 def test_value_classes_keep_their_numbers(release: str) -> None:
     for path, (number, signature) in recorded(release, "classes")["values"].items():
-        assert Codec([resolve_name(path)]).names == {number: signature}, path
+        assert Codec([resolve_name(path)]).names.get(number) == signature, path
+        assert len(Codec([resolve_name(path)]).names) == 1 + (resolve_name(path) is Assumptions)
+
+
+def test_assumptions_of_release_0_4_decode_with_exact_clocks() -> None:
+    path = "splitbrain.protocols.assumptions:Assumptions"
+    number, _ = recorded("3308a4ea", "classes")["values"][path]
+    data = bytes([VERSION]) + msgpack.encode([number, "stop", True, True, False, 5, None])
+    expected = Assumptions(crashes="stop", fifo=True, loss=False, max_delay=5)
+    assert Codec([Assumptions]).decode(data) == expected
 
 
 @since("4b29ed2")

@@ -22,6 +22,7 @@ from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
+from splitbrain.scenarios.auto.generator import settings_of_release_0_4
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.campaign import Campaign, Stop
@@ -353,7 +354,7 @@ def fix_trial(
             original = load_with(name, dict(parse_assignment(w) for w in words if w != "--set"))
         else:
             raise ArgumentError(f"expected a campaign's result or folder, got {campaign!r}")
-        settings = dict(overrides)
+        settings = {**(settings_of_release_0_4(original) if known.is_from_0_4 else {}), **overrides}
         if known.time_scale_us and original.time_scale_us is None:
             # A new estimate would give the seeds other faults, which may miss the bug.
             settings.setdefault("time_scale", format_duration(known.time_scale_us))

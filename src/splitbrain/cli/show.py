@@ -98,7 +98,8 @@ def _as_json(scenario: Scenario) -> dict[str, Any]:
 
 
 def _assumptions_json(model: Assumptions) -> dict[str, Any]:
-    return {"max_delay_us" if key == "max_delay" else key: v for key, v in asdict(model).items()}
+    times = ("max_delay", "max_clock_skew", "max_fsync")
+    return {f"{key}_us" if key in times else key: v for key, v in asdict(model).items()}
 
 
 # -- text output --------------------------------------------------------------------------------

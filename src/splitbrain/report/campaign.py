@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evidence_lines
 from splitbrain.report.number_format import label_with_unit, percent, statistic, unit_of
@@ -19,6 +19,7 @@ MAX_EXPLAINED_KINDS = 3
 """The number of failure kinds that a report of many seeds explains in full."""
 _MAX_METRICS = 24
 _MAX_POINTS = 8
+_NOT_TRIED = {"clock-drift": "drift", "slow-disk": "disk", "crash-in-write": "disk"}
 
 
 def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) -> Iterator[str]:
@@ -47,6 +48,7 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     yield from _metrics(summary["metrics"])
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
     yield from _coverage(summary["coverage"])
+    yield from not_tried_lines(summary)
     yield from notes
     yield ""
     yield f"folder: {folder}"
@@ -54,6 +56,18 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
         yield shell.with_trust(f"verify a fix: splitbrain fixed {shell.quote(str(folder))}")
     if explained or any("shrink" in kind for kind in summary["failures"]):
         yield shell.with_trust(f"shrink each kind: splitbrain shrink {shell.quote(str(folder))}")
+
+
+def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
+    """Say which faults ``nemesis: auto`` left out of a campaign without failures, if any."""
+    lacking = summary.get("auto_nemesis", {}).get("not_tried")
+    if lacking and not summary["failures"]:
+        names = [_NOT_TRIED.get(kind, kind) for kind in lacking]
+        if "clock-skew" in lacking and "clock-drift" in lacking:
+            names = ["clock", *(name for name in names if name == "disk")]
+        keys = dict.fromkeys(key for some in lacking.values() for key in some)
+        what = join_with_and([*dict.fromkeys(names)])
+        yield f"not tried: {what} faults; add assumptions {', '.join(keys)}"
 
 
 def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> Iterator[str]:

@@ -11,7 +11,7 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import pluralize
-from splitbrain.report.campaign import format_seeds
+from splitbrain.report.campaign import format_seeds, not_tried_lines
 from splitbrain.report.explanation.brief import counterexample_lines, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import warning_lines
@@ -24,6 +24,9 @@ _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "partition": ("partition",),
     "pause": ("pause",),
     "hold": ("message hold",),
+    "clock_offset": ("clock offset",),
+    "clock_step": ("clock step",),
+    "clock_drift": ("clock drift",),
 }
 _MODULE = re.compile(r"(?<=\[)[\w.]+:")  # as in always[package.module:invariant]
 
@@ -47,6 +50,8 @@ def brief_report(
     yield ""
     yield from _verdicts(summary)
     yield from _gaps(summary)
+    for line in not_tried_lines(summary):
+        yield from wrapped(line)
     yield from notes
     for warning in warning_lines(summary, "seed"):
         yield from wrapped(warning)

@@ -53,6 +53,8 @@ class AutoFaults:
         """Return an example with more faults. Raises ScenarioError if it is invalid."""
         generated = self._settings_for(raw).generate(Random(draw(_SEEDS)), vary_load=False)
         faults = [one for one in generated["faults"] if self._ends_in_time(one) and draw(_IS_KEPT)]
+        if "clocks" in generated and draw(_IS_KEPT):
+            raw = {**raw, "clocks": generated["clocks"]}
         link = raw["link"]
         if link_mapping(generated["link"]).get("fifo"):
             link = {**link_mapping(link), "fifo": True}

@@ -90,3 +90,21 @@ def test_the_control_run_has_reliable_links(network):
     minimal = sb.shrink(sb.campaign(scenario | network, 20, stop_after=1))
     assert minimal.run().verdict.verdict == "violated"
     assert minimal.run(parameters={"repeats": True}).passed
+
+
+def two_nodes_and_no_crash(state):
+    return len(state.processes) >= 2
+
+
+def test_shrinking_keeps_the_nodes_that_an_invariant_counts_on():
+    scenario = {
+        "protocol": Announcer,
+        "nodes": 2,
+        "duration": "2s",
+        "workload": [{"at": "100ms", "node": "n1", "invoke": "Announce"}],
+        "faults": [{"at": "1s", "crash": "n1"}],
+        "checks": [{"always": {"that": two_nodes_and_no_crash}}],
+    }
+    minimal = sb.shrink(sb.run(scenario))
+    assert len(sb.load(minimal.raw).nodes) == 2
+    assert len(minimal.raw["faults"]) == 1

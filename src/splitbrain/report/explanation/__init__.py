@@ -16,6 +16,7 @@ from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.locations import with_locations
 from splitbrain.report.explanation.model import Explanation
@@ -31,12 +32,14 @@ from splitbrain.scenarios.runs.initial_states import initial_states as states_at
 from splitbrain.sim.trace.validate import WIRE
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Violated
 
 _MAX_OTHER_FAULTS = 3
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
+_NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
 
 
 def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> Explanation | None:
@@ -51,16 +54,19 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
     if (Explanation, kind) not in run.known:
         recorded = _recorded(run, kind) if rerun else run
         run.known[Explanation, kind] = _or_else(
-            partial(_explain_recorded, recorded, kind), _verdict_only(run, kind, found)
+            partial(_explain_recorded, recorded, kind, rerun), _verdict_only(run, kind, found)
         )
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
 
 
-def _explain_recorded(run: RunResult, kind: str) -> Explanation:
+def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
     events = events_with_failed_step(run)
     found = next(result for name, result in failures(run) if name == kind)
     witness = witness_of(run, kind, found, events)
+    if rerun and _needs_clock_faults(run, kind):
+        clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
+        witness = replace(witness, needs_clocks=True, clocks=clocks, notes=notes)
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
     located = _or_else(partial(with_locations, selected, run, events), selected)
     return with_threads(with_exception(located, run), run)
@@ -102,8 +108,22 @@ def explain_stored(
 
 def _recorded(run: RunResult, kind: str) -> RunResult:
     """Return a recorded run with the same failure, or ``run`` if there is none."""
+    again = _rerun(run, kind, run.scenario, trace=True) if run.cluster.recorder is None else None
+    return again if again is not None and kind in dict(failures(again)) else run
+
+
+def _needs_clock_faults(run: RunResult, kind: str) -> bool:
+    if (exact := with_exact_clocks(run)) is None:
+        return False
+    scenario, plan = exact
+    again = _rerun(run, kind, scenario, trace=False, plan=plan)
+    return again is not None and kind not in dict(failures(again))
+
+
+def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> RunResult | None:
+    """Run a scenario silently with the seed of ``run``, unless that is too costly or fails."""
     affordable = kind != HUNG and run.cluster.delivered_count <= _MAX_RERUN_MESSAGES
-    if run.cluster.recorder is None and run.on == "simulator" and affordable:
+    if run.on == "simulator" and affordable:
         # Users' code that has side effects may fail in any way when it runs a second time.
         with (
             warnings.catch_warnings(action="ignore"),
@@ -112,11 +132,8 @@ def _recorded(run: RunResult, kind: str) -> RunResult:
             redirect_stderr(nowhere),
             suppress(Exception),
         ):
-            bare = replace(run.scenario, metrics=())
-            again = run_scenario(bare, run.seed, trace=True, raises=False)
-            if kind in dict(failures(again)):
-                return again
-    return run
+            return run_scenario(replace(scenario, metrics=()), run.seed, raises=False, **options)
+    return None
 
 
 def explain_witness(
@@ -148,7 +165,10 @@ def _with_steps(
     chosen = select_steps(found)
     changes, state = replay_steps(found, chosen, initial_states)
     causes = [found.fault_behind(events[number]) for number in chosen]
-    faults = [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
+    if witness.needs_clocks:
+        causes += filter(found.faults.is_clock_fault, found.faults.began)
+    faults = [*witness.clocks]
+    faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
     others = [found.faults.describe(fault) for fault in found.faults.began if fault not in causes]
     return msgspec.structs.replace(
         explanation,

@@ -9,7 +9,7 @@ from splitbrain._runtime.text import join_nodes
 from splitbrain.report.number_format import in_seconds
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.faults.describe import reword_drift
-from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.faults import CLOCK_FAULTS, NAMES, Fault
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.validate import NODE, Event
 
@@ -66,6 +66,10 @@ class FaultIndex:
         text = _tidy(fault["text"])
         links = blocked_links(fault) if fault.get("cut") and not self._names_sides(fault) else ""
         return text if links in text else f"{text} ({links})"
+
+    def is_clock_fault(self, fault: Event) -> bool:
+        """Return whether a ``fault`` event changes a clock."""
+        return any(NAMES[cls] in self._entry(fault) for cls in CLOCK_FAULTS)
 
     def _names_sides(self, fault: Event) -> bool:
         """Return whether an isolation or a one-way partition gives its nodes by name."""

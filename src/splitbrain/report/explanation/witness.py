@@ -53,6 +53,8 @@ class Witness:
         liveness: Whether something failed to happen, so that no event is the violation itself.
         until_us: The later time whose state ``happened`` describes, if the violation persisted.
         notes: Further sentences for the reader.
+        needs_clocks: Whether the same run does not fail with exact clocks.
+        clocks: If so, the clock errors that hold from the start, as text.
     """
 
     check: str
@@ -69,6 +71,8 @@ class Witness:
     liveness: bool = False
     until_us: int = 0
     notes: tuple[str, ...] = ()
+    needs_clocks: bool = False
+    clocks: tuple[str, ...] = ()
 
 
 def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -> Witness:

@@ -28,6 +28,8 @@ _AUTO_LABELS = {
     **{"pause": "pause", "hold": "hold", "delay": "link:delay", "lost-replies": "link:loss"},
     **{"isolate": "partition:isolate", "split": "partition:groups"},
     **{"one-way": "partition:one_way", "bridge": "partition:bridge"},
+    **{"clock-step": "clock_offset", "clock-drift": "clock_drift", "slow-disk": "disk:slow"},
+    "crash-in-write": "crash:in-write",
 }
 """The name in coverage reports of each fault kind of ``nemesis: auto``."""
 

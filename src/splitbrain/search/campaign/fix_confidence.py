@@ -53,6 +53,7 @@ class KnownFailure:
         usual_kinds: The kinds that at least half of the seeds had.
         time_scale_us: The time scale that ``nemesis: auto`` estimated, if it did.
         predicates: The digests of the checks' functions, by ``module:name``.
+        is_from_0_4: Whether the faults came from the ``nemesis: auto`` of release 0.4.
     """
 
     kind: str
@@ -71,6 +72,7 @@ class KnownFailure:
     usual_kinds: Collection[str] = ()
     time_scale_us: int | None = None
     predicates: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    is_from_0_4: bool = field(default=False, kw_only=True)
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
@@ -152,6 +154,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         tuple(name for name, seeds in places.items() if 2 * len(seeds) >= len(rows)),
         None if auto.get("time_scale_given") else auto.get("time_scale_us"),
         predicates=summary.get("predicates", {}),
+        is_from_0_4=bool(auto) and "not_tried" not in auto,
     )
 
 

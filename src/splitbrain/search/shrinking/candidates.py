@@ -83,9 +83,14 @@ def fails_without_seeded_bug(raw: Mapping[str, Any], seed: int, kind: str) -> bo
     return "mistake" in raw and kind in kinds_of(right, seed)[0]
 
 
-def _verdict_without_faults(raw: Mapping[str, Any], seed: int) -> Verdict:
+def _control_run(raw: Mapping[str, Any], seed: int) -> tuple[dict[str, int], RunResult | None]:
+    """Run a scenario like `kinds_of`, but without faults, on reliable links and exact clocks."""
     network = {key: _without_link_faults(raw[key]) for key in ("link", "topology") if key in raw}
-    _, run = kinds_of({**raw, **network, "faults": []}, seed)
+    return kinds_of({**raw, **network, "faults": [], "clocks": {}}, seed)
+
+
+def _verdict_without_faults(raw: Mapping[str, Any], seed: int) -> Verdict:
+    _, run = _control_run(raw, seed)
     return "unknown" if run is None else combine_results(one for _, one in run.checks).verdict
 
 
@@ -133,6 +138,8 @@ class CandidateRunner:
         original: The case that is being shrunk. If it is a liveness failure, a candidate without
             its faults must do as well as this case does without its own. Otherwise the search could
             remove a write, or the time to replicate it, and a correct protocol would fail too.
+            Any check may count on the size of the cluster, so a candidate that removes nodes must
+            not fail without faults either, unless the case that it came from does.
     """
 
     def __init__(
@@ -154,6 +161,7 @@ class CandidateRunner:
         self._file = file
         self._outcomes = {} if file is None else _read(file, kind)
         self._last_failure: tuple[Raw, int, RunResult | None] | None = None
+        self._latest: Case | None = None
 
     def run_of(self, case: Case) -> RunResult | None:
         """Return the run of a failing case. The most recent one is not simulated again."""
@@ -171,7 +179,7 @@ class CandidateRunner:
         Return a ``Case`` if the run has the kind of failure being minimized, and None otherwise.
         """
         self.asked += 1
-        key = _key(raw, seed, self.original)
+        key = _key(raw, seed, self.original, self._larger_case(raw))
         if key not in self._outcomes:
             at_us = self._outcomes[key] = self._run(raw, seed)
             if self._file is not None:
@@ -179,7 +187,7 @@ class CandidateRunner:
         at = self._outcomes[key]
         if at is None:
             return None
-        case = Case(raw, seed, at)
+        case = self._latest = Case(raw, seed, at)
         self._smaller(self.asked, case)
         return case
 
@@ -212,11 +220,22 @@ class CandidateRunner:
             return None
         if self._acceptable and _verdict_without_faults(raw, seed) not in self._acceptable:
             return None
+        larger, fails = self._larger_case(raw), self._fails_in_control_run
+        if larger is not None and fails(raw, seed) and not fails(larger.raw, larger.seed):
+            return None
         assert run is not None
         if self._departures is not None and departures(run.scenario) - self._departures:
             return None
         self._last_failure = raw, seed, run
         return at_us
+
+    def _larger_case(self, raw: Raw) -> Case | None:
+        """Return the latest failing case if the candidate ``raw`` changes its nodes."""
+        case = self._latest or self.original
+        return case if case is not None and case.raw.get("nodes") != raw.get("nodes") else None
+
+    def _fails_in_control_run(self, raw: Raw, seed: int) -> bool:
+        return self.kind in _control_run(raw, seed)[0]
 
     @cached_property
     def is_liveness_failure(self) -> bool:
@@ -243,9 +262,9 @@ class CandidateRunner:
         return () if control == "violated" else _BEST_FIRST[: _BEST_FIRST.index(control) + 1]
 
 
-def _key(raw: Raw, seed: int, original: Case | None) -> str:
+def _key(raw: Raw, seed: int, *controls: Case | None) -> str:
     code = code_digest(*modules_named(raw))
-    control = original and [original.raw, original.seed]
+    control = [[case.raw, case.seed] for case in controls if case is not None]
     text = json.dumps([raw, seed, code, control], sort_keys=True, ensure_ascii=True)
     return blake2b(text.encode(), digest_size=16).hexdigest()
 

@@ -1,0 +1,184 @@
+"""Faults of the nodes' clocks and disks, within the bounds that the assumptions give."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from random import Random
+from typing import Any
+
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.values import SECOND, NodeId
+from splitbrain.scenarios.auto.fault_model import FaultModel
+from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.auto.pilot import Pilot
+from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.auto.timeline import Timeline
+from splitbrain.scenarios.model import Scenario
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.targets import TRIGGER
+from splitbrain.sim.programs.lifecycle import AsyncioNode
+from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
+from splitbrain.sim.units import format_duration
+
+_CLOCK_WEIGHTS = {"clock-skew": 2, "clock-step": 2, "clock-drift": 1}
+_SHARE_CLOCKS, _SHARE_SLOW_DISK, _SHARE_AIMED_CRASHES = 0.6, 0.4, 0.5
+
+
+@dataclass(frozen=True, slots=True)
+class HostFaults:
+    """Draws the clock and disk faults of one seed. The test's clients get none."""
+
+    scenario: Scenario
+    model: FaultModel
+    pilot: Pilot
+
+    @property
+    def _servers(self) -> list[NodeId]:
+        kinds = (kind for kind in self.scenario.kinds if kind.name not in self.pilot.client_kinds)
+        return [node for kind in kinds for node in kind.nodes]
+
+    @property
+    def _has_declared_fsync(self) -> bool:
+        return bool(self.scenario.assumptions.get("max_fsync"))
+
+    def _writers(self, *, files: bool) -> list[NodeId]:
+        """Return the servers that write files or, unless ``files``, store anything at all."""
+        writers: list[NodeId] = []
+        for kind in self.scenario.kinds:
+            if issubclass(kind.protocol.cls, AsyncioNode):  # the pilot may have missed a rare write
+                writes = self._has_declared_fsync or kind.name in self.pilot.file_kinds
+            else:
+                writes = not files and bool(spec_of(kind.protocol.cls).durable)
+            writers += kind.nodes if writes and kind.name not in self.pilot.client_kinds else ()
+        return writers
+
+    @property
+    def _crash_targets(self) -> list[NodeId]:
+        return [node for node in self._writers(files=True) if self.model.crashes[node] == "recover"]
+
+    def _applicable(self) -> dict[str, tuple[str, ...]]:
+        """Map each kind that could affect the system to the assumptions that switch it on."""
+        scenario, model, kinds = self.scenario, self.model, dict[str, tuple[str, ...]]()
+        # More errors on top of the scenario's own could exceed the bounds.
+        if not scenario.clocks and not any(isinstance(x, f.CLOCK_FAULTS) for x in scenario.faults):
+            if any(spec_of(cls).clock for cls in scenario.kinds.classes):
+                kinds["clock-skew"] = ("max_clock_skew",)
+                kinds["clock-step"] = ("max_clock_skew", "clock_steps")
+            kinds["clock-drift"] = ("max_drift",)
+        may_slow_down = scenario.disk_sync is None or self._has_declared_fsync
+        if may_slow_down and model.is_asynchronous and self._writers(files=False):
+            kinds["slow-disk"] = ("max_fsync",)
+        if model.assumptions.max_failures != 0 and self._crash_targets:
+            kinds["crash-in-write"] = ("max_fsync",)
+        return kinds
+
+    def not_tried(self) -> dict[str, list[str]]:
+        """Map each kind that could affect the system, but is off, to the assumptions it lacks."""
+        lacking = {
+            kind: [key for key in keys if not getattr(self.model.assumptions, key)]
+            for kind, keys in self._applicable().items()
+        }
+        return {kind: keys for kind, keys in lacking.items() if keys}
+
+    def kinds(self) -> list[str]:
+        """Return the kinds of fault that are drawn."""
+        off = self.not_tried()
+        return [kind for kind in self._applicable() if kind not in off]
+
+    def plan(self, line: Timeline, draw: Sampler) -> tuple[dict[str, Any], list[f.Fault]]:
+        """Draw the scenario's section ``clocks``, which holds from the first boot, and faults."""
+        kinds, clocks, faults = self.kinds(), dict[str, Any](), list[f.Fault]()
+        if not kinds or line.start_us >= line.heal_us:
+            return clocks, faults
+        # With separate streams, switching off one of the three leaves the others as they were.
+        clock, disk, crash = (replace(draw, rng=Random(draw.rng.getrandbits(64))) for _ in range(3))
+        # A seed has only one kind of clock fault, or their errors would add up.
+        weighted = [kind for kind in kinds for _ in range(_CLOCK_WEIGHTS.get(kind, 0))]
+        match clock.choice(weighted) if weighted and clock.chance(_SHARE_CLOCKS) else None:
+            case "clock-skew":
+                clocks = self._skew(clock)
+            case "clock-step":
+                faults += self._steps(line, clock)
+            case "clock-drift":
+                faults.append(self._drift(line, clock))
+        if "slow-disk" in kinds and disk.chance(_SHARE_SLOW_DISK):
+            faults.append(self._slow_disk(line, disk))
+        if "crash-in-write" in kinds and crash.chance(_SHARE_AIMED_CRASHES):
+            faults += self._crashes(line, crash)
+        return clocks, [replace(fault, optional=True) for fault in faults]
+
+    # -- clocks ---------------------------------------------------------------------------
+
+    def _some_servers(self, draw: Sampler) -> list[NodeId]:
+        servers = self._servers
+        return draw.subset(servers, draw.choice((1, max(1, len(servers) // 2))))
+
+    def _skew(self, draw: Sampler) -> dict[str, Any]:
+        # A protocol class's clock starts at 0, and must not start below it.
+        sign = draw.choice((-1, 1)) if self.scenario.kinds.has_asyncio else 1
+        offset = format_duration(sign * _up_to(self.model.assumptions.max_clock_skew, draw))
+        return {node: {"offset": offset} for node in self._some_servers(draw)}
+
+    def _steps(self, line: Timeline, draw: Sampler) -> Iterator[f.Fault]:
+        """Set one clock wrong at a time, and correct it before the next."""
+        bound_us, end_us = self.model.assumptions.max_clock_skew, line.heal_us
+        needs = Needs.of(self.scenario.checks)
+        if needs.bound_us or needs.final_state:
+            # A clock that steps back postpones deadlines, which must pass before the healed phase.
+            bound_us = min(bound_us, (end_us - line.start_us) // 2)
+            end_us -= bound_us
+        count = draw.choice((1, 2, 4, 6))
+        width_us = (end_us - line.start_us) // count
+        for slot in range(count):
+            from_us = line.start_us + slot * width_us
+            at_us = draw.time(from_us + draw.between(0, width_us / 2))
+            until_us = (from_us + width_us) // draw.grain_us * draw.grain_us
+            by_us = draw.choice((-1, 1)) * _up_to(bound_us, draw)
+            node = f.node_targets([draw.choice(self._servers)])
+            if by_us and from_us <= at_us < until_us:
+                yield f.ClockOffset(at_us=at_us, until_us=until_us, targets=node, by_us=by_us)
+
+    def _drift(self, line: Timeline, draw: Sampler) -> f.Fault:
+        assumptions, until_us = self.model.assumptions, line.heal_us
+        ppm = min(assumptions.max_drift, SECOND - 1)  # at a million, a slow clock would stop
+        if assumptions.max_clock_skew:  # drift builds up skew
+            until_us = min(until_us, line.start_us + assumptions.max_clock_skew * SECOND // ppm)
+        nodes, ppm = f.node_targets(self._some_servers(draw)), draw.choice((-ppm, ppm))
+        return f.ClockDrift(at_us=line.start_us, until_us=until_us, targets=nodes, ppm=ppm)
+
+    # -- disks ----------------------------------------------------------------------------
+
+    def _slow_disk(self, line: Timeline, draw: Sampler) -> f.Fault:
+        return f.Disk(
+            at_us=line.start_us,
+            until_us=line.heal_us,
+            targets=f.node_targets(self._writers(files=False)),
+            kind="slow",
+            delay_us=_up_to(self.model.assumptions.max_fsync, draw),
+        )
+
+    def _crashes(self, line: Timeline, draw: Sampler) -> Iterator[f.Fault]:
+        """Crash nodes right after a file operation, which a crash at a random time seldom hits.
+
+        Each crash waits until the faults end, so that it also catches a rare operation.
+        """
+        for _ in range(draw.choice((2, 3, 4, 6))):
+            at_us = draw.time(draw.between(line.start_us, line.heal_us))
+            after = f.Trigger(
+                "observes",
+                draw.choice(("FileWrite", *FILE_OPERATION_NAMES)),
+                nodes=f.node_targets(self._crash_targets),
+                skip=draw.choice((0, 0, 1, 2, 3)),
+                for_us=draw.time(line.pace_us * draw.log_uniform(0.02, 0.5)),
+                max_down=self.model.assumptions.max_failures,
+            )
+            if at_us < line.heal_us:
+                yield f.Crash(
+                    at_us=at_us, until_us=line.heal_us, targets=(TRIGGER,), escape=0, after=after
+                )
+
+
+def _up_to(bound_us: int, draw: Sampler) -> int:
+    """Draw a time between a tenth of a bound and the bound, to two significant digits."""
+    return min(bound_us, max(1, int(float(f"{bound_us * draw.between(0.1, 1):.2g}"))))

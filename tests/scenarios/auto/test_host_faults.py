@@ -1,0 +1,72 @@
+"""The clock and disk faults of ``nemesis: auto``, and the idle end of a run."""
+
+import os
+from asyncio import sleep
+
+import splitbrain as sb
+from splitbrain.report.campaign import not_tried_lines
+from splitbrain.scenarios.auto.departures import departures
+from splitbrain.scenarios.auto.generator import auto_settings, settings_of_release_0_4
+from splitbrain.sim.faults.faults import CLOCK_FAULTS, ClockDrift, ClockOffset, Disk
+from tests.scenarios.auto.test_auto_nemesis import RAFT, drawn
+
+CLOCKS = {"max_clock_skew": "50ms", "clock_steps": True, "max_drift": 100_000}
+
+
+async def rewrite(node):
+    node.app = os.path.getsize("/data/x") if os.path.exists("/data/x") else 1
+    while True:
+        with open("/data/x", "w") as file:
+            file.write("x")
+        await sleep(0.1)
+
+
+def is_not_empty(state):
+    return all(process.app != 0 for process in state.processes)
+
+
+PROGRAM = {
+    "protocol": rewrite,
+    "nodes": 1,
+    "parameters": {"crash": "kill"},
+    "nemesis": "auto",
+    "checks": [{"always": {"that": is_not_empty}}],
+    "duration": "1s",
+}
+
+
+def test_a_crash_falls_between_two_file_operations():
+    assert sb.campaign(PROGRAM, 30, stop_after=1, workers=1).failing_seeds
+
+
+def test_clock_faults_are_off_unless_declared_and_the_report_says_so():
+    chosen = auto_settings(sb.load(PROGRAM)).to_json()
+    assert chosen["faults"][-2:] == ["slow-disk", "crash-in-write"]
+    assert [*chosen["not_tried"]] == ["clock-skew", "clock-step", "clock-drift"]
+    (line,) = not_tried_lines({"auto_nemesis": chosen, "failures": []})
+    assert "max_clock_skew, clock_steps, max_drift" in line
+
+
+def test_declared_clock_faults_keep_their_bounds_and_the_other_faults():
+    plain, skewed = drawn(RAFT, range(30)), drawn({**RAFT, "assumptions": CLOCKS}, range(30))
+    assert {ClockOffset, ClockDrift} <= {type(fault) for one in skewed for fault in one.faults}
+    assert 0 < max(us for one in skewed for us, _ in one.clocks.values()) <= 50 * sb.MS
+    for before, after in zip(plain, skewed, strict=True):
+        assert not departures(after)
+        assert [f for f in after.faults if not isinstance(f, CLOCK_FAULTS)] == [*before.faults]
+
+
+def test_clients_finish_before_a_final_check():
+    for one in drawn({**RAFT, "checks": ["converged"]}, range(10)):
+        assert one.faults.last_end_us() < one.traffic.until_us <= one.duration_us - sb.SECOND
+
+
+def test_settings_of_release_0_4_draw_no_disk_fault_and_keep_the_traffic():
+    def as_in_0_4(value):
+        settings = settings_of_release_0_4(sb.load(value))
+        scenario = sb.load(value, **{key.replace(".", "__"): v for key, v in settings.items()})
+        return [scenario.for_seed(seed) for seed in range(10)]
+
+    faults = [fault for one in as_in_0_4(PROGRAM) for fault in one.faults]
+    assert faults and not any(fault.after or isinstance(fault, Disk) for fault in faults)
+    assert {one.traffic.until_us for one in as_in_0_4({**RAFT, "checks": ["converged"]})} == {None}
