@@ -23,7 +23,6 @@ from splitbrain.sim.check.linearizable import (
     Call,
     Model,
     ModelError,
-    analyse_history,
     guess_model,
     lookup_builtin_model,
 )
@@ -113,13 +112,15 @@ def _history(run: RunResult, model: str) -> tuple[History, Model]:
 
 
 def _analysis(run: RunResult, history: History, model: Model, budget: Budget) -> Analysis:
-    """Return the result of the linearizability search on the run's history.
+    """Return the result of the linearizability check on the run's history.
 
     The result is cached, because most checks of weaker consistency models also use it.
     """
+    from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
+
     key = "linearizable", model.name, budget.steps
     if key not in run.known:
-        run.known[key] = analyse_history(history, model, budget)
+        run.known[key] = analyse_linearizability(history, model, budget)
     found: Analysis = run.known[key]
     return found
 

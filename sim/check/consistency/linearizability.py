@@ -34,19 +34,22 @@ _MAX_SEARCH_BITS = 4 * 10**9
 _WORKLOADS = {"set": "set", "counter": "counter", "queue": "total-queue"}
 
 
-def analyse_linearizability(history: History, model: Model, budget: Budget) -> Analysis:
+def analyse_linearizability(
+    history: History, model: Model, budget: Budget, *, orders: bool = False
+) -> Analysis:
     """Check whether a history is linearizable, and return the analysis with its verdict.
 
     The per-object results in ``parts`` are present only if the verdict came from the general search
-    rather than from a specialized checker.
+    rather than from a specialized checker. ``orders`` is as for `analyse_history`.
     """
     result = _decide_without_search(history, model, budget)
     if result is None:
-        return analyse_history(history, model, _limit_budget_to_memory(history, model, budget))
+        limited = _limit_budget_to_memory(history, model, budget)
+        return analyse_history(history, model, limited, orders=orders)
     analysis = Analysis(result, model.name, ())
     if len(history) <= _BRIEF_STEPS:
-        brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS))
-        searched = analyse_history(replace(history, unclear=()), model, brief)
+        brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS), defer_after=None)
+        searched = analyse_history(replace(history, unclear=()), model, brief, orders=orders)
         if (searched.result.verdict, is_consistent(searched.result)) == (
             result.verdict,
             is_consistent(result),

@@ -9,6 +9,7 @@ from dataclasses import replace
 from operator import itemgetter
 from typing import Any
 
+from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.model import WitnessOperation
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.check.linearizable import Failure
@@ -56,6 +57,8 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
         roles |= dict.fromkeys(updates[-2:], "concurrent")
     valid = " or ".join(format_data(one, wrong) for one in failure.possible[:2])
     roles[wrong] = f"expected {valid}" if valid else "no order of the operations explains this"
+    if valid and (difference := _hidden_difference(wrong, expected)):
+        roles[wrong] = difference
     roles[wrong] += (
         "" if failure.certain else " (or a later result is wrong: the search was cut off)"
     )
@@ -67,6 +70,22 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
         keys=tuple(to_trace_form(key) for key in keys if key is not None),
         values=tuple(to_trace_form(value) for value in written if value is not None),
     )
+
+
+def _hidden_difference(wrong: Operation, expected: Any) -> str:
+    """Name the elements in which two collections differ, if they are too long to be shown whole."""
+    both = wrong.result, expected
+    if _is_transact(wrong) or not all(isinstance(one, tuple | frozenset) for one in both):
+        return ""
+    if all(len(format_trace_value(one)) <= _MAX_LENGTH for one in both):
+        return ""
+    has, needs = (Counter(map(format_trace_value, one)) for one in both)
+    parts = [
+        f"{how} {truncate(', '.join(sorted(elements)), _MAX_LENGTH)}"
+        for how, elements in (("with", needs - has), ("without", has - needs))
+        if elements
+    ]
+    return f"expected a result {' and '.join(parts)}" if parts else ""
 
 
 def add_sources(shown: Counterexample, history: Iterable[Operation]) -> Counterexample:

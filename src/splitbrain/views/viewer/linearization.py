@@ -19,7 +19,7 @@ from splitbrain.scenarios.checks.parse import parse_checks
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.traffic.parse import parse_traffic
 from splitbrain.sim.check.consistency_models import models_for_history_kind
-from splitbrain.sim.check.linearizable import Analysis, Budget, Model, ModelError, analyse_history
+from splitbrain.sim.check.linearizable import Analysis, Budget, Model, ModelError
 from splitbrain.sim.check.linearizable.explain import Failure
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.history.errors import HistoryError
@@ -44,6 +44,8 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
     prefix of each key; ``failures``, one per non-linearizable key; and ``consistency``, the verdict
     of each consistency model. Operations are identified by their index in ``operations``.
     """
+    from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
+
     try:
         with without_user_imports():
             model = _model(header.get("scenario"), operations)
@@ -59,7 +61,7 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
         history = history_from_records(
             known, model=model.name, describe=traced_call_to_op_key_value
         )
-        found = analyse_history(
+        found = analyse_linearizability(
             history, model, Budget(steps=SEARCH_STEPS, explain=EXPLAIN_STEPS), orders=True
         )
     except (ModelError, HistoryError) as error:
