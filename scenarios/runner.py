@@ -27,6 +27,7 @@ from splitbrain.scenarios.simpy_processes import attach_simpy_processes
 from splitbrain.scenarios.startup import await_startup, report_unmatched_roles, report_unready_nodes
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
 from splitbrain.scenarios.traffic.workload import schedule
+from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
 from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.clocks import NodeClock
@@ -276,7 +277,8 @@ def _run_and_close(
     run: ActiveRun, template: Scenario, began: float, progress: Progress | None, raises: bool
 ) -> RunResult:
     with closing(run.cluster):
-        monitor = NondeterminismMonitor(node.process for node in run.cluster.nodes.values())
+        processes = (node.process for node in run.cluster.nodes.values())
+        monitor = NondeterminismMonitor(processes, _predicates(run))
         try:
             result = _complete(run, template, began, progress, raises)
         except RunError:
@@ -284,6 +286,15 @@ def _run_and_close(
             raise
     result.nondeterminism = monitor.report()
     return result
+
+
+def _predicates(run: ActiveRun) -> Iterator[Callable[..., object]]:
+    """Yield the functions of a run's invariants and coverage conditions."""
+    for monitor in run.attached.values():
+        if isinstance(monitor, Always | EventuallyAlways | Finally):
+            yield monitor.predicate
+    for condition in run.attached.get(KEY, {}).values():
+        yield from condition.predicates
 
 
 def _complete(

@@ -3,6 +3,9 @@
 The code that a process class can reach is scanned once for random sources, the wall clock and
 assignments to globals. The mutable objects that it refers to are compared before and after each
 run, so a constant table is not reported, and steps cost nothing extra.
+
+Invariants are scanned too. They may remember things within a run, so their objects are reported
+only once a run begins with what an earlier run left in them.
 """
 
 from __future__ import annotations
@@ -25,7 +28,9 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.code_references import CONTAINERS, Reference, references
 from splitbrain.sim.programs.lifecycle import ProgramNode
 
-FindingKind = Literal["random", "clock", "shared-state", "rerun", "traced-rerun", "hash-seed"]
+FindingKind = Literal[
+    "random", "clock", "shared-state", "leaked-state", "rerun", "traced-rerun", "hash-seed"
+]
 
 _EXPLANATIONS = {
     "random": "is randomness that the seed does not control; use ctx.choose(…), or a range in "
@@ -33,6 +38,8 @@ _EXPLANATIONS = {
     "clock": "reads the wall clock, not simulated time; use ctx.now() with @process(clock=True)",
     "shared-state": "is mutated global state: all nodes share it and it survives crashes, so the "
     "verdict may be wrong; use a volatile(…) or durable(…) field",
+    "leaked-state": "still holds what an invariant stored in an earlier run, so the verdict may "
+    "be wrong; use the dict state.memory, which starts empty in each run",
     "rerun": "ran differently when repeated, so its failure may not replay; list libraries with "
     "global state in the parameter `isolate`, and look for C extensions and sets of objects",
     "traced-rerun": "ran differently when repeated, so its failure may not replay; likely causes "
@@ -58,8 +65,9 @@ class Finding:
     """A source of nondeterminism in a protocol.
 
     Attributes:
-        kind: ``"random"``, ``"clock"`` or ``"shared-state"``; for an asyncio program, ``"rerun"``
-            or ``"hash-seed"``; for a traced command, ``"traced-rerun"``.
+        kind: ``"random"``, ``"clock"`` or ``"shared-state"``; for an invariant,
+            ``"leaked-state"``; for an asyncio program, ``"rerun"`` or ``"hash-seed"``; for a traced
+            command, ``"traced-rerun"``.
         name: The function or variable as the code names it, such as ``time.time``.
         location: Where it is used, as ``file:line``; for a class attribute, the module.
     """
@@ -83,15 +91,22 @@ class Finding:
 
 
 class NondeterminismMonitor:
-    """Monitors the user's code in ``processes``. Create it before any handler runs."""
+    """Monitors the user's processes and predicates. Create it before any handler runs."""
 
-    def __init__(self, processes: Iterable[object]) -> None:
+    def __init__(
+        self, processes: Iterable[object], predicates: Iterable[Callable[..., object]] = ()
+    ) -> None:
+        samples = {type(process): process for process in processes}
         self._scans = [
             _scan(cls, *(type(getattr(process, name)) for name in spec_of(cls).params))
-            for cls, process in {type(process): process for process in processes}.items()
+            for cls, process in samples.items()
             if not issubclass(cls, ProgramNode)  # its clocks and randomness are simulated
         ]
         self._before = [scan.snapshots() for scan in self._scans]
+        # A predicate may read a node's clock with `p.read`; `RealClockWatch` reports the rest.
+        self._has_programs = any(issubclass(cls, ProgramNode) for cls in samples)
+        scans = dict.fromkeys(_scan_predicate(_hashable(one)) for one in predicates)
+        self._predicates = [(scan, scan.snapshots()) for scan in scans]
 
     def report(self) -> tuple[Finding, ...]:
         """Warn about each finding, and return them all."""
@@ -101,6 +116,10 @@ class NondeterminismMonitor:
                 if after != before[finding]:
                     scan.add(finding)
         findings = {name: one for scan in self._scans for name, one in scan.findings.items()}
+        for predicate, before in self._predicates:
+            unseeded = () if self._has_programs else predicate.findings.values()
+            for finding in (*unseeded, *predicate.find_leaks(before)):
+                findings.setdefault(finding.name, finding)
         for finding in findings.values():
             finding.warn()
         return tuple(findings.values())
@@ -109,10 +128,10 @@ class NondeterminismMonitor:
 class _Scan:
     """The findings and the shared objects of all user code that a process class can reach."""
 
-    def __init__(self, process: type, *parameters: type) -> None:
+    def __init__(self, process: object, *parameters: type) -> None:
         self.findings: dict[str, Finding] = {}
         self._shared: dict[Finding, Callable[[], object]] = {}
-        self._package = process.__module__.partition(".")[0]
+        self._package = str(getattr(process, "__module__", "")).partition(".")[0]
         self._pending = deque(Reference("", cls, "") for cls in (process, *parameters))
         seen: dict[int, object] = {}  # holds the objects, so that their ids stay unique
         while self._pending:
@@ -148,7 +167,7 @@ class _Scan:
         elif isinstance(value, FunctionType):
             # Not __module__, which a library's decorator copies to its wrapper.
             if self._is_user_module(value.__globals__.get("__name__")):
-                self._pending += references(value)
+                self._follow_function(value)
                 name = f"an attribute of {value.__qualname__}"
                 self._shared[Finding("shared-state", name, reference.location)] = partial(
                     vars, value
@@ -158,7 +177,7 @@ class _Scan:
         elif isinstance(value, property):
             related.append(value.fget)
         elif isinstance(value, partial):
-            related.append(value.func)
+            related += (value.func, *value.args, *value.keywords.values())
         elif (parts := self._parts(value)) is not None:
             self._shared[Finding("shared-state", reference.name, reference.location)] = lambda: (
                 value
@@ -167,6 +186,9 @@ class _Scan:
         if callable(value) and not self._is_user_module(type(value).__module__):
             related.append(getattr(value, "__wrapped__", None))
         self._pending += (Reference(reference.name, one, reference.location) for one in related)
+
+    def _follow_function(self, function: FunctionType) -> None:
+        self._pending += references(function)
 
     def _follow_class(self, cls: type) -> None:
         members = dict(vars(cls))
@@ -216,7 +238,44 @@ class _Scan:
         return snapshot
 
 
+class _PredicateScan(_Scan):
+    """The scan of an invariant, which also knows what the last run left in its objects."""
+
+    def __init__(self, predicate: object) -> None:
+        self._left: dict[Finding, list[object]] = {}
+        super().__init__(predicate)
+
+    def add(self, finding: Finding) -> None:
+        """Record a finding, unless it is a write: `find_leaks` decides whether that matters."""
+        if finding.kind != "shared-state":
+            super().add(finding)
+
+    def find_leaks(self, before: dict[Finding, list[object]]) -> list[Finding]:
+        """Return the objects that began this run, with contents ``before``, as a run left them."""
+        leaks = [one for one, left in self._left.items() if before[one] == left]
+        now = self.snapshots()
+        self._left = {one: now[one] for one in now if one in leaks or now[one] != before[one]}
+        return [
+            Finding("leaked-state", one.name or "the invariant's state", one.location or "a check")
+            for one in leaks
+        ]
+
+    def _follow_function(self, function: FunctionType) -> None:
+        for one in references(function):
+            self._pending.append(one)
+            if one.use == "assignment":
+                finding = Finding("shared-state", one.name, one.location)
+                self._shared[finding] = partial(function.__globals__.get, one.name)
+
+
+def _hashable(predicate: Any) -> object:
+    """Return a cache key that leads to a predicate. A bound method hashes by identity."""
+    is_function = isinstance(predicate, FunctionType | MethodType | partial)
+    return predicate if is_function else predicate.__call__
+
+
 _scan: Callable[..., _Scan] = lru_cache(maxsize=128)(_Scan)
+_scan_predicate: Callable[[object], _PredicateScan] = lru_cache(maxsize=128)(_PredicateScan)
 
 
 def _finding_for(reference: Reference) -> Finding | None:

@@ -23,6 +23,7 @@ from splitbrain.scenarios.runs.failed_admin_operations import (
     rejected_operations,
 )
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
+from splitbrain.sim.check.override_guesses import override_guesses
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import StreamOrder
 from splitbrain.sim.cluster import Cluster, OperationRecord
@@ -256,11 +257,18 @@ class RunResult:
         """
         return rejected_operations(self.history, self.settled)
 
+    @property
+    def override_guesses(self) -> tuple[str, ...]:
+        """The warnings about methods that may or may not be meant to override a bundled one."""
+        return override_guesses(node.process for node in self.cluster.nodes.values())
+
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""
         network = self.cluster.network
         findings = [finding.to_json() for finding in self.nondeterminism]
-        warned = [{"message": message} for message in self.cluster.warnings]
+        warned = [
+            {"message": message} for message in (*self.override_guesses, *self.cluster.warnings)
+        ]
         return {
             "schema": SCHEMA,
             "version": __version__,

@@ -25,6 +25,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from splitbrain._runtime.error_attribution import definition, describe_error, error_location
 from splitbrain._runtime.watchdog import one_step
 from splitbrain._user_warnings import warn_user
+from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.half_updates import HalfUpdates
@@ -32,6 +33,7 @@ from splitbrain.sim.check.predicates import Pairs, evaluate_predicate
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.real_clock import RealClockWatch
 from splitbrain.sim.programs.starting import InvariantErrors
 from splitbrain.sim.units import format_duration as shown
 
@@ -57,13 +59,33 @@ OBLIGATIONS = (ACTIVITY, INVARIANT)
 
 
 class ClusterState:
-    """A read-only view of the nodes' current state. Do not modify or retain the processes."""
+    """A read-only view of the nodes' current state. Do not modify or retain the processes.
+
+    Attributes:
+        memory: The predicate's history variables. Each check starts every run with an empty dict.
+    """
 
     def __init__(self, nodes: tuple[Node, ...], operations: Sequence[OperationRecord] = ()) -> None:
         self._operations = operations
         self._nodes = {node.id: node for node in nodes}
         # A predicate that asked for nodes or operations and received nothing holds vacuously.
         self._missed = self._received = False
+        self._has_read_durable = False
+        self.memory: dict[Any, Any] = {}
+
+    @property
+    def nodes(self) -> tuple[NodeId, ...]:
+        """The ids of all nodes, including those that are down."""
+        return tuple(self._nodes)
+
+    def durable(self, node: NodeId) -> dict[str, Any]:
+        """Return a node's durable fields by name. While it is down, read them from its disk."""
+        now = self._nodes[node]
+        self._received = self._has_read_durable = True
+        if now.up or now.disk is None or now.held is None:
+            return durable_state(now.process)
+        # A fault may have changed the disk since the crash.
+        return durable_state(recovered(now.process, now.disk.stored))
 
     @property
     def operations(self) -> Sequence[OperationRecord]:
@@ -132,6 +154,8 @@ class _PredicateCheck:
         self._half_updates = HalfUpdates(self._apps.preempted)
         self._startup_errors = InvariantErrors(cluster, "an invariant")
         self._last_answer: str | None = None
+        self._real_clock = RealClockWatch("the invariant")
+        self._last_crash_or_recovery_us = -1
         for node in nodes.values():
             add_after_step_callback(node, self._on_step)
         cluster.lifecycle_observers.append(self._on_node_event)
@@ -149,6 +173,8 @@ class _PredicateCheck:
     def _on_node_event(self, node: NodeId, kind: str, event: int) -> None:
         if node not in self.present._nodes:
             return
+        if kind in ("crash", "recover"):
+            self._last_crash_or_recovery_us = self.cluster.now
         self._steps_after_boot -= kind == "recover"  # its next step is another boot
         if kind == "recover" and node in self._apps.commands:
             self._restarting.add(node)
@@ -186,6 +212,8 @@ class _PredicateCheck:
                 return None
             if self._half_updates.excuses(why, self.cluster.now):
                 return None
+        if why is not None and self._real_clock.problem:  # the violation may not be real
+            self.cluster.warn(self._real_clock.problem)
         self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)
@@ -197,8 +225,8 @@ class _PredicateCheck:
         """Call the predicate. If it cannot read a starting command, its last answer stands."""
         state = self.present
         if not self._apps.commands:
-            return evaluate_predicate(self.predicate, state)
-        call = partial(evaluate_predicate, self.predicate, state)
+            return self._call_on(state)
+        call = partial(self._call_on, state)
         self._last_answer = self._startup_errors.evaluate(call, self._last_answer)
         if not self._startup_errors.is_failing:
             self._restarting.clear()
@@ -206,16 +234,40 @@ class _PredicateCheck:
         state._missed, state._received = True, False  # so this evaluation does not count
         if self._restarting:  # they were down a moment ago, and the others must still be checked
             nodes: Any = [
-                SimpleNamespace(id=name, up=False, local_time=node.local_time)
+                SimpleNamespace(
+                    id=name, up=False, local_time=node.local_time, process=node.process, disk=None
+                )
                 if name in self._restarting
                 else node
                 for name, node in state._nodes.items()
             ]
             others = ClusterState(tuple(nodes), state._operations)
+            others.memory = state.memory
             with suppress(Exception):
-                self._last_answer = evaluate_predicate(self.predicate, others)
+                self._last_answer = self._call_on(others)
                 state._missed, state._received = others._missed, others._received
         return self._last_answer
+
+    def _call_on(self, state: ClusterState) -> str | None:
+        if not (self._apps.booted or self._apps.commands):  # only programs have the clock patched
+            return evaluate_predicate(self.predicate, state, warn=self.cluster.warn)
+        call = partial(evaluate_predicate, self.predicate, state, warn=self.cluster.warn)
+        return self._real_clock.call(call)
+
+    def _hint_on_crashed_nodes(self) -> str:
+        """Point out unseen durable state, if a violation coincides with a crash or recovery."""
+        state = self.present
+        if self._last_crash_or_recovery_us != self.cluster.now or state._has_read_durable:
+            return ""
+        down = [
+            name
+            for name, node in state._nodes.items()
+            if not node.up and node.guest is None and node.spec.durable
+        ]
+        return (
+            f"the invariant does not see nodes that are down ({', '.join(down)}); if what they "
+            "have stored counts, read state.durable(node) for each node in state.nodes"
+        ) * bool(down)
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
         """Count the evaluations from ``from_us`` on."""
@@ -224,6 +276,8 @@ class _PredicateCheck:
         if self._from_boot and any(one.spec.has_handlers for one in self.present._nodes.values()):
             evidence.count(ACTIVITY, max(0, self._steps_after_boot - apps.delayed_boots))
         evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
+        if self._real_clock.problem:
+            evidence.undecided(rule, self._real_clock.problem)
         if apps.read and not apps.assigned:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
             evidence.undecided(rule, why)
@@ -283,7 +337,9 @@ class Always(_PredicateCheck):
         if self.broken is None and now >= self.from_us:
             why = self.evaluate_predicate()
             if why is not None:
-                self.broken = self._evidence(0).violate(INVARIANT, why, nodes, now, events)
+                self.broken = self._evidence(0).violate(
+                    INVARIANT, why, nodes, now, events, explanation=self._hint_on_crashed_nodes()
+                )
 
     def result(self) -> Result:
         """Return the verdict after the run has ended."""

@@ -97,6 +97,12 @@ class _Source:
             if _is_and_chain(answer) and not self._is_message(answer):
                 fix = "`and` yields None if an operand is None; test for that, and return a bool"
                 return self._describe(answer, fix, certain=not deliberate)
+            if self._is_found_node(answer):
+                fix = (
+                    "it found no node, and a node's id would count as a failure message; return "
+                    "a bool, as in any(…), or a message such as f'{node} is wrong'"
+                )
+                return self._describe(answer, fix, certain=False)
             if (helper := self._callee(answer)) is not None and (doubt := helper.doubt()):
                 return doubt._replace(certain=doubt.certain and not deliberate)
         if all(_is_constant(answer, None, True) for answer in self.answers) and not self._raises():
@@ -175,6 +181,20 @@ class _Source:
                 ]
                 parts = [one.value for one in plain] if len(plain) == len(stores) else []
         return [one for part in parts for one in self._alternatives(part, depth + 1)] or [value]
+
+    def _is_found_node(self, answer: ast.expr) -> bool:
+        """Return whether an answer is the node of a loop like ``for node, p in state.items()``."""
+        code = self.function.__code__
+        for loop in self._reachable_nodes():
+            if isinstance(loop, ast.For | ast.comprehension):
+                node = loop.target.elts[0] if isinstance(loop.target, ast.Tuple) else loop.target
+                if ast.unparse(node) == ast.unparse(answer) and ast.unparse(loop.iter) in [
+                    f"{state}.{nodes}"
+                    for state in code.co_varnames[: code.co_argcount]
+                    for nodes in ("items()", "values()", "processes", "nodes")
+                ]:
+                    return not self.depth  # a helper's argument need not be the state
+        return False
 
     def _is_test(self, node: ast.expr) -> bool:
         """Return whether an expression only computes an answer, so that discarding it is a bug."""

@@ -20,10 +20,13 @@ from splitbrain.sim.check.result import Result
 _FALSE = "the predicate is false"
 
 
-def evaluate_predicate(predicate: Callable[..., Any], *arguments: Any) -> str | None:
+def evaluate_predicate(
+    predicate: Callable[..., Any], *arguments: Any, warn: Callable[[str], None] = warn_user
+) -> str | None:
     """Call a predicate; return a failure message, or None if it holds.
 
-    A failed ``assert`` is a failure. Other exceptions propagate.
+    A failed ``assert`` is a failure. Other exceptions propagate. A doubtful answer is passed to
+    ``warn``.
 
     Raises:
         ProtocolError: If the answer says nothing about whether the predicate holds.
@@ -34,7 +37,7 @@ def evaluate_predicate(predicate: Callable[..., Any], *arguments: Any) -> str | 
         return describe_failed_assertion(error)
     if answer is True or (answer is None and diagnose_none(predicate) is None):
         return None
-    return failure_message_or_none(answer, predicate)
+    return failure_message_or_none(answer, predicate, warn)
 
 
 def describe_failed_assertion(error: AssertionError) -> str:
@@ -46,7 +49,11 @@ def describe_failed_assertion(error: AssertionError) -> str:
     return (f"`{source}` failed" if source else "an assertion failed") + value
 
 
-def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = None) -> str | None:
+def failure_message_or_none(
+    answer: Any,
+    predicate: Callable[..., Any] | None = None,
+    warn: Callable[[str], None] = warn_user,
+) -> str | None:
     """Convert the return value of ``predicate`` to a failure message, or to None if it holds.
 
     Raises:
@@ -61,7 +68,7 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
             if predicate is not None and (doubt := diagnose_none(predicate)) is not None:
                 if doubt.certain:
                     raise ProtocolError(doubt.message)
-                warn_user(doubt.message)
+                warn(doubt.message)
             return None
         case Outcome():
             return None if answer.kind == "ok" else str(answer.value or _FALSE)
@@ -73,7 +80,7 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
             if not holds:  # such as `leaders and unique, "message"`
                 return why or _FALSE
             if not isinstance(holds, str | Collection):
-                return failure_message_or_none(holds, predicate)
+                return failure_message_or_none(holds, predicate, warn)
     if (fix := _fix_for_meaningless(answer)) is not None:
         raise ProtocolError(f"{_describe_bad_answer(answer, predicate)}: {fix}")
     if not answer:
@@ -84,7 +91,7 @@ def failure_message_or_none(answer: Any, predicate: Callable[..., Any] | None = 
         if isinstance(answer, Collection):
             unless = "empty; combine tests with all(), and join messages into one"
         message = f"{_describe_bad_answer(answer, predicate)}. It counts as true unless {unless}"
-        warn_user(message)
+        warn(message)
     return None
 
 

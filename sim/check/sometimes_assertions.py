@@ -16,6 +16,7 @@ from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.real_clock import RealClockWatch
 from splitbrain.sim.programs.starting import InvariantErrors
 
 
@@ -28,7 +29,9 @@ class CoverageMonitor:
     """
 
     def __init__(self, cluster: Cluster, steps: Sequence[Predicate]) -> None:
-        self._steps = steps
+        self.predicates = steps
+        self._warn = cluster.warn
+        self._real_clock = RealClockWatch("a `sometimes` condition")
         self.steps = len(steps)
         self._present = ClusterState(tuple(cluster.non_byzantine_nodes.values()), cluster.history)
         self._startup_errors = InvariantErrors(cluster, "a `sometimes` condition")
@@ -46,8 +49,12 @@ class CoverageMonitor:
     @one_step
     def is_next_predicate_true(self) -> bool:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
-        evaluate = partial(evaluate_predicate, self._steps[self.reached], self._present)
-        return self._startup_errors.evaluate(lambda: evaluate() is None, False)
+        predicate, clock = self.predicates[self.reached], self._real_clock
+        evaluate = partial(evaluate_predicate, predicate, self._present, warn=self._warn)
+        is_true = self._startup_errors.evaluate(lambda: clock.call(evaluate) is None, False)
+        if clock.problem:
+            self._warn(clock.problem)
+        return is_true
 
     def _after_step(self, node: Node) -> None:
         if self.waits and self.unsatisfied_count and self.is_next_predicate_true():

@@ -162,6 +162,15 @@ class Cluster:
     def close(self) -> None:
         """Stop the programs that run as nodes, and issue the run's warnings."""
         self.cleanup.close()
+        self._issue_warnings()
+
+    def warn(self, message: str) -> None:
+        """Add to the run's warnings, and issue them at once. A repetition is ignored."""
+        if message not in self.warnings:
+            self.warnings.append(message)
+            self._issue_warnings()
+
+    def _issue_warnings(self) -> None:
         issued, self._issued_warnings = self._issued_warnings, len(self.warnings)
         for message in self.warnings[issued:]:
             warn_user(message)

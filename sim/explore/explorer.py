@@ -237,10 +237,11 @@ class _Run:
             refused=space.refused,
             timers_left=space.outcomes.timers_left,
             why_not_exhausted=search.why_not,
-            notes=tuple(self.notes),
+            notes=(*self.notes, *self.model.clock_notes(bundled=True)),
             facts=facts,
             interrupted=self.interrupted,
             omitted=self.model.omitted,
+            warnings=self.model.warnings(),
         )
 
     # -- verdicts -----------------------------------------------------------------------------

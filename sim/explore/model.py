@@ -23,6 +23,7 @@ from typing import Any, Literal, NamedTuple
 from splitbrain.protocols.api import Inner
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.check.override_guesses import override_guesses
 from splitbrain.sim.explore.history_variables import HistoryVariable
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.validation import FieldError, unknown_name_error
@@ -192,6 +193,25 @@ class Model:
                 bounds[name] = getattr(self, name)
         return {**bounds, **{f"{name} ≤": limit for name, limit in self.limits.items()}}
 
+    def warnings(self) -> tuple[str, ...]:
+        """Return the ways in which the model may not be the system that the user has in mind."""
+        return *override_guesses(self.nodes.values()), *self.clock_notes(bundled=False)
+
+    def clock_notes(self, *, bundled: bool) -> tuple[str, ...]:
+        """Say that clocks are not modelled, for ``bundled`` protocols or else for the user's own.
+
+        Most bundled protocols read the clock only to time things, so theirs is not a warning.
+        """
+        names = [
+            cls.__name__
+            for cls in dict.fromkeys(map(type, self.nodes.values()))
+            if spec_of(cls).clock and bundled == any(map(_is_bundled_with_clock, cls.__mro__))
+        ]
+        now = "is always 0" if self.clock == "still" else "advances only when a timer fires"
+        text = f"the clock of {', '.join(names)} is not modelled: ctx.now() {now}"
+        advice = "" if bundled else "; test what depends on it, such as a lease, in a campaign"
+        return (text + advice,) if names else ()
+
     def but(self, **changes: Any) -> Model:
         """Return a copy of the model with the given fields replaced."""
         return dataclasses.replace(self, **changes)
@@ -232,3 +252,8 @@ def without(*names: str) -> View:
         return (type(value).__qualname__, *kept)
 
     return hide_fields
+
+
+def _is_bundled_with_clock(cls: type) -> bool:
+    is_process = "__splitbrain__" in vars(cls)
+    return is_process and cls.__module__.startswith("splitbrain.") and spec_of(cls).clock

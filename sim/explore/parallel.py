@@ -209,6 +209,8 @@ class _Coordinator:
             why_not_exhausted=why,
             interrupted=self.interrupted,
             omitted=self.model.omitted,
+            notes=self.model.clock_notes(bundled=True),
+            warnings=self.model.warnings(),
         )
         results = {p.name: self._property_result(p, reports, search) for p in self.model.properties}
         return replace(search, results=results)

@@ -110,6 +110,7 @@ class Exploration:
         interrupted: Whether Ctrl-C stopped the search.
         omitted: The scenario's checks that were not model-checked.
         handled: The number of transitions that handled a message, a timer or an operation.
+        warnings: What weakens the verdict, such as a clock that is not modelled.
     """
 
     strategy: str
@@ -135,6 +136,7 @@ class Exploration:
     interrupted: bool = False
     omitted: tuple[OmittedCheck, ...] = ()
     handled: int = 0
+    warnings: tuple[str, ...] = ()
 
     @property
     def verdict(self) -> Result:
@@ -155,7 +157,9 @@ class Exploration:
         return evidence.verdict(summary, getattr(combined, "evidence", ()))
 
     def warn_if_pass_is_partial(self) -> None:
-        """Warn if the verdict is a pass that does not cover all of the scenario's checks."""
+        """Warn if the verdict is a pass that has `warnings`, or omits some of the checks."""
+        for text in self.warnings if self.verdict.verdict == "ok" else ():
+            warn_user(text)
         if self.omitted and self.verdict.verdict == "ok":
             reasons = "; ".join(f"{one.name} ({one.why})" for one in self.omitted)
             warn_user(
@@ -193,6 +197,7 @@ class Exploration:
             "time_s": round(self.time_s, 3),
             "states_per_s": round(self.states_per_s),
             "notes": list(self.notes),
+            "warnings": [{"message": text} for text in self.warnings],
             "omitted": [one._asdict() for one in self.omitted],
             **({"completed": asdict(self.completed)} if self.completed else {}),
             **self.facts,
@@ -214,6 +219,7 @@ class Exploration:
         shown += html.render_key_value_table(
             {"states": f"{self.unique:,}", "depth": self.depth, "seen": seen}
         )
+        shown += "".join(html.render_preformatted(f"warning: {text}") for text in self.warnings)
         return shown + "".join(html.render_preformatted(f"{n}\n{p}") for n, p in self.paths.items())
 
     def _path_json(self, name: str) -> list[dict[str, Any]] | None:

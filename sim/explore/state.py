@@ -21,9 +21,9 @@ class State:
     """A read-only view of one global state. Do not modify or retain the objects it returns.
 
     The model checker passes a ``State`` to each invariant. A simulated run passes a different
-    object, but both support ``state["n1"]``, ``state.processes``, ``state.values()`` and
-    ``state.items()``. An invariant that uses only these four can therefore be both model-checked
-    and simulated.
+    object, but both support ``state["n1"]``, ``state.processes``, ``state.values()``,
+    ``state.items()``, ``state.nodes`` and ``state.durable("n1")``. An invariant that uses only
+    these can therefore be both model-checked and simulated.
     """
 
     __slots__ = ("_code", "_space", "read")
@@ -57,6 +57,12 @@ class State:
             if ghosts[number] is not None and node not in byzantine
         )
 
+    @property
+    def nodes(self) -> tuple[NodeId, ...]:
+        """The ids of all non-Byzantine nodes, including those that are down."""
+        byzantine = self._space.model.byzantine
+        return tuple(node for node in self._space.names if node not in byzantine)
+
     def durable(self, node: NodeId) -> dict[str, Any]:
         """Return a node's durable fields, which are available even while it is down."""
         from splitbrain.protocols.step import durable_state
@@ -87,6 +93,14 @@ class State:
         raise ProtocolError(
             "an invariant reads state.operations, which the model checker does not have; use a "
             "history check such as linearizable, or a history variable and state.history"
+        )
+
+    @property
+    def memory(self) -> NoReturn:
+        """Raises ``ProtocolError``: one dict cannot serve the many executions of a search."""
+        raise ProtocolError(
+            "an invariant reads state.memory, which the model checker does not have; check it in "
+            "a simulated run or a campaign, or use Model.record and state.history"
         )
 
     def local_time(self, node: NodeId) -> NoReturn:

@@ -11,8 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError
-from splitbrain.protocols.api import MS, Context, ProtocolError
-from splitbrain.protocols.assumptions import assumes
+from splitbrain.protocols.api import MS, Context, ProtocolError, assumes
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.context import SimContext
 from splitbrain.sim.cluster.node import Node

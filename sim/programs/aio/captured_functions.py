@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ctypes
 import gc
+import sys
 import weakref
 from collections.abc import Callable
 from datetime import date, datetime
@@ -50,6 +51,13 @@ def _has_known_layout() -> bool:
     )
 
 
+def why_not_redirectable() -> str:
+    """Return why this interpreter's function objects must not be written, or "" if they may."""
+    if not getattr(sys, "_is_gil_enabled", lambda: True)():  # see `Redirection._write`
+        return "it runs without the GIL"
+    return "" if _has_known_layout() else "its built-in functions have an unknown layout"
+
+
 @cache
 def _forwarding_definition(name: str) -> _MethodDefinition:
     """Define a built-in that calls its ``__self__``. Unlike a ctypes callback, it can raise."""
@@ -63,7 +71,7 @@ class Redirection:
     def __init__(self, function: Any, wrap: Callable[[Any], Any]) -> None:
         self._function, self._fields = function, _fields_of(function)
         self._definition = ctypes.addressof(_forwarding_definition(function.__name__))
-        self._original = self._fields[:] if _has_known_layout() else None
+        self._original = None if why_not_redirectable() else self._fields[:]
         if self._original is not None:
             create = ctypes.PYFUNCTYPE(ctypes.py_object, *[ctypes.c_void_p] * 3)
             real = create(("PyCFunction_NewEx", ctypes.pythonapi))(*self._original[:3])

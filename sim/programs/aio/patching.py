@@ -22,6 +22,7 @@ from splitbrain.sim.programs.aio.captured_functions import (
 )
 from splitbrain.sim.programs.aio.members import iter_decorator_chain, iter_owner_and_nested_classes
 from splitbrain.sim.programs.aio.running import running
+from splitbrain.sim.programs.real_clock import note_real_clock_read
 
 ABSENT: Any = object()
 _DEFAULTS = ("__defaults__", "__kwdefaults__")
@@ -33,13 +34,15 @@ class Patch:
     """Makes ``owner.name(*args)`` call ``simulated(host, *args)`` while a host is running.
 
     ``owner`` is a module or a class. If ``when(host, *args)`` is given and false, the real function
-    is called. A name that this platform lacks is skipped.
+    is called. A name that this platform lacks is skipped. If it ``is_clock``, a predicate that
+    calls it outside a host is reported.
     """
 
     owner: Any
     name: str
     simulated: Callable[..., Any]
     when: Callable[..., object] | None = None
+    is_clock: bool = False
 
     @cached_property
     def original_function(self) -> Any:
@@ -66,6 +69,8 @@ class Patch:
 
         def call_simulated_or_real(*args: Any, **kwargs: Any) -> Any:
             host = running.host
+            if host is None and self.is_clock:
+                note_real_clock_read(self.name)
             if host is None or (when is not None and not when(host, *args, **kwargs)):
                 return real(*args, **kwargs)
             return simulated(host, *args, **kwargs)
@@ -268,7 +273,7 @@ def _make_date_method_replacement(real: Any) -> Any:
     def call_patched(host: Any, *args: Any, **kwargs: Any) -> Any:
         return getattr(real.__self__, real.__name__)(*args, **kwargs)
 
-    return Patch(real.__self__, real.__name__, call_patched).make_replacement(real)
+    return Patch(real.__self__, real.__name__, call_patched, is_clock=True).make_replacement(real)
 
 
 def _own_attribute_or_absent(owner: Any, name: str) -> Any:

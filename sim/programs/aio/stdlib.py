@@ -14,6 +14,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from random import Random
 from typing import Any
 
@@ -41,8 +42,8 @@ def _track_gather_exception(host: Any, future: Any, error: BaseException) -> Non
 
 def _time_patches() -> Iterator[Patch]:
     def make_clock_patches(name: str, read_us: Callable[..., int]) -> Iterator[Patch]:
-        yield Patch(time, name, lambda *args: read_us(*args) / 1e6)
-        yield Patch(time, f"{name}_ns", lambda *args: read_us(*args) * 1000)
+        yield Patch(time, name, lambda *args: read_us(*args) / 1e6, is_clock=True)
+        yield Patch(time, f"{name}_ns", lambda *args: read_us(*args) * 1000, is_clock=True)
 
     def make_default_time_patch(name: str, position: int, now: Callable[[], object]) -> Patch:
         return Patch(
@@ -85,12 +86,13 @@ def patch_datetime_clock() -> Iterator[None]:
     def now(host: Any, cls: Any, tz: Any = None) -> Any:
         return cls.fromtimestamp(_unix_time(), tz)
 
+    clock = partial(Patch, is_clock=True)
     methods = (
-        Patch(datetime.datetime, "now", now),
-        Patch(
+        clock(datetime.datetime, "now", now),
+        clock(
             datetime.datetime, "utcnow", lambda h, c: now(h, c, datetime.UTC).replace(tzinfo=None)
         ),
-        Patch(datetime.date, "today", lambda host, cls: cls.fromtimestamp(_unix_time())),
+        clock(datetime.date, "today", lambda host, cls: cls.fromtimestamp(_unix_time())),
     )
     originals = [(one, vars(one.owner)[one.name]) for one in methods]
     for one, real in originals:

@@ -7,6 +7,7 @@ from itertools import count
 from typing import Any
 
 from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.aio.captured_functions import why_not_redirectable
 from splitbrain.sim.programs.aio.environment import ENVIRONMENT, run_cleanup_in_dead_host
 from splitbrain.sim.programs.aio.global_variables import GlobalVariables
 from splitbrain.sim.programs.aio.host import Host
@@ -38,6 +39,12 @@ class World:
         self._names: dict[str, str] = {}
         self._variables: dict[object, GlobalVariables] = {}
         self._work_left = _STEPS_PER_COLLECTION
+        if why := why_not_redirectable():
+            cluster.warnings.append(
+                "a clock or random function that was captured at import, as in "
+                f"default_factory=time.time, may stay real on this interpreter, because {why}; "
+                "use a standard build of CPython"
+            )
         cluster.cleanup.callback(self._close)
         ENVIRONMENT.begin_run()
 

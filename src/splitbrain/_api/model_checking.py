@@ -14,13 +14,18 @@ from splitbrain._api.loading import assignments, dotted, load_with
 from splitbrain._api.single_run import check_run_folder, save_run
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain.scenarios.loader import LIBRARY, ScenarioLike, groups, load, read_raw
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import registered_name
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.model_checking import invariant
-from splitbrain.search.model_checking.models import DRAW_LEFT_OUT, bare_scenario, load_to_explore
+from splitbrain.search.model_checking.models import (
+    DRAW_LEFT_OUT,
+    bare_scenario,
+    has_fifo_links,
+    load_to_explore,
+)
 from splitbrain.search.model_checking.replay import Search, replay_path
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore import explorer
@@ -36,7 +41,7 @@ Invariant = str | Callable[[State], object] | Property
 
 MODEL_OPTIONS: Mapping[str, object] = {
     **dict.fromkeys(("crashes", "drops", "duplicates", "partitions", "lose_unsynced"), 0),
-    **{"timeouts": None, "messages": None, "network": "multiset", "clock": "still"},
+    **{"timeouts": None, "messages": None, "network": None, "clock": "still"},
     **{"calls": None, "clients": 2, "seed": 1, "twins": ()},
 }
 """The options that derive a model from a scenario, with defaults, in the trace header's order."""
@@ -102,7 +107,7 @@ def explore(
     twins: Sequence[str] = (),
     calls: int | None = None,
     clients: int = 2,
-    network: Literal["multiset", "set", "fifo"] = "multiset",
+    network: Literal["multiset", "set", "fifo"] | None = None,
     clock: Literal["still", "earliest"] = "still",
     symmetry: bool = False,
     reduction: bool = False,
@@ -143,7 +148,8 @@ def explore(
             scenario lists is invoked, but repeated or generated ones stop at two per client.
         clients: The number of clients for generated traffic.
         network: How messages are delivered: once and in any order (``"multiset"``), any number of
-            times (``"set"``), or once and in order on each link (``"fifo"``).
+            times (``"set"``), or once and in order on each link (``"fifo"``). The default is
+            ``"fifo"`` if the scenario or protocol declares FIFO links, and else ``"multiset"``.
         clock: With ``"still"``, ``ctx.now()`` is always 0. With ``"earliest"``, it is the earliest
             time that is consistent with the timers that have fired.
         symmetry: Merge states that differ only by a permutation of the nodes.
@@ -182,7 +188,8 @@ def explore(
         "twins": tuple(twins),
     }
     if isinstance(system, Model):
-        if options != MODEL_OPTIONS or limits or ignore or changes or out is not None:
+        has_bounds = options not in (MODEL_OPTIONS, {**MODEL_OPTIONS, "network": "multiset"})
+        if has_bounds or limits or ignore or changes or out is not None:
             raise ArgumentError(
                 "search bounds, scenario overrides and `out` cannot be passed together "
                 "with a Model; set bounds on the model itself, as in "
@@ -194,7 +201,7 @@ def explore(
             check_run_folder(Path(out))
         search = Search({**options, "seed": seed}, assignments(limits or {}), tuple(ignore))
         source = reference(system) if isinstance(system, type) else system
-        checker = ModelChecker.of(source, dotted(changes), search)
+        checker = ModelChecker.of(source, dotted(changes), search, symmetry=symmetry)
     result = checker.checking(invariants, symmetry=symmetry).run(
         strategy=strategy,
         depth=depth,
@@ -224,11 +231,23 @@ class ModelChecker:
     left_out: Sequence[str] = ()
 
     @classmethod
-    def of(cls, source: ScenarioLike, overrides: Mapping[str, Any], search: Search) -> ModelChecker:
-        """Build the model of a scenario or a protocol."""
+    def of(
+        cls,
+        source: ScenarioLike,
+        overrides: Mapping[str, Any],
+        search: Search,
+        *,
+        symmetry: bool = False,
+    ) -> ModelChecker:
+        """Build the model of a scenario or a protocol. ``symmetry`` needs links that reorder."""
         drop_stale_code()
         scenario, ignored = _untimed_scenario(source, overrides)
         remember(scenario.raw)
+        if search.options.get("network") is None:  # resolved here, so that the trace records it
+            is_auto = overrides.get("nemesis", _nemesis_of(source)) == AUTO
+            is_fifo = not symmetry and has_fifo_links(scenario, is_auto=is_auto)
+            network = "fifo" if is_fifo else "multiset"
+            search = replace(search, options={**search.options, "network": network})
         model, left_out = search.model(scenario)
         name = str(source) if isinstance(source, str | Path) else scenario.name
         return cls(model, (scenario, search), name, ignored, (*ignored, *left_out))
@@ -279,6 +298,12 @@ def is_protocol(name: str) -> bool:
     if name in PROTOCOLS.names:
         return not any(name in names for names in groups().values())
     return ":" in name and not name.endswith((".yaml", ".yml"))
+
+
+def _nemesis_of(source: ScenarioLike) -> object:
+    if isinstance(source, str | Path):
+        return None if is_protocol(str(source)) else read_raw(source).get("nemesis")
+    return (source.raw if isinstance(source, Scenario) else source).get("nemesis")
 
 
 def _untimed_scenario(

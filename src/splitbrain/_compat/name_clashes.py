@@ -24,6 +24,8 @@ from splitbrain._compat.inspection import (
 )
 from splitbrain._user_warnings import warn_user
 
+_GUESSES = "__override_guesses__"  # on a user's class: the warnings about it
+
 
 def is_own_member(
     name: str,
@@ -75,13 +77,20 @@ def is_own_member(
     overrides = former_names.isdisjoint(declared | inherited) and any(
         name in names_used(vars(cls).get(caller)) for caller in callers for cls in bundled_classes
     )
-    warn_user(
+    guess = (
         f"{owner.__name__}.{name} is {'treated' if overrides else 'not treated'} as an override of "
         f"{bundled_classes[0].__name__}.{name}. This is a guess, because release 0.3 had no such "
         f"method. If it is an override, call super().{name} in it or mark it with "
         "@typing.override; otherwise rename it"
     )
+    warn_user(guess)
+    setattr(user_classes[0], _GUESSES, (*vars(user_classes[0]).get(_GUESSES, ()), guess))
     return not overrides
+
+
+def guesses_of(cls: type) -> list[str]:
+    """Return the warnings that `is_own_member` gave when ``cls`` and its bases were defined."""
+    return [guess for base in cls.__mro__ for guess in vars(base).get(_GUESSES, ())]
 
 
 def declared_names(cls: type) -> set[str]:

@@ -140,11 +140,12 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
     metavar="module:function",
     help="An invariant to check in every state; may be repeated.",
 )
-@_choice(
-    "--network", "multiset", "set", "fifo",
-    help="How messages are delivered. multiset: once, in any order; set: any number of "
-    "times; fifo: once, in order.",
-)  # fmt: skip
+@click.option(
+    "--network",
+    type=click.Choice(("multiset", "set", "fifo")),
+    help="How messages are delivered. multiset: once, in any order; set: any number of times; "
+    "fifo: once, in order. [default: fifo if the links are declared FIFO, else multiset]",
+)
 @_choice(
     "--clock",
     "still",
@@ -281,8 +282,10 @@ def _checker(what: str, given: dict[str, Any]) -> ModelChecker:
     overrides = parse_overrides(given["changes"])
     overrides |= {name: given[name] for name in ("nodes", "mistake") if given[name]}
     options = {name: given[name] for name in MODEL_OPTIONS}
-    checker = ModelChecker.of(what, overrides, Search(options, given["limited"], given["ignore"]))
-    return checker.checking(given["invariants"], symmetry=given["symmetry"] == "nodes")
+    search = Search(options, given["limited"], given["ignore"])
+    symmetry = given["symmetry"] == "nodes"
+    checker = ModelChecker.of(what, overrides, search, symmetry=symmetry)
+    return checker.checking(given["invariants"], symmetry=symmetry)
 
 
 def _search(checker: ModelChecker, what: str, given: dict[str, Any]) -> ExploreResult:

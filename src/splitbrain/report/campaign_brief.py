@@ -126,7 +126,8 @@ def _verdicts(summary: Summary) -> Iterator[str]:
 
 def _gaps(summary: Summary) -> Iterator[str]:
     coverage, conditions = summary["coverage"], summary.get("situations", {})
-    unreached = [name for name, one in conditions.items() if not one["seeds"]]
+    # Without a failure, each of these has a warning.
+    unreached = [n for n, one in conditions.items() if summary["failures"] and not one["seeds"]]
     gaps = {
         "faults that never took effect": coverage["faults_never_bit"],
         "faults never drawn": coverage["faults_never_drawn"],
@@ -142,7 +143,8 @@ def _gaps(summary: Summary) -> Iterator[str]:
 def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
     if failures := summary["failures"]:
         yield f"repeat:      {failures[0]['run']}"
-        if any("explanation" in one or "shrink" in one for one in failures):
+        repeatable = (one for one in failures if one.get("repeats", True))
+        if any("explanation" in one or "shrink" in one for one in repeatable):
             yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")
         yield shell.with_trust(f"after a fix: splitbrain fixed {folder}")
         return

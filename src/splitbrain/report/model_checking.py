@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime import shell
 from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.table import coloured, columns
 
 if TYPE_CHECKING:
@@ -33,6 +34,8 @@ def exploration(
     for name, why, required in found.omitted:
         yield f"{coloured('unknown', 'UNKNOWN' if required else 'NOT CHECKED')}: {name}"
         yield f"  {why}"
+    for text in found.warnings:
+        yield from wrapped(f"warning: {text}")
     for name, path in found.paths.items():
         if found.results[name].verdict == "violated":
             yield from ("", f"steps to the violation: {name}", str(path))

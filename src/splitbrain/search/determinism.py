@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.nondeterminism import Finding
@@ -32,6 +33,7 @@ class RunOutcome:
     why: str
     findings: tuple[Finding, ...]
     warnings: tuple[str, ...] = ()
+    failure_kinds: tuple[str, ...] = ()
 
 
 def run_twice(scenario: Scenario, seed: int) -> tuple[RunOutcome, RunOutcome, Divergence | None]:
@@ -73,5 +75,6 @@ def _main() -> None:
     recorder.write(folder / _TRACE, run.end_us)
     verdict = run.verdict.verdict if run.error is None else "error"
     warned = tuple(run.cluster.warnings)
-    outcome = RunOutcome(recorder.digest, verdict, run.verdict.why, run.nondeterminism, warned)
+    why, kinds = run.verdict.why, tuple(kind for kind, _ in failures(run))
+    outcome = RunOutcome(recorder.digest, verdict, why, run.nondeterminism, warned, kinds)
     (folder / _OUTCOME).write_bytes(pickle.dumps(outcome))

@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 
 _MAX_OTHER_FAULTS = 3
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
+_NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
 _NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
 
@@ -53,9 +54,14 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
     kind, found = failure
     if (Explanation, kind) not in run.known:
         recorded = _recorded(run, kind) if rerun else run
-        run.known[Explanation, kind] = _or_else(
-            partial(_explain_recorded, recorded, kind, rerun), _verdict_only(run, kind, found)
+        known = _or_else(
+            partial(_explain_recorded, run if recorded is None else recorded, kind, rerun),
+            _verdict_only(run, kind, found),
         )
+        if recorded is None:
+            notes = tuple(_NOT_REPEATED if note == _NO_TRACE else note for note in known.notes)
+            known = msgspec.structs.replace(known, notes=notes)
+        run.known[Explanation, kind] = known
     explanation: Explanation = run.known[Explanation, kind]
     return explanation
 
@@ -106,10 +112,12 @@ def explain_stored(
     return None if witness is None else explain_witness(witness, events, initial_states)
 
 
-def _recorded(run: RunResult, kind: str) -> RunResult:
-    """Return a recorded run with the same failure, or ``run`` if there is none."""
+def _recorded(run: RunResult, kind: str) -> RunResult | None:
+    """Return a recorded run with the same failure if possible, or None if it does not repeat."""
     again = _rerun(run, kind, run.scenario, trace=True) if run.cluster.recorder is None else None
-    return again if again is not None and kind in dict(failures(again)) else run
+    if again is None:
+        return run
+    return again if kind in dict(failures(again)) else None
 
 
 def _needs_clock_faults(run: RunResult, kind: str) -> bool:
@@ -166,7 +174,7 @@ def _with_steps(
     changes, state = replay_steps(found, chosen, initial_states)
     causes = [found.fault_behind(events[number]) for number in chosen]
     if witness.needs_clocks:
-        causes += filter(found.faults.is_clock_fault, found.faults.began)
+        causes += [one for one in found.faults.began if found.faults.is_clock_fault(one)]
     faults = [*witness.clocks]
     faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
     others = [found.faults.describe(fault) for fault in found.faults.began if fault not in causes]

@@ -25,7 +25,7 @@ from splitbrain.search.campaign.errors import CampaignError, check_empty
 from splitbrain.search.campaign.explanations import explain_failures
 from splitbrain.search.campaign.seed_rows import WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
-from splitbrain.search.campaign.summary import summarise
+from splitbrain.search.campaign.summary import summarise, summary_warning
 from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
@@ -151,11 +151,19 @@ class Folder:
         """Give each failure kind in the result of `finish` an ``explanation``, and store it.
 
         This reruns one seed per kind in the calling process, each for at most ``limit_s`` seconds.
+        A failure that does not repeat gets ``"repeats": False`` and a warning instead.
         """
         if found := explain_failures(self._campaign.scenario, summary["failures"], limit_s):
             for failure in summary["failures"]:
-                if failure["kind"] in found:
-                    failure["explanation"] = found[failure["kind"]]
+                if (explanation := found.get(failure["kind"])) is not None:
+                    failure["explanation"] = explanation
+                elif failure["kind"] in found:
+                    failure["repeats"] = False
+                    text = (
+                        f"the failure {failure['kind']} does not repeat when its seed runs alone; "
+                        "look for state that survives from run to run, or unseeded randomness"
+                    )
+                    summary["warnings"].insert(0, summary_warning(text, failure["seeds"][:1]))
             self._write_summary(summary)
 
     def _write_summary(self, summary: Mapping[str, Any]) -> None:

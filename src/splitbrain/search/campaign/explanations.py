@@ -8,10 +8,13 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from pickle import PicklingError
 from typing import Any
 
+from splitbrain._runtime import hash_seed
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.scenarios.checks.violation_kinds import HUNG
+from splitbrain.scenarios.checks.violation_kinds import failures as failures_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.search.campaign.seed_rows import WORKER_DIED
 
@@ -21,27 +24,43 @@ NOT_RERUN = (HUNG, WORKER_DIED, "error: ProgramError (spin)", "error: ProgramErr
 
 def explain_failures(
     scenario: Scenario, failures: Iterable[Mapping[str, Any]], limit_s: float
-) -> dict[str, dict[str, Any]]:
+) -> dict[str, dict[str, Any] | None]:
     """Return the explanation of the first seed of each of a summary's ``failures``, by kind.
 
-    A kind is omitted if it does not recur within ``limit_s`` seconds (0 for no limit).
+    It is None if the failure does not repeat. A kind is omitted if that cannot be determined within
+    ``limit_s`` seconds (0 for no limit).
     """
-    kinds_by_seed: dict[int, list[str]] = {}
+    by_seed: dict[int, list[Mapping[str, Any]]] = {}
     for failure in failures:
         if failure["kind"] not in NOT_RERUN:
-            kinds_by_seed.setdefault(failure["seeds"][0], []).append(failure["kind"])
-    found: dict[str, dict[str, Any]] = {}
-    for seed, kinds in kinds_by_seed.items():
+            by_seed.setdefault(failure["seeds"][0], []).append(failure)
+    found: dict[str, dict[str, Any] | None] = {}
+    for seed, of_seed in by_seed.items():
         # The summary already has the seed's warnings, and the error of a user's check that raises.
         with warnings.catch_warnings(action="ignore"), suppress(Exception, TimeUp):
-            rerun = partial(_explain_seed, scenario, seed, kinds)
+            rerun = partial(_explain_seed, scenario, seed, of_seed)
             found |= call_with_timeout(limit_s or math.inf, rerun)
     return found
 
 
-def _explain_seed(scenario: Scenario, seed: int, kinds: list[str]) -> dict[str, dict[str, Any]]:
+def _explain_seed(
+    scenario: Scenario, seed: int, expected: list[Mapping[str, Any]]
+) -> dict[str, dict[str, Any] | None]:
     from splitbrain.report.explanation import explain
     from splitbrain.scenarios.runner import run_scenario
+    from splitbrain.search.determinism import run_in_new_process
 
     run = run_scenario(replace(scenario.for_seed(seed), metrics=()), seed, raises=False)
-    return {kind: why.to_json() for kind in kinds if (why := explain(run, kind))}
+    repeated = {kind for kind, _ in failures_of(run)}
+    if any(finding.kind == "leaked-state" for finding in run.nondeterminism):
+        # This process may have run the campaign's seeds, and so has the state that they left.
+        with suppress(ChildProcessError, PicklingError):
+            outcome, _ = run_in_new_process(scenario, seed, hash_seed.CURRENT or hash_seed.DEFAULT)
+            repeated &= {*outcome.failure_kinds}
+    found: dict[str, dict[str, Any] | None] = {}
+    for failure in expected:
+        if (kind := failure["kind"]) in repeated and (why := explain(run, kind)):
+            found[kind] = why.to_json()
+        elif not ("traceback" in failure and scenario.metrics):  # a metric may have raised it
+            found[kind] = None
+    return found

@@ -16,6 +16,7 @@ from typing import Any
 from splitbrain._runtime import hash_seed
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.auto.generator import AutoNemesis
 from splitbrain.scenarios.checks.metrics import with_single_run_metrics
 from splitbrain.scenarios.checks.registry import with_deferral
@@ -170,9 +171,12 @@ class SeedJob:
         from splitbrain.search.confirmation import confirm_failure
 
         watch = probe.watch if self.coverage else None
-        if not scenario.kinds.has_asyncio:
-            return result_fields(run_scenario(scenario, seed, trace=False, prepare=watch))
-        run = run_scenario(scenario, seed, trace=False, prepare=watch, raises=False)
+        has_asyncio = scenario.kinds.has_asyncio
+        run = run_scenario(scenario, seed, trace=False, prepare=watch, raises=not has_asyncio)
+        for guess in run.override_guesses:  # first issued at import, long before the report
+            warn_user(guess)
+        if not has_asyncio:
+            return result_fields(run)
         probe.release()
         if finding := confirm_failure(run):
             finding.warn()

@@ -35,7 +35,7 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
     done, counts = totals.seeds, tally.verdicts
     bad = counts["violated"] + counts["error"]
     deferred = {"deferred": totals.deferred} if totals.deferred else {}
-    return {
+    summary: dict[str, Any] = {
         "schema": SCHEMA,
         "version": campaign.identity["version"],
         "scenario": campaign.scenario.name,
@@ -51,6 +51,17 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         **_coverage_conditions(totals),
         "coverage": _coverage(campaign.declared, totals),
     }
+    for name, condition in summary.get("situations", {}).items():
+        if not (condition["seeds"] or bad):
+            text = f"the coverage condition {name!r} was never reached, so no check covers it"
+            summary["warnings"].append(summary_warning(text, done))
+    return summary
+
+
+def summary_warning(message: str, seeds: Sequence[int]) -> dict[str, Any]:
+    """Return an entry of a summary's ``warnings`` that concerns ``seeds`` but arose in none."""
+    category = "builtins:UserWarning"
+    return {"category": category, "message": message, "count": len(seeds), "seed": seeds[0]}
 
 
 class _Totals:

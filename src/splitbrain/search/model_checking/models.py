@@ -13,8 +13,9 @@ from typing import Any
 from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.loader import from_value, load_scenario, read_raw
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.traffic.budgeted_clients import with_retry_budget
 from splitbrain.search.model_checking.checks import with_checks
@@ -25,6 +26,7 @@ from splitbrain.search.model_checking.client_calls import (
 from splitbrain.sim.check.replicated_log import FIELDS
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.explore.model import Model
+from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
 DRAW_LEFT_OUT = "the scenario's draw: only the base configuration is explored"
@@ -65,7 +67,8 @@ def model_of_scenario(
         clients: The number of clients with randomly generated operations.
         seed: The seed for generating operations.
         twins: Byzantine nodes, each of which runs as two copies under one identity.
-        **budgets: Fields of `Model`, such as ``crashes``.
+        **budgets: Fields of `Model`, such as ``crashes``. By default, ``network`` is ``"fifo"`` if
+            the scenario `has_fifo_links`.
     """
     if scenario.kinds.has_programs:
         raise FieldError(
@@ -100,10 +103,31 @@ def model_of_scenario(
         if node not in scenario.nodes:
             raise unknown_name_error(node, scenario.nodes, "a node", ("twin",))
         nodes[node + SUFFIX] = nodes[node]
+    if budgets.get("network") is None:
+        is_auto = scenario.nemesis == AUTO or scenario.from_auto_nemesis
+        # Symmetry reduction does not support FIFO links.
+        is_fifo = not budgets.get("symmetric") and has_fifo_links(scenario, is_auto=is_auto)
+        budgets["network"] = "fifo" if is_fifo else "multiset"
     twin_of = {node + SUFFIX: node for node in twins}
     model = Model(nodes=nodes, operations=operations, crashable=crashable, twins=twin_of, **budgets)
     model, omitted_checks = with_checks(model, scenario)
     return model, [*left_out, *omitted_checks]
+
+
+def has_fifo_links(scenario: Scenario, *, is_auto: bool) -> bool:
+    """Return whether a scenario's links are declared to deliver in order.
+
+    An assumption of FIFO counts only if a simulation would respect it, as ``nemesis: auto`` does
+    (``is_auto``). Otherwise links that reorder are there to show what happens without it.
+    """
+    topology, nodes = scenario.topology, scenario.nodes
+    links = [link for a in nodes for b in nodes if (link := topology.link(a, b))]
+    if links and all(link.fifo for link in links):
+        return True
+    return fault_model(scenario).assumptions.fifo and all(
+        not link.reorder and (is_auto or link.fifo or isinstance(link.latency, Constant))
+        for link in links
+    )
 
 
 def model_of_protocol(

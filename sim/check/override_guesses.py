@@ -1,0 +1,23 @@
+"""Finds the overrides among a run's classes that splitbrain could only guess at."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from splitbrain._compat.name_clashes import guesses_of
+from splitbrain.protocols.spec import spec_of
+
+
+def override_guesses(processes: Iterable[object]) -> tuple[str, ...]:
+    """Return the warnings about the classes of processes, their parameters and inner processes."""
+    samples = {type(process): process for process in processes}.values()
+    classes = (cls for process in samples for cls in _classes_in(process))
+    return tuple(dict.fromkeys(guess for cls in classes for guess in guesses_of(cls)))
+
+
+def _classes_in(process: object) -> Iterator[type]:
+    spec = spec_of(type(process))
+    yield type(process)
+    yield from (type(getattr(process, name)) for name in spec.params)
+    for name in spec.inner:
+        yield from _classes_in(getattr(process, name))
