@@ -33,7 +33,7 @@ def inline_data_files(raw: dict[str, Any], source: Path | None) -> dict[str, Any
 def _as_keys(message: str) -> str:
     """Spell the options of ``tune`` in a reader's error as the keys of a scenario."""
     message = re.sub(r"--column (\w+)=(\w*)", lambda m: f"columns: {{{m[1]}: '{m[2]}'}}", message)
-    names = "host|column|interval|date-order|(?:reply|loss|ignore)-text"
+    names = "host|column|interval|date-order|rtt-unit|(?:reply|loss|ignore)-text"
     return re.sub(f"(?<= )--({names})", lambda m: m[1].replace("-", "_"), message)
 
 

@@ -32,7 +32,7 @@ from splitbrain.sim.faults.plan import plan_entry_schema
 from splitbrain.sim.faults.schema import nemesis_kind_schema
 from splitbrain.sim.links.latency_syntax import LATENCY_FORMS
 from splitbrain.sim.links.links import LINK_KEYS
-from splitbrain.sim.recordings.options import DATE_ORDERS
+from splitbrain.sim.recordings.options import DATE_ORDERS, RTT_UNITS
 from splitbrain.sim.topology.presets import RTT_PRESETS
 from splitbrain.sim.topology.shapes import SHAPES
 
@@ -356,6 +356,7 @@ def _link() -> Schema:
                     "host": _STRING,
                     "columns": {"type": "object"},
                     "date_order": {"enum": list(DATE_ORDERS)},
+                    "rtt_unit": {"enum": list(RTT_UNITS)},
                     **dict.fromkeys(
                         ("reply_text", "loss_text", "ignore_text"),
                         _any(_STRING, {"type": "array", "items": _STRING}),
@@ -409,7 +410,7 @@ def _topology() -> Schema:
 
 def _regions() -> Schema:
     listed, share = _list(minItems=1), _ref("probability")
-    rows = _list(_list(_ref("duration")))
+    rows = _list(_list(_any(_ref("duration"), _NULL)))
     inline = _mapping({"names": listed, "rtt": rows}, {"zone": _ref("duration")})
     own = _any(inline, {"type": "string", "pattern": r"\.[cCtT][sS][vV]$"})
     distributions: dict[str, Schema] = {

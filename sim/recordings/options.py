@@ -4,12 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 
 from splitbrain.sim.validation import FieldError, Fields
 
-OPTION_KEYS = ("host", "columns", "date_order", "reply_text", "loss_text", "ignore_text")
+OPTION_KEYS = (
+    *("host", "columns", "date_order", "rtt_unit"),
+    *("reply_text", "loss_text", "ignore_text"),
+)
 ROLES = ("rtt", "arrival", "sent", "date", "sequence", "status", "loss", "host")
 DATE_ORDERS = ("dmy", "mdy", "ymd")
+RTT_UNITS = ("s", "ms", "us", "ns")
 
 
 @dataclass(frozen=True)
@@ -25,6 +30,7 @@ class ReadOptions:
         ignore_texts: Lines that contain one of these are skipped.
         warn: Receives each doubt that has a likely reading, which is then used. Without it, such a
             file is refused.
+        rtt_unit: One of `RTT_UNITS`, for a table's round trips.
     """
 
     host: str | None = None
@@ -34,6 +40,7 @@ class ReadOptions:
     loss_texts: tuple[str, ...] = ()
     ignore_texts: tuple[str, ...] = ()
     warn: Callable[[str], None] | None = None
+    rtt_unit: str | None = None
 
 
 def parse_read_options(fields: Fields) -> ReadOptions:
@@ -41,10 +48,11 @@ def parse_read_options(fields: Fields) -> ReadOptions:
     return ReadOptions(
         fields.read_optional("host", str, None),
         fields.read_optional("columns", _parse_columns, dict[str, str]()),
-        fields.read_optional("date_order", _parse_date_order, None),
+        fields.read_optional("date_order", partial(_parse_choice, DATE_ORDERS), None),
         fields.read_optional("reply_text", _parse_texts, ()),
         fields.read_optional("loss_text", _parse_texts, ()),
         fields.read_optional("ignore_text", _parse_texts, ()),
+        rtt_unit=fields.read_optional("rtt_unit", partial(_parse_choice, RTT_UNITS), None),
     )
 
 
@@ -54,9 +62,9 @@ def _parse_columns(value: object) -> dict[str, str]:
     return {role: "" if name is None else str(name) for role, name in value.items()}
 
 
-def _parse_date_order(value: object) -> str:
-    if value not in DATE_ORDERS:
-        raise FieldError(value, f"one of {', '.join(DATE_ORDERS)}")
+def _parse_choice(choices: tuple[str, ...], value: object) -> str:
+    if value not in choices:
+        raise FieldError(value, f"one of {', '.join(choices)}")
     return str(value)
 
 

@@ -103,6 +103,10 @@ class PingParser:
         self._names: dict[str, str] = {}
         self._pending_us: int | None = None
         self._run_lines = self._last_sequence = 0
+        # Since the last probe: the headings of statistics, and the last line that was ignored.
+        self._headings: set[str] = set()
+        self._ignored: str | None = None
+        self._doubted = False
 
     def feed(self, text: str) -> None:
         """Parse a non-empty line, or raise LineError."""
@@ -151,7 +155,7 @@ class PingParser:
             self._finish_run(line, totals)
         elif _STATISTICS.search(line) and not _RTT.search(line.replace(" = ", "")):
             if re.search(r"\w", line):  # a row of dashes may be the user's own
-                self._running, self._in_statistics = False, True
+                self._start_statistics(line)
         elif _UNIX_HEADER.match(line) and (address or "byte" in line or len(line.split()) == 2):
             if _RTT.search(line) or FAILURE.search(words):
                 return False
@@ -163,8 +167,18 @@ class PingParser:
         ):  # the destination and a size, not a port
             self._start_run(line, address[0], stamp_us)
         else:
-            self._running, self._in_statistics = False, True
+            self._start_statistics(line)
         return True
+
+    def _start_statistics(self, heading: str) -> None:
+        self._running, self._in_statistics = False, True
+        # An ignored line between two runs' statistics stands where a reply should.
+        if heading in self._headings and self._ignored and not self._doubted:
+            self._doubted = True
+            expected = f"a reply in its place; {_RESOLVE}"
+            self._builder.doubt(self._ignored, expected, "an unknown line is ignored")
+        self._headings.add(heading)
+        self._ignored = None
 
     def _start_run(self, header: str, address: str | None, stamp_us: int | None) -> None:
         named = _NAME.search(header)
@@ -183,6 +197,7 @@ class PingParser:
         if "packets," in line and "/" in line:  # the progress line of Ctrl-\\
             return
         self._running, self._in_statistics = False, True
+        self._headings.clear()  # the totals account for this run
         if not self._is_chosen_host():
             return
         if "=" in line:  # Windows counts an error from a router as received, so check only the sum
@@ -221,6 +236,7 @@ class PingParser:
     def _add_reply(
         self, line: str, rtt_us: int, sequence: int | None, stamp_us: int | None
     ) -> None:
+        self._headings.clear()
         address = _ADDRESS.search(line)
         host = self._names.get(address[0], address[0]) if address else self._host
         if address and self._host and self._host not in self._names.values():
@@ -233,6 +249,7 @@ class PingParser:
     def _add_loss(
         self, line: str, sequence: int | None, stamp_us: int | None, waited_us: int = 0
     ) -> None:
+        self._headings.clear()
         if not self._is_chosen_host():
             return
         sent_us = self._send_time(stamp_us, waited_us, sequence)
@@ -289,4 +306,5 @@ class PingParser:
         elif self._running:
             raise AmbiguityError(text, f"a reply or a timeout of ping; {_RESOLVE}")
         elif not is_total:
+            self._ignored = text.strip()
             self._builder.count_text("ignored lines that read", line)

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from itertools import pairwise
 
 from splitbrain.protocols.values import MS, SECOND
@@ -20,7 +22,8 @@ from splitbrain.sim.recordings.columns import (
 )
 from splitbrain.sim.recordings.ping import FAILURE
 from splitbrain.sim.recordings.recording import LOST, AmbiguityError, LineError
-from splitbrain.sim.recordings.timestamps import DAY, is_timestamp
+from splitbrain.sim.recordings.rtt_unit import Reply, infer_rtt_unit
+from splitbrain.sim.recordings.timestamps import DAY, Clock, is_timestamp
 
 _NO_VALUE = frozenset(
     ("", "-", "--", "*", "nan", "na", "n/a", "#n/a", "null", "none", "inf", "false")
@@ -69,10 +72,6 @@ class TableParser:
         builder.rows_omit_losses = self._timed and "sequence" not in columns
         if "rtt" not in columns and "sent" not in columns:
             builder.notes.append("arrival times only: round trips count as 0")
-        elif "rtt" in columns and self._units["rtt"] is None:
-            values = [row[columns["rtt"]] for row in rows if row[columns["rtt"] :]]
-            if 2 * sum(bool(re.fullmatch(r"0[.,]\d+", one)) for one in values) > len(values):
-                builder.notes.append("round trips are read as ms; for seconds, name them rtt_s")
         # The values of each unused column, for as long as it has few.
         self._values: dict[int, set[str]] = {
             at: set() for at in range(len(header.names)) if at not in columns.values()
@@ -105,6 +104,8 @@ class TableParser:
                 self._read_units(cells + [""] * width)
             elif any(cells) or line == '""':
                 cells += [""] * width
+                if "rtt" in self._units and not self._builder.probes:
+                    self._settle_rtt_unit()
                 self._parse_row(text, {role: cells[at] for role, at in self._columns.items()})
                 for at, values in self._values.items():
                     if len(values) <= _FEW_VALUES:
@@ -148,13 +149,29 @@ class TableParser:
         for role, at in self._columns.items():
             self._units[role] = UNITS.get(cells[at].strip("()[]"), self._units[role])
 
+    def _settle_rtt_unit(self) -> None:
+        if given := self._builder.options.rtt_unit:
+            self._units["rtt"] = UNITS[given]
+        elif self._units["rtt"] is None:
+            self._units["rtt"] = infer_rtt_unit([*self._first_replies()], self._builder)
+
+    def _first_replies(self) -> Iterator[Reply]:
+        clock = Clock(self._builder.options.date_order, Counter())  # a clock only moves forward
+        for row in self._head:
+            cells = {role: row[at] for role, at in self._columns.items() if row[at:]}
+            number = NUMBER.fullmatch(cells.get("rtt", ""))
+            if number and not number[1] and not number[3] and cells["rtt"] not in self._losses:
+                with suppress(LineError):  # reported when the row itself is read
+                    times = (self._parse_time(cells, role, clock) for role in ("sent", "arrival"))
+                    yield Reply(_to_float(number[2]), *times)
+
     def _parse_row(self, text: str, cells: dict[str, str]) -> None:
         builder = self._builder
         host = self._destination or cells.get("host", "")
         if host not in _NO_VALUE and not builder.accepts_host(host):
             return
         sequence = self._parse_sequence(cells.get("sequence", ""))
-        sent, arrival = self._parse_time(cells, "sent"), self._parse_time(cells, "arrival")
+        sent, arrival = (self._parse_time(cells, one, builder.clock) for one in ("sent", "arrival"))
         if self._has_failed(cells):
             rtt = LOST
         elif "rtt" in cells:
@@ -232,7 +249,7 @@ class TableParser:
             raise LineError(cell, "a whole number in the sequence column")
         return int(re.sub(r"[.,]0{1,2}$|\D", "", cell))
 
-    def _parse_time(self, cells: dict[str, str], role: str) -> int | None:
+    def _parse_time(self, cells: dict[str, str], role: str, clock: Clock) -> int | None:
         cell = cells.get(role, "")
         if cell in _NO_VALUE or cell in ("lost", "timeout", "-1"):
             return None
@@ -245,7 +262,7 @@ class TableParser:
             return _bounded(cell, value * UNITS.get(number[3], self._units[role] or unit), role)
         if "date" in cells and ":" in cell[:3]:
             cell = f"{cells['date']} {cell}"
-        return self._builder.clock.parse(cell)
+        return clock.parse(cell)
 
 
 def _is_units_row(cells: Sequence[str]) -> bool:

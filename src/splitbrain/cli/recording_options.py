@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 import click
 
-from splitbrain.sim.recordings.options import DATE_ORDERS, ROLES, ReadOptions
+from splitbrain.sim.recordings.options import DATE_ORDERS, ROLES, RTT_UNITS, ReadOptions
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -56,6 +56,11 @@ def recording_options(command: F) -> F:
             "--date-order",
             type=click.Choice(DATE_ORDERS, case_sensitive=False),
             help="The order of day, month and year in dates such as 03/02/2026.",
+        ),
+        click.option(
+            "--rtt-unit",
+            type=click.Choice(RTT_UNITS, case_sensitive=False),
+            help="The unit of a table's round trips.",
         ),
         _text_option("reply", "A status, or a text in ping's lines, that marks a reply"),
         _text_option("loss", "A cell, or a text in ping's lines, that marks a loss"),

@@ -373,7 +373,7 @@ def test_omitted_rows_are_losses_if_irregular_or_the_interval_says_so(read):
     [
         (SLOW_LOGGER.replace("time", "arrival_s"), "--column arrival="),
         ("rtt_ms\n9\n9999\n9999\n8\n", "--loss-text"),
-        ("latency\n0.012\n0.013\n", "rtt_s"),
+        ("latency\n0.012\n0.013\n", "--rtt-unit s"),
     ],
 )
 def test_doubt_about_a_table_that_is_read_becomes_a_note(text, note, read):
@@ -461,3 +461,30 @@ def test_damaged_forms_load_or_name_a_line(read):
             except RecordingError as error:
                 errors.append(str(error))
     assert all(error.partition("log:")[2][0].isdigit() for error in errors)
+
+
+@pytest.mark.parametrize("per_ms", [0.001, 1, 1000, 1_000_000])
+@pytest.mark.parametrize("elapsed_ms", [88, 44])  # there and back, or one way
+def test_a_rows_two_times_settle_the_unit_of_its_round_trip(read, per_ms, elapsed_ms):
+    rows = "".join(f"{t}.000,{t}.0{elapsed_ms},{88 * per_ms}\n" for t in range(10**9, 10**9 + 5))
+    assert {*read(f"sent,received,rtt\n{rows}").segments[0].rtt_us} == {88_000}
+
+
+def test_round_trips_that_outlast_many_probes_need_a_unit(read):
+    text = "time,rtt\n" + "".join(f"12:00:0{n},{88_001 + n}\n" for n in range(5))
+    with pytest.raises(RecordingError, match="--rtt-unit"):
+        read(text)
+    assert read(text, rtt_unit="us").segments[0].rtt_us[0] == 88_001
+    assert read(text, rtt_unit="ms").segments[0].rtt_us[0] == 88_001_000
+
+
+def test_an_unknown_line_in_the_place_of_a_reply_is_questioned(read):
+    reply, unknown = WINDOWS.format(ms=4), "Zadanie nie powiodlo sie."
+
+    def loop(*lines):
+        return "".join(f"{line}\nPing statistics for {H}:\n" for line in lines)
+
+    with pytest.raises(RecordingError, match=f"{unknown}.*--loss-text"):
+        read(loop(reply, unknown, reply))
+    assert read(loop(reply, unknown, reply), loss_texts=("nie powiodlo",)).lines.losses == 1
+    assert read(loop(reply, f"{unknown}\n{reply}", reply)).lines.losses == 0

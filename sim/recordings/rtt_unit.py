@@ -1,0 +1,56 @@
+"""Uses a table's timestamps to settle or question the unit of its round trips."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import pairwise
+from statistics import median_low
+from typing import NamedTuple
+
+from splitbrain.protocols.values import MS, SECOND
+from splitbrain.sim.recordings.builder import RecordingBuilder
+from splitbrain.sim.recordings.columns import UNITS
+from splitbrain.sim.recordings.options import RTT_UNITS
+
+_LONGEST_USUAL_RTT_US = 5 * SECOND
+
+
+class Reply(NamedTuple):
+    """A row whose round trip is a number without a unit."""
+
+    rtt: float
+    sent_us: int | None
+    arrival_us: int | None
+
+
+def infer_rtt_unit(replies: Sequence[Reply], builder: RecordingBuilder) -> float:
+    """Return the µs per unit. Unless the times show another unit, it is a millisecond.
+
+    Raises:
+        AmbiguityError: If the times rule milliseconds out, but suggest no other unit.
+    """
+    for name in RTT_UNITS:
+        if 4 * sum(_fits(one, UNITS[name]) for one in replies) > 3 * len(replies):
+            if name != "ms":
+                builder.notes.append(f"round trips are read as {name}, to match the two times")
+            return UNITS[name]
+    usual = median_low([one.rtt for one in replies] or [1])
+    times = [us for one in replies if (us := one.sent_us or one.arrival_us) is not None]
+    spacing_us = median_low([abs(b - a) for a, b in pairwise(times)] or [0])
+    if spacing_us and usual * MS > max(_LONGEST_USUAL_RTT_US, 2 * spacing_us):
+        builder.doubt(
+            f"round trips of about {usual:,g} without a unit, {spacing_us / SECOND:.3g}s apart",
+            f"a unit; give --rtt-unit {', '.join(RTT_UNITS[:-1])} or {RTT_UNITS[-1]}",
+            "round trips are read as ms",
+        )
+    elif 0 < usual < 1:
+        builder.notes.append("round trips are read as ms; for seconds, give --rtt-unit s")
+    return MS
+
+
+def _fits(reply: Reply, unit: float) -> bool:
+    """Return whether the round trip spans the row's two times, or twice that if it is one way."""
+    if reply.sent_us is None or reply.arrival_us is None:
+        return False
+    elapsed_us = reply.arrival_us - reply.sent_us
+    return 0.5 * elapsed_us < reply.rtt * unit < 3 * elapsed_us
