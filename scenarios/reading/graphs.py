@@ -151,6 +151,7 @@ def _explicit_topology(
     if _count_values([ids, explicit]) > _MAX_VALUES or len(repr([ids, explicit])) > _MAX_BYTES:
         raise _too_large_error()
     _note_ignored_attributes(data)
+    _warn_if_disconnected(ids, edges)
     return labels, explicit | topology
 
 
@@ -271,6 +272,21 @@ def _ids_of_listed_nodes(
             hint="omit the key, or pass a subgraph",
         )
     return found
+
+
+def _warn_if_disconnected(ids: list[str], edges: Iterable[tuple[int, int]]) -> None:
+    import networkx as nx
+
+    graph = nx.empty_graph(len(ids))
+    graph.add_edges_from(edges)
+    largest, *others = sorted(nx.connected_components(graph), key=len, reverse=True)
+    if others:
+        apart = [ids[at] for at in sorted(chain(*others))]
+        listed = ", ".join(apart[:10]) + (f" and {len(apart) - 10:,} more" * (len(apart) > 10))
+        warn_user(
+            f"topology: the graph has {1 + len(others):,} components; no path leads from "
+            f"{ids[min(largest)]} to {listed}"
+        )
 
 
 def _note_ignored_attributes(data: Mapping[str, Any]) -> None:

@@ -15,6 +15,7 @@ from splitbrain.sim.validation import FieldError
 
 Row = tuple[int, list[str]]
 """A line number and the cells on that line."""
+_NOT_MEASURED = ("", "-", "--", "–", "—", "x", "n/a", "#n/a", "na", "nan", "null", "none")
 
 
 def inline_rtt_table(raw: dict[str, Any], source: Path | None) -> dict[str, Any]:
@@ -46,50 +47,64 @@ def _read(path: Path) -> dict[str, Any]:
 def parse_rtt_table(data: bytes) -> dict[str, Any]:
     """Convert a table with a row and a column per region to ``{names, rtt}``.
 
+    A time that the table does not give is None, which matters only if a link needs it.
+
     Raises:
         FieldError: If the table is malformed, or a cell is not a duration.
     """
     try:
         text = text_of(data)
         # The right separator gives the most rows. Commas come last: they may be decimal marks.
-        rows = max((table_rows(text, separator) for separator in "\t;,"), key=len)
+        rows = max((table_rows(text, separator, trim=False) for separator in "\t;,"), key=len)
     except UnreadableError as stop:
         raise stop.error from None
     except csv.Error as error:
         raise FieldError(str(error), "a CSV table") from None
     if len(rows) < 2:
         raise FieldError(text, "a table with a header such as from,east,west and a row per region")
-    (_, (_, *names)), *body = rows
+    (_, (_, *header)), *body = rows
+    columns = _trimmed(header)
     labels = [cells[0] for _, cells in body]
-    if sorted(map(str.casefold, labels)) != sorted(map(str.casefold, names)):
-        raise FieldError(labels, f"one row for each column of the table: {', '.join(names[:20])}")
-    by_region = {cells[0].casefold(): _durations(line, cells[1:], names) for line, cells in body}
-    return {"names": names, "rtt": [by_region[name.casefold()] for name in names]}
+    names: dict[str, str] = {}
+    for name in (*columns, *labels):
+        names.setdefault(name.casefold(), name)
+    has_duplicates = any(len({*map(str.casefold, one)}) < len(one) for one in (columns, labels))
+    if has_duplicates or "" in names or len(names) ** 2 > MAX_BYTES:
+        allowed = f"at most one row for each column of the table: {', '.join(columns[:20])}"
+        raise FieldError(labels, allowed)
+    times = {cells[0].casefold(): _durations(line, cells[1:], columns) for line, cells in body}
+    rtt = [[times.get(src, {}).get(dst) for dst in names] for src in names]
+    return {"names": [*names.values()], "rtt": rtt}
 
 
-def table_rows(text: str, separator: str, *, min_cells: int = 2) -> list[Row]:
-    """Split a table into cells, without titles, empty rows and trailing empty cells."""
+def table_rows(text: str, separator: str, *, min_cells: int = 2, trim: bool = True) -> list[Row]:
+    """Split a table into cells, without titles and empty rows. ``trim`` drops empty last cells."""
     reader = csv.reader(StringIO(text, newline=None), delimiter=separator)
     rows = []
     for row in reader:
         cells = [cell.strip() for cell in row]
-        while cells and not cells[-1]:
-            cells.pop()
-        if len(cells) >= min_cells:
-            rows.append((reader.line_num, cells))
+        if len(trimmed := _trimmed(cells)) >= min_cells:
+            rows.append((reader.line_num, trimmed if trim else cells))
     return rows
 
 
-def _durations(line: int, cells: list[str], names: list[str]) -> list[str]:
-    if len(cells) != len(names):
+def _trimmed(cells: list[str]) -> list[str]:
+    return cells[: max((at for at, cell in enumerate(cells, 1) if cell), default=0)]
+
+
+def _durations(line: int, cells: list[str], names: list[str]) -> dict[str, str]:
+    # In a short row, it is unknown which cell was left out.
+    if not len(_trimmed(cells)) <= len(names) <= len(cells):
         raise FieldError(cells, f"{len(names)} round-trip times in line {line} of the table")
-    durations = []
-    for name, cell in zip(names, cells, strict=True):
+    durations = {}
+    for name, cell in zip(names, cells, strict=False):
+        if cell.casefold() in _NOT_MEASURED:
+            continue
         # A comma before exactly three digits may separate thousands, so it is refused.
         text = re.sub(r",(?!\d{3}(?!\d))", ".", cell).replace(" ", "")
-        durations.append(f"{text}ms" if text[-1:].isdigit() else text)
+        durations[name.casefold()] = text = f"{text}ms" if text[-1:].isdigit() else text
         try:
-            parse_duration(durations[-1])
+            parse_duration(text)
         except FieldError:
             allowed = "milliseconds such as 1.5, or a duration such as 900us"
             raise FieldError(cell, allowed, hint=f"see line {line}, column {name}") from None

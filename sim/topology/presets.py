@@ -76,10 +76,10 @@ def _parse_region_names(value: object) -> tuple[str, ...]:
     return tuple(map(str, _require_list(value, "a list of region names")))
 
 
-def _parse_rtt_rows(value: object) -> tuple[tuple[int, ...], ...]:
+def _parse_rtt_rows(value: object) -> tuple[tuple[int | None, ...], ...]:
     return tuple(
         tuple(
-            _parse_rtt_cell(cell, i, j)
+            None if cell is None else _parse_rtt_cell(cell, i, j)
             for j, cell in enumerate(_require_list(row, "a row of durations"))
         )
         for i, row in enumerate(_require_list(value, "a list of rows of durations"))

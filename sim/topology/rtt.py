@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Literal, cast
+from typing import Literal
 
 from splitbrain.sim.links.latency import Constant, Exponential, Latency, LogNormal, Normal
 from splitbrain.sim.units import parse_probability
@@ -18,10 +18,11 @@ class RttMatrix:
     The diagonal holds the round-trip time between zones of the same region. `zone_rtt_us` is the
     round-trip time within a zone; if it is None, the diagonal is used. The matrix may be
     asymmetric: the one-way delay from A to B is half the round-trip time measured from A.
+    A cell that is None was not measured; the opposite direction then stands in for it.
     """
 
     names: tuple[str, ...]
-    rtt_us: tuple[tuple[int, ...], ...]
+    rtt_us: tuple[tuple[int | None, ...], ...]
     zone_rtt_us: int | None = None
 
     def __post_init__(self) -> None:
@@ -34,7 +35,10 @@ class RttMatrix:
             given, allowed = f"rows of lengths {sizes}", f"{n} rows of {n} for {n} names"
             raise FieldError(given, allowed, path=("rtt",))
         cells: dict[Path, object] = {
-            ("rtt", i, j): us for i, row in enumerate(self.rtt_us) for j, us in enumerate(row)
+            ("rtt", i, j): us
+            for i, row in enumerate(self.rtt_us)
+            for j, us in enumerate(row)
+            if us is not None
         }
         if self.zone_rtt_us is not None:
             cells["zone",] = self.zone_rtt_us
@@ -47,9 +51,18 @@ class RttMatrix:
     def one_way_us(self, src: str, dst: str, *, same_zone: bool = False) -> int:
         """Return half the round-trip time from region `src` to `dst`, rounded half up."""
         i, j = self._index_of(src), self._index_of(dst)
-        inside = same_zone and i == j and self.zone_rtt_us is not None
-        rtt_us = cast(int, self.zone_rtt_us) if inside else self.rtt_us[i][j]
-        return (rtt_us + 1) // 2
+        inside_us = self.zone_rtt_us if same_zone and i == j else None
+        for rtt_us in (inside_us, self.rtt_us[i][j], self.rtt_us[j][i]):
+            if rtt_us is not None:
+                return (rtt_us + 1) // 2
+        pair = f"two nodes in {src}" if i == j else f"{src} and {dst}"
+        hint = f"fill in the matrix's row {src}, column {dst}"
+        raise FieldError(pair, "regions whose round-trip time is in the matrix", hint=hint)
+
+    @property
+    def has_gaps(self) -> bool:
+        """Whether some cell is None."""
+        return any(None in row for row in self.rtt_us)
 
     def _index_of(self, name: str) -> int:
         if name not in self.names:

@@ -9,6 +9,7 @@ attributes region, zone and rack, which faults can aim at. A node's message to i
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from fractions import Fraction
@@ -240,6 +241,17 @@ class RegionTopology(Topology):
         super().__init__(placement, _merge_node_attributes(places, attributes))
         self._matrix, self._jitter, self._base = matrix, jitter, link
         self._links: dict[tuple[str, str, bool], LinkSpec] = {}
+        if matrix.has_gaps:
+            self._require_used_cells()
+
+    def _require_used_cells(self) -> None:
+        """Raise FieldError now, not during a run, if the matrix lacks the time of a link."""
+        counts = Counter((at["region"], at.get("zone")) for at in self._attributes.values())
+        ends = [{"region": region} | ({"zone": zone} if zone else {}) for region, zone in counts]
+        for a, count in zip(ends, counts.values(), strict=True):
+            for b in (*ends, *self.clients.values()):
+                if a is not b or count > 1:
+                    self._link_between(a, b)
 
     def link(self, src: str, dst: str) -> LinkSpec | None:
         if self._index_of(src) == self._index_of(dst):

@@ -35,6 +35,7 @@ LABELS = (
 )
 
 
+@pytest.mark.filterwarnings("ignore:topology. the graph has .* components")
 @settings(max_examples=40)
 @given(st.lists(st.tuples(LABELS, LABELS), min_size=1, max_size=8), st.booleans())
 def test_any_labels_give_the_same_graph_back(edges, is_directed):
@@ -195,6 +196,7 @@ WRITERS = {
 NAMES = st.sampled_from("abcde")
 
 
+@pytest.mark.filterwarnings("ignore:topology. the graph has .* components")
 @settings(max_examples=10)
 @given(
     st.lists(st.tuples(NAMES, NAMES, st.sampled_from([0.5, 2.0, 12.25])), min_size=1, max_size=6),
@@ -258,3 +260,9 @@ def test_graph_that_a_scenario_file_cannot_hold_is_refused():
     for graph in (nx.complete_graph(250), nx.empty_graph(str(n) * 20 for n in range(5000))):
         with pytest.raises(sb.ScenarioError, match="fits into a scenario file"):
             gossip(graph)
+
+
+def test_a_disconnected_graph_gets_a_warning():
+    graph = nx.Graph([("d", "e"), ("a", "b"), ("b", "c")])
+    with pytest.warns(UserWarning, match="2 components; no path leads from a to d, e"):
+        sb.load({}, protocol="rumor", topology=graph, duration="1s")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from random import Random
 
@@ -68,3 +69,33 @@ def test_a_loaded_scenario_no_longer_needs_the_file(tmp_path: Path) -> None:
         assert from_value(raw).raw["topology"]["regions"]["matrix"] == MATRIX
     with pytest.raises(ScenarioError, match=r"wan\.yaml:2:.*an existing file"):
         load(path)
+
+
+GAPS = "from,a,b,c,far\na,,12,30,\nb,14,-,24,80\nc,,24,n/a,\nnew,50,55,,\n"
+
+
+def topology_with_gaps(tmp_path, place, **regions):
+    (tmp_path / "gaps.csv").write_text(GAPS)
+    regions |= {"matrix": "gaps.csv", "place": place}
+    raw = {"protocol": "raft", "nodes": len(place), "duration": "1s", "traffic": {"clients": 1}}
+    (tmp_path / "wan.yaml").write_text(json.dumps({**raw, "topology": {"regions": regions}}))
+    return from_value(load(tmp_path / "wan.yaml").raw).topology
+
+
+def test_only_the_cells_in_use_are_needed(tmp_path):
+    link = topology_with_gaps(tmp_path, ["a", "b", "c"]).link
+    pairs = [("n1", "n2"), ("n2", "n1"), ("n3", "n1")]
+    assert [link(*pair).latency.expected_us for pair in pairs] == [6_000, 7_000, 15_000]
+
+
+@pytest.mark.parametrize(
+    ("place", "regions", "cell"),
+    [
+        (["a", "a"], {}, "row a, column a"),
+        (["c", "new"], {}, "row c, column new"),
+        (["a", "b"], {"clients": ["far"]}, "row a, column far"),
+    ],
+)
+def test_a_missing_cell_that_is_used_is_named_on_loading(tmp_path, place, regions, cell):
+    with pytest.raises(ScenarioError, match=cell):
+        topology_with_gaps(tmp_path, place, **regions)
