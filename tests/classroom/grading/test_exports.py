@@ -226,3 +226,9 @@ def test_damaged_zip_gives_the_source_or_a_reason():
             with suppress(GradingError):
                 damaged = data[:at] + bytes([data[at] ^ flip]) + data[at + 1 :]
                 assert choose({"a.zip": damaged}) == GOOD
+
+
+@pytest.mark.parametrize("second", ["two/lab/gossip.py", "two/my_gossip.py"])
+def test_zip_of_several_students_is_not_graded_as_one(second):
+    with pytest.raises(GradingError, match=f"one/gossip.py.*{second}.*unpack the zip"):
+        choose({"class.zip": zipped({"one/gossip.py": GOOD, second: BAD})})

@@ -38,10 +38,16 @@ def read_source(files: Sequence[File], file_name: str, class_name: str = "") -> 
             content = BytesIO(archive.read(_MAX_ARCHIVE_MIB))
             files += _without_clutter(list_archive(content, archive.path))
         sources = _candidates(files, file_name, class_name)
+    if len(sources) == 1:
+        sources += _rivals(files, sources[0][0], class_name)
     if len({source for _, source in sources}) == 1:
         return sources[0]
     if sources:
-        raise GradingError(f"expected one {file_name}, found {_list([f for f, _ in sources])}")
+        found = [file for file, _ in sources]
+        problem = f"expected one {file_name}, found {_list(found)}"
+        if len({file.path.parent for file in found if _is_zipped(file)}) > 1:
+            problem += "; if they are different students', unpack the zip and grade its folder"
+        raise GradingError(problem)
     raise GradingError(
         f"expected a Python file such as {file_name}, or a zip with one; found {_list(files)}"
     )
@@ -78,18 +84,36 @@ def _candidates(files: list[File], file_name: str, class_name: str) -> list[tupl
 
 
 def _without_deeper_copies(files: list[File]) -> list[File]:
-    """Keep the topmost files of each upload. Another upload may be newer, or someone else's."""
-
-    def upload(file: File) -> tuple[str, ...]:
-        first, *rest = file.path.parts
-        return first, *(one for one in rest if one.lower().endswith(".zip") or is_moodle_name(one))
-
-    depths: dict[tuple[str, ...], int] = {}
+    """Drop the files in the subfolders of another. One in a folder beside it may be a rival."""
+    folders = {(_upload(file), file.path.parent) for file in files}
     return [
         file
         for file in sorted(files, key=lambda file: len(file.path.parts))
-        if depths.setdefault(upload(file), len(file.path.parts)) == len(file.path.parts)
+        if not any((_upload(file), above) in folders for above in file.path.parent.parents)
     ]
+
+
+def _upload(file: File) -> tuple[str, ...]:
+    """Identify the upload that a file is from. Another upload may be newer, or someone else's."""
+    first, *rest = file.path.parts
+    return first, *(one for one in rest if one.lower().endswith(".zip") or is_moodle_name(one))
+
+
+def _is_zipped(file: File) -> bool:
+    return any(part.lower().endswith(".zip") for part in file.path.parts[:-1])
+
+
+def _rivals(files: list[File], chosen: File, class_name: str) -> list[tuple[File, bytes]]:
+    """Find the class in folders beside the chosen file's: in a zip, each may be a student's."""
+    own = chosen.path.parent
+    beside = [
+        file
+        for file in files
+        if file.name.lower().endswith(".py") and _is_zipped(file)
+        if own not in file.path.parents and file.path.parent not in own.parents
+    ]
+    sources = [(file, _decode(file.read(_MAX_SOURCE_MIB))) for file in beside[:_MAX_CANDIDATES]]
+    return [one for one in sources if _defines(one[1], class_name)]
 
 
 def _is_named(file: File, file_name: str) -> bool:
