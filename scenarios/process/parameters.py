@@ -143,6 +143,29 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
     return made
 
 
+def with_required_from_nodes(kinds: Kinds, raw: Any, node_parameters: object) -> Any:
+    """Add to ``raw`` each required parameter that all nodes of a kind set for themselves.
+
+    The first node's value stands in for the common one, which no node uses.
+    """
+    if not isinstance(raw, Mapping) or not isinstance(node_parameters, Mapping):
+        return raw
+    for kind in kinds:
+        own = [node_parameters.get(node) for node in kind.nodes]
+        section = (raw.get(kind.name) or {}) if kinds.named else raw
+        mappings = [one for one in own if isinstance(one, Mapping)]
+        if own and len(mappings) == len(own) and isinstance(section, Mapping):
+            added = {
+                name: mappings[0][name]
+                for name, default in spec_of(kind.protocol.cls).params.items()
+                if default is _MISSING and name not in raw and name not in section
+                if all(name in one for one in mappings)
+            }
+            if added:
+                raw = {**raw, **({kind.name: {**section, **added}} if kinds.named else added)}
+    return raw
+
+
 def parse_parameters(protocol: Protocol, raw: object, kinds: Iterable[str] = ()) -> dict[str, Any]:
     """Parse a scenario's parameters into constructor arguments of the process class.
 

@@ -27,7 +27,11 @@ from splitbrain.scenarios.process.node_kinds import (
     with_logged_roles,
     with_seeded_bug,
 )
-from splitbrain.scenarios.process.parameters import by_kind, parse_parameters
+from splitbrain.scenarios.process.parameters import (
+    by_kind,
+    parse_parameters,
+    with_required_from_nodes,
+)
 from splitbrain.scenarios.process.registry import EXPECTED, PROTOCOLS
 from splitbrain.scenarios.reading.assumptions import parse_assumptions
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
@@ -299,6 +303,7 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
     kinds, nodes, topology = context.kinds, context.nodes, context.topology
     if kinds is None:
         return {}
+    parameters = with_required_from_nodes(kinds, parameters, fields.value.get("node_parameters"))
     try:
         if nodes is None or topology is None:
             _parse_by_kind(kinds, parameters)

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.protocols.consensus.raft.entries import NOOP, Entry
 from splitbrain.protocols.machines import Bank, KeyValueStore, LockService
 from splitbrain.protocols.values import Log
@@ -194,3 +195,15 @@ def test_conflicting_machines_are_rejected() -> None:
     assert (
         "parameters.machine: given 'kv', allowed: bank, the state machine that clients" in reported
     )
+
+
+@pytest.mark.parametrize("kinds", [{"protocol": "command"}, {"protocol": {"server": "command"}}])
+def test_a_required_parameter_may_be_given_by_every_node_instead(kinds, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    nodes = 2 if kinds["protocol"] == "command" else {"server": 2}
+    own = {"n1": {"command": "sleep 1"}, "n2": {"command": "sleep 2"}}
+    raw = {**kinds, "nodes": nodes, "duration": "1s"}
+    make = sb.load({**raw, "node_parameters": own}).maker()
+    assert ["2" in str(make(node).command) for node in own] == [False, True]
+    with pytest.raises(sb.ScenarioError, match="command: given nothing"):
+        sb.load({**raw, "node_parameters": {"n1": own["n1"]}})
