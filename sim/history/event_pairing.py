@@ -110,11 +110,14 @@ def event_from_map(entry: Mapping[Any, Any], line: int, colon: str = "") -> Even
     return Event(client, kind, intern(op), key, value, line, number, at, others, has_value)
 
 
+_READ_STEPS = ("r", ":r", "read", ":read")
+
+
 def _pad_txn_reads_with_nil(value: Any) -> tuple[Any, ...] | None:
     """Return a transaction with ``[:r key]`` padded to ``[:r key nil]``; None for other values."""
     if type(value) is not tuple or not all(type(step) is tuple for step in value):
         return None
-    steps = tuple((*s, None) if len(s) == 2 and s[0] in ("r", ":r") else s for s in value)
+    steps = tuple((*s, None) if len(s) == 2 and s[0] in _READ_STEPS else s for s in value)
     return steps if all(map(is_micro_operation, steps)) else None
 
 

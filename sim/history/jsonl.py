@@ -5,7 +5,7 @@ The first line is the header, every other line an operation:
     {"splitbrain_history": 1, "model": "kv"}
     {"client": "c1", "start": 1200, "end": 1950, "kind": "ok", "op": "put", "key": "x", "value": 3}
 
-The operations may also form one JSON array, which needs no header. A file without a header may
+The header is optional, and the operations may also form one JSON array. A file without a header may
 instead hold Jepsen-style events: ``{"process": 0, "type": "invoke", …}``.
 """
 
@@ -120,7 +120,7 @@ def parse_jsonl_history(text: str) -> History:
     line, first = next(entries, (0, None))
     if first is None:
         raise HistoryError("the file is empty", f'a first line {{"{HEADER}": {FORMAT}}}')
-    if first.get(HEADER) is None and text.lstrip().startswith("["):  # arrays need no header
+    if first.get(HEADER) is None and (text.lstrip().startswith("[") or "client" in first):
         header, entries = {}, chain([(line, first)], entries)
     else:
         header = _call_with_line_in_errors(line, _parse_header, first)

@@ -16,6 +16,7 @@ from splitbrain.sim.history.operations import (
     TRANSACTION,
     Operation,
     is_micro_operation,
+    step_function,
 )
 
 _WRITES = frozenset({"write", "put", "append", "enqueue", "w"})
@@ -97,6 +98,6 @@ def _first_op_if_field_always_nil(
 def _iter_op_names_and_values(operation: Operation, held: Any) -> Iterator[tuple[str, Any]]:
     """Yield the names and values of operations, unpacking transactions and ``[key nil]`` pairs."""
     if type(held) is tuple and held and all(map(is_micro_operation, held)):
-        yield from ((name.lstrip(":"), value) for name, _, value in held)
+        yield from ((step_function(name), value) for name, _, value in held)
     else:
         yield operation.op, None if type(held) is tuple and held[1:] == (None,) else held

@@ -24,12 +24,19 @@ QUERY_OPERATIONS = READS | {"dequeue"}
 TRANSACTION = "txn"
 STEPS = frozenset({"r", "w", "append"})
 """The micro-operations of a transaction: read, write and list append."""
+_SPELLED_OUT = {"read": "r", "write": "w"}
 
 
 def is_micro_operation(step: Any) -> bool:
     """Return whether ``step`` is a transaction micro-operation, ``(function, key, value)``."""
     known = type(step) is tuple and len(step) == 3 and isinstance(step[0], str)
-    return known and step[0].lstrip(":") in STEPS
+    return known and step_function(step[0]) in STEPS
+
+
+def step_function(name: str) -> str:
+    """Return a micro-operation's function as in `STEPS`. Knossos spells out read and write."""
+    name = name.lstrip(":")
+    return _SPELLED_OUT.get(name, name)
 
 
 class MixedKeyMap(Map[Any, Any]):

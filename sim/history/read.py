@@ -157,6 +157,8 @@ def detect_format(text: str) -> Format:
         return "csv"
     if start[:1] in ("{", "[") and _JSON_TYPE.search(start):
         return "json"
+    if start[:1] == "{" and _JSON_OPERATION.search(start):
+        return "jsonl"
     if like_edn and ":type" in text:
         return "edn"
     if missing := missing_columns(text):

@@ -15,7 +15,12 @@ from typing import Any
 
 from splitbrain.sim.check.linearizable.model import PENDING, Call, Model
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table
-from splitbrain.sim.history.operations import TRANSACTION, Operation, is_micro_operation
+from splitbrain.sim.history.operations import (
+    TRANSACTION,
+    Operation,
+    is_micro_operation,
+    step_function,
+)
 
 
 class _Store:
@@ -31,9 +36,9 @@ class _Store:
         after = state
         for name, key, value in call.value if result is PENDING else result:
             held = self.value_of(after, key)
-            if name.lstrip(":") == "w":
+            if step_function(name) == "w":
                 after = after.set(key, value)
-            elif name.lstrip(":") == "append":
+            elif step_function(name) == "append":
                 after = after.set(key, _to_persistent_list(held).append(value))
             elif result is not PENDING and not _matches_read_result(held, value):
                 return False, state
@@ -42,7 +47,7 @@ class _Store:
     def expected_result(self, state: Table, call: Call) -> Any:
         steps = []
         for name, key, value in call.value:
-            reads = name.lstrip(":") == "r"
+            reads = step_function(name) == "r"
             held = self.value_of(state, key)
             held = tuple(held) if isinstance(held, Items) else held
             steps.append((name, key, held if reads else value))
@@ -107,10 +112,10 @@ def is_txn_model(model: Model) -> bool:
 def values_read_but_never_written(transactions: Iterable[Operation]) -> list[Any]:
     """Return the values that were read but never written, most frequent first."""
     steps = [(o, *step) for o in transactions for step in o.result or o.value]
-    written = {(key, value) for _, name, key, value in steps if name.lstrip(":") == "w"}
+    written = {(key, value) for _, name, key, value in steps if step_function(name) == "w"}
     read = Counter(
         value
         for o, name, key, value in steps
-        if o.kind == "ok" and name.lstrip(":") == "r" and (key, value) not in written
+        if o.kind == "ok" and step_function(name) == "r" and (key, value) not in written
     )
     return [value for value, _ in read.most_common() if not isinstance(value, tuple | None)]

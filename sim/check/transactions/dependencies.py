@@ -14,6 +14,7 @@ from itertools import pairwise
 
 from splitbrain.sim.check.transactions.dependency_graph import Graph, Reason
 from splitbrain.sim.check.transactions.versions import INITIAL_WRITER, Key, Versions
+from splitbrain.sim.history.operations import step_function
 
 
 def build_write_dependency_graph(versions: Versions, reads: bool) -> Graph:
@@ -55,7 +56,7 @@ def add_read_then_write_edges(graph: Graph, versions: Versions) -> None:
     for number, transaction in committed:
         written_later = set()
         for name, key, value in reversed(transaction.steps):
-            if not name.endswith("r"):
+            if step_function(name) != "r":
                 written_later.add(key)
             elif key in written_later and (writer := writers.get((key, value), number)) != number:
                 graph.add_edge(writer, number, Reason("ww", key))

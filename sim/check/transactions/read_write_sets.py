@@ -11,7 +11,13 @@ from splitbrain.sim.check.linearizable.search_input import Task, operations_to_l
 from splitbrain.sim.check.linearizable.strict_booleans import to_strict_booleans
 from splitbrain.sim.check.transactions.anomalies import Anomaly
 from splitbrain.sim.check.transactions.formatting import format_edn
-from splitbrain.sim.history.operations import TRANSACTION, History, Operation, is_micro_operation
+from splitbrain.sim.history.operations import (
+    TRANSACTION,
+    History,
+    Operation,
+    is_micro_operation,
+    step_function,
+)
 
 
 class InitialVersion:
@@ -90,9 +96,9 @@ class ReadWriteSets:
         read: dict[Any, None] = {}
         for transaction in self.transactions:
             for name, key, value in transaction.steps:
-                if name.endswith("append"):
+                if step_function(name) == "append":
                     self.lists[key] = None
-                elif name.endswith("w"):
+                elif step_function(name) == "w":
                     written[key] = transaction.operation
                 elif isinstance(value, tuple):
                     read[key] = None
@@ -110,7 +116,7 @@ class ReadWriteSets:
         writes, ended = transaction.writes, transaction.operation.kind == "ok"
         found: dict[Any, Any] = {}
         for name, key, value in transaction.steps:
-            if not name.endswith("r"):
+            if step_function(name) != "r":
                 writes.setdefault(key, []).append(value)
             elif ended:
                 own = writes.get(key, ())

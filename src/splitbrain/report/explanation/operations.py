@@ -14,7 +14,13 @@ from splitbrain.report.explanation.model import WitnessOperation
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.check.linearizable import Failure
 from splitbrain.sim.check.result import Counterexample
-from splitbrain.sim.history.operations import READS, TRANSACTION, Operation, is_micro_operation
+from splitbrain.sim.history.operations import (
+    READS,
+    TRANSACTION,
+    Operation,
+    is_micro_operation,
+    step_function,
+)
 from splitbrain.sim.trace.validate import Event
 
 MAX_OPERATIONS = 6
@@ -239,7 +245,9 @@ def format_result(one: Operation) -> str:
     if one.kind != "ok":
         return "failed" if one.kind == "fail" else "unknown"
     if _is_micro_transaction(one):
-        reads = [(key, value) for name, key, value in one.result or () if name.lstrip(":") == "r"]
+        reads = [
+            (key, value) for name, key, value in one.result or () if step_function(name) == "r"
+        ]
         return ", ".join(f"{key}={format_data(value)}" for key, value in reads) or "ok"
     reads_keys = one.op in READS or (_is_transact(one) and one.value[0])
     if one.result in (None, ()) and not reads_keys:
