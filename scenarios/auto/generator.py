@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -183,4 +183,11 @@ def auto_settings(scenario: Scenario) -> AutoSettings:
 def settings_of_release_0_4(scenario: Scenario) -> dict[str, Any]:
     """Return the overrides under which each seed draws what it drew in release 0.4."""
     disks = {"assumptions.max_fsync": "0s"} if scenario.kinds.has_asyncio else {}
-    return {**disks, **({"traffic.until": None} if must_stop_traffic(scenario) else {})}
+    is_drawn = "traffic.until" in (scenario.raw.get("draw") or ())  # an override would replace it
+    stops = must_stop_traffic(scenario) and not is_drawn
+    return {**disks, **({"traffic.until": None} if stops else {})}
+
+
+def is_of_release_0_4(summary: Mapping[str, Any]) -> bool:
+    """Return whether a campaign's summary is from the ``nemesis: auto`` of release 0.4."""
+    return bool(auto := summary.get("auto_nemesis")) and "not_tried" not in (auto or ())

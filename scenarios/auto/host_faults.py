@@ -129,12 +129,15 @@ class HostFaults:
             bound_us = min(bound_us, (end_us - line.start_us) // 2)
             end_us -= bound_us
         count = draw.choice((1, 2, 4, 6))
+        sign = draw.choice((-1, 1))  # a correction and an opposite step would add up to two bounds
         width_us = (end_us - line.start_us) // count
         for slot in range(count):
             from_us = line.start_us + slot * width_us
             at_us = draw.time(from_us + draw.between(0, width_us / 2))
             until_us = (from_us + width_us) // draw.grain_us * draw.grain_us
-            by_us = draw.choice((-1, 1)) * _up_to(bound_us, draw)
+            by_us = sign * _up_to(bound_us, draw)
+            if not self.scenario.kinds.has_asyncio:  # a protocol class's clock starts at 0
+                by_us = max(by_us, -at_us)
             node = f.node_targets([draw.choice(self._servers)])
             if by_us and from_us <= at_us < until_us:
                 yield f.ClockOffset(at_us=at_us, until_us=until_us, targets=node, by_us=by_us)

@@ -20,6 +20,7 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.roles import role_of
 from splitbrain.sim.faults.faults import Crash, Fault, Partition, Target
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
 
 Event = dict[str, Any]
 
@@ -112,7 +113,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
         client_kinds=client_kinds,
         leader_candidates=frozenset().union(*electing),
         is_assumed=is_assumed,
-        file_kinds=_file_kinds(scenario, cluster),
+        file_kinds=_file_kinds(scenario, events),
     )
 
 
@@ -269,7 +270,11 @@ def _client_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
     return calling if kinds.has_asyncio and len(calling) < len(kinds.each) else frozenset()
 
 
-def _file_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
-    nodes = cluster.nodes.items()
-    writers = {name for name, node in nodes if getattr(node.process, "has_files", False)}
+def _file_kinds(scenario: Scenario, events: Iterable[Event]) -> frozenset[str]:
+    writers = {
+        event["node"]
+        for event in (events if scenario.kinds.has_asyncio else ())
+        for effect in event.get("effects", ())
+        if "observe" in effect and _type_name(effect["observe"]) in FILE_OPERATION_NAMES
+    }
     return frozenset(kind.name for kind in scenario.kinds if writers.intersection(kind.nodes))

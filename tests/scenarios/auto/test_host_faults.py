@@ -53,6 +53,9 @@ def test_declared_clock_faults_keep_their_bounds_and_the_other_faults():
     assert 0 < max(us for one in skewed for us, _ in one.clocks.values()) <= 50 * sb.MS
     for before, after in zip(plain, skewed, strict=True):
         assert not departures(after)
+        steps = [fault for fault in after.faults if isinstance(fault, ClockOffset)]
+        assert len({step.by_us > 0 for step in steps}) <= 1
+        assert all(step.at_us + step.by_us >= 0 for step in steps)
         assert [f for f in after.faults if not isinstance(f, CLOCK_FAULTS)] == [*before.faults]
 
 
@@ -70,3 +73,5 @@ def test_settings_of_release_0_4_draw_no_disk_fault_and_keep_the_traffic():
     faults = [fault for one in as_in_0_4(PROGRAM) for fault in one.faults]
     assert faults and not any(fault.after or isinstance(fault, Disk) for fault in faults)
     assert {one.traffic.until_us for one in as_in_0_4({**RAFT, "checks": ["converged"]})} == {None}
+    drawing = sb.load({**RAFT, "checks": ["converged"], "draw": {"traffic.until": ["1s", "2s"]}})
+    assert settings_of_release_0_4(drawing) == {}

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
+from splitbrain.scenarios.auto.generator import is_of_release_0_4
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
 from splitbrain.search.campaign.errors import CampaignError
@@ -154,7 +155,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         tuple(name for name, seeds in places.items() if 2 * len(seeds) >= len(rows)),
         None if auto.get("time_scale_given") else auto.get("time_scale_us"),
         predicates=summary.get("predicates", {}),
-        is_from_0_4=bool(auto) and "not_tried" not in auto,
+        is_from_0_4=is_of_release_0_4(summary),
     )
 
 
