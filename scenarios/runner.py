@@ -284,7 +284,8 @@ def _run_and_close(
         except RunError:
             monitor.report()  # a finding may explain the error
             raise
-    result.nondeterminism = monitor.report()
+    is_violated = any(one.verdict == "violated" for _, one in result.checks)
+    result.nondeterminism = monitor.report(has_failed=is_violated or result.error is not None)
     return result
 
 

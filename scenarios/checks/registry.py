@@ -79,7 +79,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
             results.append((display_name(spec.id, spec.parameters), outcome))
-    run.stall = describe_stall(run)
+    run.stall = describe_stall(run, results)
     run.known.clear()  # drop the cache: the run may continue and be checked again
     return [(name, with_failures(result, run.history)) for name, result in results]
 

@@ -39,7 +39,8 @@ _EXPLANATIONS = {
     "shared-state": "is mutated global state: all nodes share it and it survives crashes, so the "
     "verdict may be wrong; use a volatile(…) or durable(…) field",
     "leaked-state": "still holds what an invariant stored in an earlier run, so the verdict may "
-    "be wrong; use the dict state.memory, which starts empty in each run",
+    "be wrong; use the dict state.memory, which starts empty in each run, or "
+    "functools.cache for a cache",
     "rerun": "ran differently when repeated, so its failure may not replay; list libraries with "
     "global state in the parameter `isolate`, and look for C extensions and sets of objects",
     "traced-rerun": "ran differently when repeated, so its failure may not replay; likely causes "
@@ -108,8 +109,8 @@ class NondeterminismMonitor:
         scans = dict.fromkeys(_scan_predicate(_hashable(one)) for one in predicates)
         self._predicates = [(scan, scan.snapshots()) for scan in scans]
 
-    def report(self) -> tuple[Finding, ...]:
-        """Warn about each finding, and return them all."""
+    def report(self, *, has_failed: bool = True) -> tuple[Finding, ...]:
+        """Warn about each finding, and return them all. ``has_failed`` is about the run."""
         for scan, before in zip(self._scans, self._before, strict=True):
             for finding, after in scan.snapshots().items():
                 # The scan keeps the finding: a repeated run may only write the same values again.
@@ -118,7 +119,7 @@ class NondeterminismMonitor:
         findings = {name: one for scan in self._scans for name, one in scan.findings.items()}
         for predicate, before in self._predicates:
             unseeded = () if self._has_programs else predicate.findings.values()
-            for finding in (*unseeded, *predicate.find_leaks(before)):
+            for finding in (*unseeded, *predicate.find_leaks(before, has_failed=has_failed)):
                 findings.setdefault(finding.name, finding)
         for finding in findings.values():
             finding.warn()
@@ -250,11 +251,15 @@ class _PredicateScan(_Scan):
         if finding.kind != "shared-state":
             super().add(finding)
 
-    def find_leaks(self, before: dict[Finding, list[object]]) -> list[Finding]:
-        """Return the objects that began this run, with contents ``before``, as a run left them."""
-        leaks = [one for one, left in self._left.items() if before[one] == left]
+    def find_leaks(self, before: dict[Finding, list[object]], *, has_failed: bool) -> list[Finding]:
+        """Return the objects that began this run, with contents ``before``, as a run left them.
+
+        One that a passing run does not change again is probably a cache, and is left out.
+        """
+        kept = [one for one, left in self._left.items() if before[one] == left]
         now = self.snapshots()
-        self._left = {one: now[one] for one in now if one in leaks or now[one] != before[one]}
+        self._left = {one: now[one] for one in now if one in kept or now[one] != before[one]}
+        leaks = [one for one in kept if has_failed or now[one] != before[one]]
         return [
             Finding("leaked-state", one.name or "the invariant's state", one.location or "a check")
             for one in leaks

@@ -76,6 +76,7 @@ class RunResult:
         replayable: A failed run of a program is run again to confirm the failure. This says whether
             the second run was identical, and is None if there was no second run.
         stall: How operations kept failing after all faults had ended; empty if they did not.
+        outage: For a single run that passed, how operations failed from a listed fault on, if so.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -98,6 +99,7 @@ class RunResult:
     skipped_metrics: dict[str, str] = field(default_factory=dict)
     replayable: bool | None = field(default=None, kw_only=True)
     stall: str = field(default="", kw_only=True)
+    outage: str = field(default="", kw_only=True)
 
     on: ClassVar[str] = "simulator"
 
@@ -266,9 +268,8 @@ class RunResult:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""
         network = self.cluster.network
         findings = [finding.to_json() for finding in self.nondeterminism]
-        warned = [
-            {"message": message} for message in (*self.override_guesses, *self.cluster.warnings)
-        ]
+        messages = (*self.override_guesses, *self.cluster.warnings, self.outage)
+        warned = [{"message": message} for message in messages if message]
         return {
             "schema": SCHEMA,
             "version": __version__,

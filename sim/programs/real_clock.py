@@ -45,6 +45,8 @@ def note_real_clock_read(name: str) -> None:
     if (watch := _current.watch) is None or watch.problem:
         return
     frame = sys._getframe(2)
+    while frame.f_back and frame.f_code.co_filename == "<string>":  # a dataclass's __init__
+        frame = frame.f_back
     if str(frame.f_globals.get("__name__")).partition(".")[0] not in _BYSTANDERS:
         watch.problem = (
             f"{watch._reader} read the real clock, not a node's ({name}() at "

@@ -69,7 +69,7 @@ class Patch:
 
         def call_simulated_or_real(*args: Any, **kwargs: Any) -> Any:
             host = running.host
-            if host is None and self.is_clock:
+            if host is None and self.is_clock and (when is None or when(host, *args, **kwargs)):
                 note_real_clock_read(self.name)
             if host is None or (when is not None and not when(host, *args, **kwargs)):
                 return real(*args, **kwargs)

@@ -51,6 +51,7 @@ def _time_patches() -> Iterator[Patch]:
             name,
             lambda host, *args: getattr(time, name)(*args[:position], now()),
             when=lambda host, *args: args[position:] in ((), (None,)),
+            is_clock=True,
         )
 
     for name in ("monotonic", "perf_counter", "process_time", "thread_time"):

@@ -44,7 +44,7 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
     if lines := [*run.timeline.lines()]:
         yield from ("", *lines)
     yield from _verdicts(run, first, os.fspath(folder))
-    yield from _override_guesses(run)
+    yield from _warnings(run)
     yield from _faults(run, run.end_us if first is None else first.time_us)
     yield from _metrics(result, None if first is None else _MAX_METRIC_LINES)
     yield from _coverage_conditions(run)
@@ -60,7 +60,7 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
 
 def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the parts of `report` that qualify a verdict, which the short report keeps."""
-    yield from _override_guesses(run)
+    yield from _warnings(run)
     if run.verdict.verdict != "violated":
         yield from (*_search_advice(run), *_skipped(run))
     yield from (*_coverage_conditions(run), *_rejections(run), *_remarks(result))
@@ -70,10 +70,10 @@ def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     yield from _rerun(run, result)
 
 
-def _override_guesses(run: RunResult) -> Iterator[str]:
-    """Repeat these warnings, which were issued at import: they decide which code was tested."""
-    for guess in run.override_guesses:
-        yield from textwrap.wrap(f"warning: {guess}", 98, subsequent_indent="  ")
+def _warnings(run: RunResult) -> Iterator[str]:
+    """Yield the warnings that belong beside the verdict, because they limit what was tested."""
+    for text in filter(None, (*run.override_guesses, run.outage)):
+        yield from textwrap.wrap(f"warning: {text}", 98, subsequent_indent="  ")
 
 
 def _rerun(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:

@@ -41,6 +41,10 @@ def reads_date(state, now=datetime.datetime.now):
     return bool(state.processes and now())
 
 
+def formats_time(state):
+    return bool(state.processes and time.strftime("%Y"))
+
+
 def calls_a_method(state):
     return all(p.app.is_valid() in (True, False) for p in state.processes if p.app)
 
@@ -58,7 +62,7 @@ def two_holders(state):
     return one_holder(state, limit=2)
 
 
-@pytest.mark.parametrize("invariant", [reads_time, reads_date, calls_a_method])
+@pytest.mark.parametrize("invariant", [reads_time, reads_date, formats_time, calls_a_method])
 def test_an_invariant_that_reads_the_real_clock_is_inconclusive(invariant):
     run = run_leases(invariant)
     assert run.verdict.verdict == "unknown"
@@ -192,6 +196,14 @@ def test_state_is_reported_once_it_reaches_another_run(invariant, name):
     with pytest.warns(sb.NondeterminismWarning, match=name):
         (finding,) = sb.run(counters(invariant)).nondeterminism
     assert finding.kind == "leaked-state"
+
+
+def fills_a_cache(state):
+    return all(SEEN.setdefault(node, len(node)) for node, _ in state.items())
+
+
+def test_a_cache_that_stops_changing_is_not_reported():
+    assert not any(sb.run(counters(fills_a_cache)).nondeterminism for _ in range(2))
 
 
 def test_state_that_is_reset_between_runs_is_not_reported():

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.scenarios.checks.after_faults import reads_across_crash, spans_crash
+from splitbrain.scenarios.checks.after_faults import checks_history, reads_across_crash, spans_crash
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
@@ -87,7 +87,7 @@ def evidence_fields(run: RunResult) -> Row:
         )
     if (spans := spans_crash(run)) is not None:
         row["spans_crash"] = spans
-        if any("observed-state" in counts for counts in evaluated.values()):  # a history check
+        if checks_history(run.checks):
             row["reads_back"] = reads_across_crash(run)
     if is_vacuous(run):
         row["vacuous"] = True
@@ -199,7 +199,7 @@ class Tally:
         """Why the runs say nothing about recovery although many had one; otherwise empty."""
         if self._spans_crash[True] or (runs := self._spans_crash[False]) < _MIN_CRASH_RUNS:
             return ""
-        return f"nodes recovered in {runs:,} runs, but no operation succeeded after a recovery"
+        return f"no operation succeeded after a recovery, although {runs:,} runs had one"
 
     def _all_warnings(self) -> list[tuple[Row, _Group]]:
         found, blind = [*self._warnings.values()], self._reads_back.get(False)
