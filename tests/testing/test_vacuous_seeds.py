@@ -15,6 +15,22 @@ import splitbrain as sb
 class Quiet:
     value: int = sb.volatile(0)
 
+@sb.operation
+class Ping: ...
+
+@sb.process
+class Tired:
+    served: int
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.boots += 1
+
+    @sb.on_operation(Ping)
+    def ping(self, ctx, id, op):
+        if self.boots <= self.served:
+            ctx.reply(id, sb.ok())
+
 def active(run, idle=0, undecided=0):
     rule = sb.Obligation("acts", "steps", if_none="nothing happened")
     evidence = sb.Evidence(rule)
@@ -41,6 +57,14 @@ def test_few(simulate):
 @pytest.mark.parametrize("idle", [2, 3])
 def test_one_case(simulate, idle):
     simulate(case(idle=idle))
+
+@pytest.mark.splitbrain(seeds=10)
+@pytest.mark.parametrize("boots", [1, 2])
+def test_recovery(simulate, boots):
+    ping = {"at": "100ms", "every": "200ms", "times": 2, "node": "n1", "invoke": "Ping"}
+    crash = {"at": "150ms", "for": "10ms", "crash": "n1"}
+    simulate(case() | dict(protocol=Tired, parameters={"served": boots}, nemesis=None,
+                           workload=[ping], faults=[crash]))
 """
 
 
@@ -62,5 +86,7 @@ def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
         "test_few": {"passed": 2, "failure": 1},
         "test_one_case2": {"passed": 1},
         "test_one_case3": {"failure": 1},
+        "test_recovery1": {"passed": 9, "failure": 1},
+        "test_recovery2": {"passed": 10},
     }, done.stdout
     assert done.returncode == 1 and "too little activity: 1, 2, 3" in done.stdout

@@ -212,6 +212,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if number == seeds[0] or not result.passed:
                 # Like the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
+            if must_pass and seed is None:
+                request.config.stash[_VACUOUS].count_recoveries(request.node, result)
             if must_pass and seed is None and is_vacuous(result):
                 vacuous.append(number)
                 if len(vacuous) <= tolerated_vacuous_runs(len(seeds)):

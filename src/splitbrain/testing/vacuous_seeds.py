@@ -1,13 +1,16 @@
-"""Tolerates a few seeds without activity among the cases of a test, as a campaign does.
+"""Applies a campaign's rules about seeds without activity to the cases of a test.
 
 A case cannot tell whether it is one too many, because under pytest-xdist the others run in other
 processes. So it skips itself and labels its report. The process that receives all reports counts
-the labels, and turns the skips beyond the limit into failures.
+the labels, and turns the skips beyond the limit into failures. It also fails the last case if no
+seed had a success after a recovery.
 """
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from collections.abc import Generator
+from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -17,6 +20,7 @@ if TYPE_CHECKING:
 
 TOO_MANY = "more than a quarter of the test's seeds had too little activity"
 _LABEL = "splitbrain_vacuous"  # pytest-xdist transfers a report's extra attributes
+_SPANS = "splitbrain_spans_crash"
 
 
 class VacuousSeeds:
@@ -26,6 +30,15 @@ class VacuousSeeds:
         self._parameter = parameter
         self._labels: dict[str, dict[str, Any]] = {}  # by the id of a case
         self._seeds: dict[str, list[int]] = {}  # by the id of a test's first case
+        self._cases: dict[object, list[str]] = defaultdict(list)  # by `_apart_from_seed`
+        self._spans: dict[str, list[bool | None]] = defaultdict(list)  # by the id of a case
+        self._reported: dict[str, list[list[bool | None]]] = defaultdict(list)  # by first case
+
+    def count_recoveries(self, item: pytest.Item, run: RunResult) -> None:
+        """Note whether a run that must pass had a success after a recovery."""
+        from splitbrain.scenarios.checks.after_faults import spans_crash
+
+        self._spans[item.nodeid].append(spans_crash(run))
 
     def skip_if_tolerable(self, item: pytest.Item, run: RunResult) -> None:
         """Skip the case of a vacuous run, unless its test has too few seeds to tolerate one."""
@@ -33,8 +46,7 @@ class VacuousSeeds:
         from splitbrain.search.campaign.tally import tolerated_vacuous_runs
 
         __tracebackhide__ = True
-        own = self._apart_from_seed(item)
-        cases = [one.nodeid for one in item.session.items if self._apart_from_seed(one) == own]
+        cases = self._cases_of_test(item)
         limit = tolerated_vacuous_runs(len(cases))
         if limit and not item.get_closest_marker("xfail"):
             why = printable(f"{run.scenario.name}, seed {run.seed}: unknown: {run.verdict.why}")
@@ -42,20 +54,28 @@ class VacuousSeeds:
             self._labels[item.nodeid] = label
             pytest.skip(why)
 
+    def _cases_of_test(self, item: pytest.Item) -> list[str]:
+        for one in () if self._cases else item.session.items:
+            self._cases[self._apart_from_seed(one)].append(one.nodeid)
+        return self._cases.get(self._apart_from_seed(item), [item.nodeid])
+
     def _apart_from_seed(self, item: pytest.Item) -> object:
         """Return a value that cases share if they differ only in their seed."""
         if not isinstance(item, pytest.Function) or not hasattr(item, "callspec"):
             return item.nodeid
         # Parameters may not support ==, and pytest numbers them by case. The objects are shared.
         others = [id(one) for name, one in item.callspec.params.items() if name != self._parameter]
-        return item.parent, item.originalname, others
+        return item.parent, item.originalname, *others
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(
         self, item: pytest.Item
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-        """Label the report of a case that `skip_if_tolerable` skipped."""
+        """Label the report of a case with its runs, and with whether it was skipped as vacuous."""
         report = yield
+        if spans := self._spans.pop(item.nodeid, None):
+            cases = self._cases_of_test(item)
+            setattr(report, _SPANS, {"test": cases[0], "cases": len(cases), "spans": spans})
         if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
             setattr(report, _LABEL, label)
             report.longrepr = str(item.path), (item.location[1] or 0) + 1, label["why"]
@@ -63,7 +83,7 @@ class VacuousSeeds:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Turn a skip beyond the limit into a failure, before other plugins see the report."""
+        """Turn the case that exceeds a limit into a failure, before other plugins see it."""
         if label := getattr(report, _LABEL, None):
             seeds = self._seeds.setdefault(label["test"], [])
             seeds.append(label["seed"])
@@ -71,3 +91,19 @@ class VacuousSeeds:
                 report.outcome = "failed"
                 listed = ", ".join(map(str, sorted(seeds)))
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
+        if label := getattr(report, _SPANS, None):
+            reported = self._reported[label["test"]]
+            reported.append(label["spans"])
+            if len(reported) == label["cases"] and not report.failed:
+                _require_tested_recovery(report, Counter(chain(*reported)))
+
+
+def _require_tested_recovery(report: pytest.TestReport, spans: Counter[bool | None]) -> None:
+    from splitbrain.search.campaign.tally import describe_untested_recovery
+
+    if why := describe_untested_recovery(spans):
+        report.outcome = "failed"
+        report.longrepr = (
+            f"the test's seeds as a whole: unknown: {why}. Lost data would go unnoticed; check "
+            "that the nodes restart and the clients reconnect"
+        )

@@ -120,6 +120,13 @@ def tolerated_vacuous_runs(runs: int) -> int:
     return runs // 4
 
 
+def describe_untested_recovery(spans: Counter[bool | None]) -> str:
+    """Say why runs, counted by `spans_crash`, do not test recovery; or return "" if they may."""
+    if spans[True] or spans[False] < _MIN_CRASH_RUNS:
+        return ""
+    return f"no operation succeeded after a recovery, although {spans[False]:,} runs had one"
+
+
 def _check_label(run: RunResult, name: str) -> str:
     """Return a check's name without its rumor or detector, of which a run can have many."""
     check, bracket, _ = name.partition("[")
@@ -197,9 +204,7 @@ class Tally:
     @property
     def untested_recovery(self) -> str:
         """Why the runs say nothing about recovery although many had one; otherwise empty."""
-        if self._spans_crash[True] or (runs := self._spans_crash[False]) < _MIN_CRASH_RUNS:
-            return ""
-        return f"no operation succeeded after a recovery, although {runs:,} runs had one"
+        return describe_untested_recovery(self._spans_crash)
 
     def _all_warnings(self) -> list[tuple[Row, _Group]]:
         found, blind = [*self._warnings.values()], self._reads_back.get(False)
