@@ -159,6 +159,8 @@ class HostFaults:
             targets=f.node_targets(self._writers(files=False)),
             kind="slow",
             delay_us=_up_to(self.model.assumptions.max_fsync, draw),
+            # A waiting step has already run past its fsync, and a check may have seen the result.
+            undo=not self.scenario.kinds.has_asyncio,
         )
 
     def _crashes(self, line: Timeline, draw: Sampler) -> Iterator[f.Fault]:

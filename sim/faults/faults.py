@@ -307,7 +307,8 @@ class Disk(Fault):
     * ``corrupt``: damages one stored field, chosen with the nemesis RNG stream. If ``detected``,
       the node cannot recover until the fault ends; otherwise it silently reads the default.
     * ``full``: a step that writes to disk crashes the node.
-    * ``slow``: each fsync takes ``delay_us`` longer.
+    * ``slow``: each fsync takes ``delay_us`` longer. With ``undo``, a crash in that time can
+      undo the file operations of a program's waiting steps.
     * ``wipe``: erases everything stored so far.
     """
 
@@ -315,6 +316,7 @@ class Disk(Fault):
     kind: DiskKind
     delay_us: int = 0
     detected: bool = True
+    undo: bool = True
 
 
 FAULTS: dict[str, type[Fault]] = {

@@ -34,7 +34,7 @@ def check_disk_options(fields: Fields) -> None:
     if kind == "slow" and "delay" not in given:
         allowed = 'a duration such as "20ms", added to each fsync'
         fields.errors.append(FieldError(None, allowed, path=("delay",), hint="add this key"))
-    for key, only in (("delay", "slow"), ("detected", "corrupt")):
+    for key, only in (("delay", "slow"), ("undo", "slow"), ("detected", "corrupt")):
         if key in given and kind != only:
             error = FieldError(given[key], f"{key} only with fault: {only}", path=(key,))
             fields.errors.append(error)
@@ -107,6 +107,7 @@ DISK_RULES: dict[str, Any] = {
     "allOf": [
         {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},
         _make_key_restriction_schema("delay", "slow"),
+        _make_key_restriction_schema("undo", "slow"),
         _make_key_restriction_schema("detected", "corrupt"),
         {"if": {"properties": {"fault": {"const": "wipe"}}}, "then": _ENDLESS},
         {

@@ -274,6 +274,7 @@ _DISK_OPTIONS = (
     _choice_option("fault", "kind", get_args(DiskKind), needed=True),
     _duration_option("delay", "delay_us", shown=_is_slow_disk),
     _flag_option("detected"),
+    _flag_option("undo"),
 )
 _UP_DOWN = (
     _duration_option("up", "up_us", least=1, needed=True),

@@ -26,6 +26,12 @@ def draw_sync_latency_us(disk: Disk | None) -> int:
     return disk.draw_fsync_latency_us() + (DEFAULT_SYNC_US if disk.sync_us is None else 0)
 
 
+def _may_undo_steps(disk: Disk) -> bool:
+    """Return whether a crash can fall inside a step that still waits for the disk."""
+    slow = [usage.fault for kind, usage in disk.usages if kind == "slow"]
+    return disk.sync_us is not None or not slow or any(fault.undo for fault in slow)
+
+
 class Storage:
     """The disk of one machine."""
 
@@ -78,6 +84,8 @@ class Storage:
     def _crash(self, power_loss: bool) -> None:
         if not self.volume.changes:
             return  # draw nothing: a library may read a file only in a process's first run
+        if (disk := self._machine.node.disk) is not None and not _may_undo_steps(disk):
+            disk.sync(len(disk.unsynced))
         self._mark_changes_complete()
         for loss in self.volume.crash(self._machine.rng, power_loss=power_loss):
             self._machine.add_crash_note(escape_surrogates(loss))

@@ -39,6 +39,37 @@ def test_a_crash_falls_between_two_file_operations():
     assert sb.campaign(PROGRAM, 30, stop_after=1, workers=1).failing_seeds
 
 
+async def count(node):
+    file = os.open("/data/n", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    os.fsync(os.open("/data", os.O_RDONLY))
+    while True:
+        os.write(file, b"x")
+        os.fsync(file)
+        node.app = os.fstat(file).st_size
+        await sleep(0.1)
+
+
+def never_shrinks(state):
+    sizes = [process.app for process in state.processes if process.app]
+    state.memory["size"] = max([*sizes, state.memory.get("size", 0)])
+    return all(size == state.memory["size"] for size in sizes)
+
+
+def test_a_generated_slow_disk_undoes_no_fsync_that_has_returned():
+    slow = {"disk": "n1", "fault": "slow", "delay": "900ms", "at": "10ms"}
+    crash = {"crash": "n1", "at": "650ms", "for": "10ms"}
+    checks = [{"always": {"that": never_shrinks}}]
+
+    def verdicts(**option):
+        changes = {"nemesis": None, "checks": checks, "faults": [slow | option, crash]}
+        runs = (sb.run(PROGRAM, seed=seed, protocol=count, **changes) for seed in range(4))
+        return {run.verdict.verdict for run in runs}
+
+    assert "violated" in verdicts() and verdicts(undo=False) == {"ok"}
+    faults = [fault for one in map(sb.load(PROGRAM).for_seed, range(10)) for fault in one.faults]
+    assert {fault.undo for fault in faults if isinstance(fault, Disk)} == {False}
+
+
 def test_clock_faults_are_off_unless_declared_and_the_report_says_so():
     chosen = auto_settings(sb.load(PROGRAM)).to_json()
     assert chosen["faults"][-2:] == ["slow-disk", "crash-in-write"]
