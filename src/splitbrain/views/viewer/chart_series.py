@@ -21,6 +21,7 @@ from splitbrain.views.plots.suspicion_data import (
     suspicion_intervals,
 )
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
+from splitbrain.views.viewer.lane_states import lane_states
 
 MAX_LEVEL_SAMPLES = 200_000
 """Maximum number of suspicion samples in a page. Node pairs beyond the limit are omitted."""
@@ -58,6 +59,10 @@ class SeriesCollector:
             "coverage": _coverage(run),
         }
         return {name: one for name, one in found.items() if one}
+
+    def lanes(self, contracts: Mapping[str, Any], end_us: int) -> list[dict[str, Any]]:
+        """Return the states that the space-time diagram shows on its lanes."""
+        return lane_states(self._observations, self._lifecycle, contracts, end_us)
 
     def _view(self, end_us: int) -> RunView:
         return RunView(

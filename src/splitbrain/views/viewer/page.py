@@ -29,7 +29,8 @@ __all__ = ["SCRIPTS", "html", "page", "write_page"]
 _ORDER = """
     base renew icons words data fold state timers filter moves flying subject theme axis
     cone logs_of rows panels signs actions stepping overview
-    diagram order bands arrows pointing list about fields log logs why node settings
+    diagram idle order bands lane_states arrows pointing
+    list about fields log logs why node settings
     sheet topology topology_nodes topology_wire lesson try_it guide across history
     charts chart_decided chart_told chart_dead chart_leaders chart_counts output
     ring merkle quorum_votes quorums

@@ -218,6 +218,7 @@ class _TraceScan:
         part, columns, collector = self.part, self.columns, self._collector
         whole = len(columns.t) == self.end["events"]
         operations = collector.operations if whole else collector.operations_since(part.from_us)
+        contracts = (self.source.result or {}).get("contracts", {})
         return {
             "header": self.header,
             "result": self.source.result,
@@ -244,4 +245,5 @@ class _TraceScan:
             if check_history and whole
             else None,
             "series": self._series.series(part.until_us),
+            "lanes": self._series.lanes(contracts, part.until_us),
         }

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, NotRequired, TypeAlias, TypedDict, Union
 
 import msgspec
 
+from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.explanation import explain
 from splitbrain.scenarios.runs.result import header
 from splitbrain.scenarios.runs.run_directory import RESULT, StoredRun, read_result, trace_file
@@ -53,6 +54,13 @@ class CheckJson(TypedDict):
     counterexample: NotRequired[Counterexample]
 
 
+class ContractJson(TypedDict):
+    """The documented observation that a class stands for, and its own names for the fields."""
+
+    kind: str
+    fields: dict[str, str | None]
+
+
 class ResultJson(TypedDict):
     """The fields of ``result.json`` that the viewer reads."""
 
@@ -61,6 +69,7 @@ class ResultJson(TypedDict):
     checks: list[CheckJson]
     faults: NotRequired[list[dict[str, Any]]]
     messages: NotRequired[dict[str, Any]]
+    contracts: NotRequired[dict[str, ContractJson]]
 
 
 _EMPTY_RESULT = {"verdict": "", "why": "", "checks": []}
@@ -171,7 +180,19 @@ def explained_result(run: RunResult) -> dict[str, Any]:
     """Return the run's result as JSON data, with its timeline and any explanation."""
     found = explain(run)
     result = run.to_json() | {"timeline": run.timeline.to_json()}
+    if contracts := _contracts(run):
+        result["contracts"] = contracts
     return result | ({} if found is None else {"explanation": found.to_json()})
+
+
+def _contracts(run: RunResult) -> dict[str, ContractJson]:
+    """Return what the observed classes have declared, so that the viewer need not import them."""
+    classes = dict.fromkeys(type(seen) for _, _, seen, _ in run.observations)
+    return {
+        cls.__name__: {"kind": declared.kind or cls.__name__, "fields": dict(declared.fields)}
+        for cls in classes
+        if (declared := declaration_of(cls)).kind or declared.fields
+    }
 
 
 def first_failure_summary(run: RunResult) -> str:

@@ -9,6 +9,7 @@ let marks = null; // of the light cone, or null
 let chain = new Set();
 
 const dense = () => d.many * ROOM > sb.room();
+d.isDense = dense;
 
 /** Whether there is room for the shapes of events. */
 d.drawsEvents = () => sb.room() / Math.max(1, d.many) > 4;
@@ -266,8 +267,9 @@ d.drawDensity = () => {
   const bins = Math.ceil(sb.room() / BIN) + 1;
   const key = [d.from, d.until, d.left, bins, d.causal, sb.span.from_us, sb.span.until_us].join();
   if (tally.key !== key) tally = { key, ...counted(bins) };
-  bars(tally.arrived, bins, tally.most, -1, (node) => sb.faded(`node/${node}`, 0.5));
-  bars(tally.lost, bins, tally.most, 1, () => sb.faded('fail', 0.85));
+  const strong = d.showsState() ? 0.45 : 1; // the state is in front
+  bars(tally.arrived, bins, tally.most, -1, (node) => sb.faded(`node/${node}`, 0.5 * strong));
+  bars(tally.lost, bins, tally.most, 1, () => sb.faded('fail', 0.85 * strong));
 };
 
 const counted = (bins) => {
@@ -288,7 +290,7 @@ const counted = (bins) => {
 };
 
 const bars = (counts, bins, most, way, color) => {
-  const tall = d.lane * 0.42;
+  const tall = d.showsState() ? Math.min(sb.px(14), d.lane * 0.3) : d.lane * 0.42;
   for (let node = 0; node < sb.run.nodes.length; node += 1) {
     const y = d.y(node);
     if (y < d.top - d.lane || y > d.height + d.lane) continue;

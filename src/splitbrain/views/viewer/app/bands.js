@@ -55,6 +55,10 @@ const drawAxis = () => {
     pen.fillText(`${sb.time(sb.span.from_us, 6)} to ${sb.time(sb.span.until_us, 6)}, in event order`, d.left, sb.px(15));
     return;
   }
+  if (d.gaps.length) {
+    d.drawIdle();
+    return;
+  }
   const { step, at } = sb.ticks(sb.span.from_us, sb.span.until_us, sb.room() / sb.px(110));
   for (const us of at) {
     const x = Math.round(sb.x(us)) + 0.5;
@@ -162,6 +166,7 @@ const drawLane = (node, y) => {
     pen.fillStyle = sb.faded('mark', 0.13); // the name alone: tints across tell of cuts
     pen.fillRect(0, y - d.lane / 2, d.left - sb.px(6), d.lane);
   }
+  d.drawStates(node, y);
   const changes = sb.roleChanges(node);
   const start = Math.max(0, sb.lastAtMost(changes, d.from));
   pen.strokeStyle = sb.color('line');

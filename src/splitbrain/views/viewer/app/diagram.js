@@ -1,7 +1,7 @@
 // The space-time diagram: a lane for each node, time to the right, messages from lane to lane.
 // This file: where things are. bands.js draws what lasts, arrows.js what happens, order.js clocks.
 
-const d = { causal: false, cone: false, order: false, canvas: null, pen: null, from: 0, until: 0, drawn: [] };
+const d = { causal: false, cone: false, order: false, compress: true, canvas: null, pen: null, from: 0, until: 0, drawn: [] };
 sb.diagram = d;
 
 const LANE = { lesson: 13, least: 17, most: 200 };
@@ -43,10 +43,12 @@ const measure = () => {
   d.until = sb.lastAtMost(sb.t, sb.span.until_us) + 1;
   d.many = rank(d.until) - rank(d.from); // of the events in view, those that pass the filter
   d.column = d.causal ? sb.room() / Math.max(1, d.many) : 0;
+  d.measureIdle();
   d.end = Math.min(d.width - 12, sb.covered() === Infinity ? Infinity : d.at(sb.covered()) - 2); // of what may be written
   d.labels = sb.labels(d.pen, [d.left, d.top, d.end, d.height]);
   d.signs = new Set(); // that need a word
   d.texts = []; // {key, text, places, look, first}: to be written when all is drawn; `first` ones matter most
+  d.states = []; // {node, words, x, y}: the labels of the lanes' bands
   d.lines = []; // [name, from, to] of the messages that are named
 };
 
@@ -70,17 +72,17 @@ sb.on('filter', () => {
 });
 
 /** Where an event is across. */
-d.x = (i) => (d.causal ? d.left + (rank(i) - rank(d.from) + 0.5) * d.column : sb.x(sb.t[i]));
+d.x = (i) => (d.causal ? d.left + (rank(i) - rank(d.from) + 0.5) * d.column : d.timeX(sb.t[i]));
 
 /** Where a moment is across. */
 d.at = (us) => {
-  if (!d.causal) return sb.x(us);
+  if (!d.causal) return d.timeX(us);
   return d.left + (rank(sb.lastAtMost(sb.t, us) + 1) - rank(d.from)) * d.column;
 };
 
 /** The moment at a place. */
 d.us = (x) => {
-  if (!d.causal) return sb.us(x);
+  if (!d.causal) return d.timeAt(x);
   return sb.t[Math.max(0, Math.min(sb.run.count - 1, d.eventAt(x)))] ?? 0;
 };
 
@@ -113,6 +115,7 @@ const draw = () => {
   d.drawLanes();
   d.tellClocks();
   d.drawMessages();
+  d.writeStates();
   sb.drawMoments(d.pen, d, d.at);
   sb.coverFuture(d.pen, d, d.at);
   d.drawFront();
@@ -165,11 +168,11 @@ const nameOf = ({ node, sign, words, look, selected, term }) => {
 
 // -- what can be switched -----------------------------------------------------------------------
 
-/** Switches `causal` or `cone` on or off, or both with `order`, which adds the vector clocks. */
+/** Switches `compress`, `causal` or `cone` on or off, or the last two with `order`, which adds the vector clocks. */
 d.turn = (name, on) => {
   d[name] = on;
   if (name === 'order') d.causal = d.cone = on;
-  else if (!on) d.order = false;
+  else if (!on && name !== 'compress') d.order = false;
   tellBar();
   sb.draw();
 };
@@ -177,7 +180,7 @@ d.turn = (name, on) => {
 const toggle = (name) => () => {
   d.turn(name, !d[name]);
   if (d.order && (sb.selection?.event ?? -1) < 0 && sb.cursor >= 0) sb.select({ event: sb.cursor });
-  if (d[name] && d.causal) fit();
+  if (d[name] && d.causal && name !== 'compress') fit();
   if (d.order) sb.open('diagram', { beside: true });
 };
 
@@ -195,11 +198,13 @@ const tellBar = () => {
   const option = (name, label, key, hint) =>
     sb.el('button', { type: 'button', 'aria-pressed': String(d[name]), title: `${hint} (${key})`, onclick: toggle(name) }, label);
   bar.replaceChildren(
+    option('compress', 'Compress idle time', 'T', 'Shorten the periods without messages, if the arrows would be too steep to read'),
     option('order', 'Logical order', 'G', 'Show vector clocks and the happens-before relation to the selected event'),
     option('causal', 'One column per event', 'g', 'Space events evenly instead of by time'),
     option('cone', 'Light cone', 'k', 'Causal past and future of the selected event; all other events are concurrent'),
   );
 };
+sb.action({ on: 'run', hidden: true, label: 'Diagram: toggle compression of idle time', key: 'T', run: toggle('compress') });
 sb.action({ on: 'run', hidden: true, label: 'Diagram: logical order, with vector clocks', key: 'G', run: toggle('order') });
 sb.action({ on: 'run', hidden: true, label: 'Diagram: toggle one column per event', key: 'g', run: toggle('causal') });
 sb.action({ on: 'run', hidden: true, label: 'Diagram: light cone of the selected event', key: 'k', run: toggle('cone') });

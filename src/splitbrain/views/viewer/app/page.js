@@ -100,6 +100,24 @@ const opensOnExplanation = () => {
   return whole || (sb.from_us <= explanation.time_us && explanation.time_us <= end);
 };
 
+/** A passing run gives the whole page to its lanes and its timeline, unless a place in it is asked for. */
+const opensOnState = () => {
+  const { result, guide, live, compare, at, decided } = sb.run;
+  return result?.verdict === 'ok' && !(guide || live || compare || at || decided || sb.linksToView()) && sb.diagram.showsState();
+};
+
+/** The tabs of the closed panels stay in reach, and the reader's first selection opens its details. */
+const showState = () => {
+  sb.keepsTabs = true;
+  sb.openPanels(['diagram', 'about']);
+  let opened = false;
+  sb.on('select', () => {
+    if (opened || !sb.selection || !document.documentElement.dataset.ready) return;
+    opened = true;
+    if (sb.openPanels().includes('about')) sb.open('node', { beside: true });
+  });
+};
+
 /** Opens where the address or the page says, else at the first violation, else with all in view. */
 const begin = () => {
   if (sb.readLink()) return;
@@ -107,6 +125,7 @@ const begin = () => {
     sb.explain();
     return;
   }
+  if (opensOnState()) showState();
   const { event, us } = sb.run.at ?? {};
   const bad = sb.violations()[0]?.event;
   const first = firstOfNote();

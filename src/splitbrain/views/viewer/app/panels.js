@@ -134,7 +134,7 @@ const arrange = () => {
     const shown = [...here.map(tab), region.gap, ...tools];
     const same = shown.length === region.tabs.childNodes.length && shown.every((one, at) => region.tabs.childNodes[at] === one);
     if (!same) region.tabs.replaceChildren(...shown); // else whoever has the focus there keeps it
-    region.element.hidden = !here.some((panel) => panel.open) && name !== 'main';
+    region.element.hidden = !here.some((panel) => panel.open) && name !== 'main' && !(name === 'bottom' && sb.keepsTabs);
   }
   measure();
   sb.draw();

@@ -49,7 +49,7 @@ sb.remember('filter', () => sb.filter, (text) => sb.setFilter(text));
 sb.remember('at', atText, setAt);
 sb.remember('select', selected, select);
 sb.remember('span', () => `${Math.round(sb.span.from_us)}..${Math.round(sb.span.until_us)}`, setSpan);
-for (const name of ['causal', 'cone', 'order']) sb.remember(name, () => (sb.diagram[name] ? '1' : ''), (text) => sb.diagram.turn(name, text === '1'));
+for (const name of ['causal', 'cone', 'order', 'compress']) sb.remember(name, () => (sb.diagram[name] ? '1' : ''), (text) => sb.diagram.turn(name, text === '1'));
 
 /** What the address remembers of the page as it stands, as a text; `without` some pieces. */
 sb.view = (without = []) => {
@@ -75,6 +75,7 @@ sb.linksToView = () => [...sb.address().keys()].some((name) => pieces.has(name) 
 /** Takes from the address what it remembers; whether it names a moment. */
 sb.readLink = () => {
   const parts = sb.address();
+  if (parts.has('span') && !parts.has('compress')) sb.diagram.turn('compress', false); // as in all links of 0.4
   sb.see(parts);
   return parts.has('at') || sb.isExplaining();
 };

@@ -3,6 +3,8 @@
 const SIGNS = [
   ['thick lane', 'the node is a leader, drawn in its own colour'],
   ['thin coloured lane', 'the node follows the leader of that colour'],
+  ['labelled band', 'the node suspects another, is in doubt, knows a rumor or is a candidate'],
+  ['zigzag on the axis', 'idle time, compressed'],
   ['arrow', 'a message, from send to delivery, in its sender’s colour'],
   ['✕', 'the message was dropped on its way to that node'],
   ['○', 'the message was still in flight when the run ended'],
