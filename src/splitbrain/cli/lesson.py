@@ -249,7 +249,8 @@ def _classroom(
 
     if exercise:
         changes = (*exercise_of(lesson).changes, *changes)
-    session = Session(scenario_of(lesson, changes), lesson.seed if seed is None else seed)
+    own = lesson.exercise_seed if exercise else lesson.seed
+    session = Session(scenario_of(lesson, changes), own if seed is None else seed)
     session.run_to(session.branch.scenario.duration_us)
     if exercise:
         return session, LiveExercise(lesson)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from splitbrain.classroom.lessons.commit_decisions import decision_labels
 from splitbrain.classroom.lessons.goals import mixed_outcome
 from splitbrain.classroom.lessons.lesson import Exercise, Facts, Knob, Lesson, Number, Step
-from splitbrain.classroom.lessons.scene import MissingError, Scene, happens
+from splitbrain.classroom.lessons.scene import MissingError, Scene, happens, observes
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.sim.check.result import Ok, Result, Unknown
 from splitbrain.views.viewer.guide import Question
@@ -64,6 +64,22 @@ def rows(quick: bool) -> Iterator[Row]:
         ours = doubt_us(play(LESSON, changes)) / 1e6
         name = f"coordinator down for {seconds} s: participants in doubt, s"
         yield source.row(name, seconds, ours, 0.125)
+
+
+def advice(scene: Scene) -> str:
+    """Say how the participants decided the first transaction that an attempt's fault could hit."""
+    began_us = min(one.start_time_us for one in scene.run.usage)
+    decided = scene.observations("Decided")
+    later = [one for one in decided if one[0] >= began_us and one[1] in ("n2", "n3", "n4")]
+    if not later:
+        return "No participant decides anything after your fault begins"
+    at_us, node, first, _ = later[0]
+    said = f"At {at_us / 1e6:.2f} s, {node} {'commits' if first.commit else 'aborts'}"
+    if first.commit:
+        return f"{said}, and nobody aborts. Keep the decision from one participant for longer"
+    if any(seen.commit for _, _, seen, _ in decided if seen.tx == first.tx):
+        return f"{said}, and only the coordinator commits. One participant must get the decision"
+    return f"{said}, and nobody commits. The coordinator must first receive three yes votes"
 
 
 _AFTER_A_COMMIT = Lesson(
@@ -167,7 +183,10 @@ _AFTER_A_COMMIT = Lesson(
         """These participants have a bug: they abort when they have been in doubt for too long. Find
         one fault after which one participant has committed a transaction and another has aborted
         it.""",
-        ("mistake=aborts-in-doubt", "faults=[]", "parameters.inquire=200ms", "workload.0.at=500ms"),
+        (
+            *("mistake=aborts-in-doubt", "faults=[]", "parameters.inquire=200ms"),
+            *("workload.0.at=500ms", "workload.0.node=n1"),
+        ),
         max_faults=1,
         hint="n1 decides at 1.02 s. Who must learn the decision, and who must not?",
         solution="""\
@@ -175,6 +194,7 @@ faults:
   - {at: 1025ms, for: 3s, partition: [[n1, n2], [n3, n4]]}
 """,
         broken=lambda scene: mixed_outcome(scene, ("n2", "n3", "n4")),
+        advice=advice,
     ),
     notes=(
         """Students often want the participants to decide among themselves. They would have to
@@ -198,10 +218,55 @@ faults:
     ),
 )
 
-# The scenario commits a transaction first. The recovered n1 would repeat that decision just when
-# the text says that it finds no record, so the lesson runs that transaction last.
-LESSON = replace(
+_CRASH_FIRST = replace(
     _AFTER_A_COMMIT,
     changes=(*_AFTER_A_COMMIT.changes, "workload.0.at=8s"),
     previous=_AFTER_A_COMMIT,
+)
+_VOTES, *_BLOCKING = _AFTER_A_COMMIT.steps
+
+# n5 coordinates the normal transaction. Otherwise the recovered n1 would repeat that decision just
+# when the text says that it finds no record.
+LESSON = replace(
+    _AFTER_A_COMMIT,
+    changes=(*_AFTER_A_COMMIT.changes, "workload.0.node=n5"),
+    previous=_CRASH_FIRST,
+    playground=(
+        "two-phase-commit",
+        "Start a transaction, and crash the coordinator while the votes are in flight.",
+    ),
+    steps=(
+        Step(
+            "Phase 1: the votes",
+            """*Atomic commit*: the *participants* n2, n3 and n4 must all commit a transaction, or
+            all abort. Its *coordinator*, here n5, asks them with Prepare. Each locks its data and
+            votes yes if it can commit.""",
+            observes("Counted"),
+            path=5,
+            nodes=("n5",),
+            question=Question(
+                "How many yes votes does n5 need to commit?",
+                ("One", "A majority: two", "All three"),
+                2,
+                "A participant that votes no cannot commit, so nobody may.",
+            ),
+            window_us=60_000,
+        ),
+        Step(
+            "Phase 2: the decision",
+            """All voted yes, so n5 decides to commit, and sends Decide. The participants commit and
+            release their locks. From its vote until the decision arrives, each is *in doubt*:
+            normally for one round trip.""",
+            observes("Decided", nth=4),
+            path=5,
+            window_us=70_000,
+            beside=decision_labels,
+        ),
+        replace(
+            _VOTES,
+            text="""n1 coordinates the next transaction. Again, all three participants vote yes. But
+            n1 crashes before their votes arrive.""",
+        ),
+        *_BLOCKING,
+    ),
 )

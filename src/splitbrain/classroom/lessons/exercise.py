@@ -22,12 +22,14 @@ from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from splitbrain.sim.validation import FieldError
 
 Raw = dict[str, Any]
 _IGNORED_KEYS = ("name", "title", "text", "seeds", "checks", "metrics")
 """Scenario keys that are ignored in a student's attempt."""
+_QUOTED_ENTRIES = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,7 +182,7 @@ def grade_attempt(lesson: Lesson, raw: Raw) -> ExerciseGrade:
     if found.verdict == "unknown":
         return ExerciseGrade("unknown", found.why, scene)
     if found.verdict == "ok":
-        return ExerciseGrade("not yet", found.why, scene)
+        return ExerciseGrade("not yet", f"{found.why}. {_feedback(lesson, raw, scene)}", scene)
     if raw.get("mistake"):
         _, right = _run(lesson, {**raw, "mistake": None})
         if isinstance(right, Violated):
@@ -189,7 +191,23 @@ def grade_attempt(lesson: Lesson, raw: Raw) -> ExerciseGrade:
     return ExerciseGrade("solved", found.why, scene)
 
 
+def _feedback(lesson: Lesson, raw: Raw, scene: Scene) -> str:
+    """Say what an attempt that missed the goal did instead."""
+    exercise, run = exercise_of(lesson), scene.run
+    if raw == base_of(lesson):
+        return f"You have not changed {' or '.join(exercise.may)} yet"
+    if run.unused:
+        return f"This fault affected no node or message: {describe(run.unused[0].fault)}"
+    if exercise.advice is not None and run.usage:
+        return exercise.advice(scene)
+    entries = run.timeline.entries
+    first = next((place for place, one in enumerate(entries) if one.kind == "fault"), 0)
+    quoted = [f"at {one.from_us / 1e6:.3f} s, {one.text}" for one in entries[first:]]
+    more = "; …" * (len(quoted) > _QUOTED_ENTRIES)
+    return f"In your run: {'; '.join(quoted[:_QUOTED_ENTRIES]) or 'nothing notable happens'}{more}"
+
+
 def _run(lesson: Lesson, raw: Raw) -> tuple[Scene, Result]:
-    scene = Scene(run_scenario(from_value(raw), lesson.seed))
+    scene = Scene(run_scenario(from_value(raw), lesson.exercise_seed))
     broken = exercise_of(lesson).broken
     return scene, scene.run.verdict if broken is None else broken(scene)

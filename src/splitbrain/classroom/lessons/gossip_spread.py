@@ -15,7 +15,7 @@ from splitbrain.classroom.lessons.lesson import (
     Step,
     join_node_names,
 )
-from splitbrain.classroom.lessons.scene import Find, Scene, happens, observes
+from splitbrain.classroom.lessons.scene import Find, Scene, at_end, happens, observes
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.sim.check.result import Counterexample, Ok, Result, Unknown, Violated
 from splitbrain.sim.trace.validate import Event
@@ -35,6 +35,11 @@ def missed(scene: Scene) -> list[str]:
 def half(scene: Scene, after: int) -> Event | None:
     """Find the event at which half of the nodes know the rumor."""
     return observes("Learned", len(scene.run.scenario.nodes) // 2)(scene, -1)
+
+
+def before_half(scene: Scene, after: int) -> Event | None:
+    """Find the event at which two fifths of the nodes know the rumor."""
+    return observes("Learned", max(1, 2 * len(scene.run.scenario.nodes) // 5))(scene, -1)
 
 
 def last_push(scene: Scene, after: int) -> Event | None:
@@ -112,6 +117,21 @@ def n7_missed(scene: Scene) -> Result:
     return Violated(why, Counterexample(("n7",), scene.run.end_us, (), why))
 
 
+def advice(scene: Scene) -> str:
+    """Say when and from whom n7 got the rumor, relative to an attempt's fault."""
+    learned = next((one for one in scene.observations("Learned") if one[1] == "n7"), None)
+    if learned is None:
+        return "End your fault earlier, or delay no message: n7 could still get the rumor"
+    at_us, fault = learned[0], scene.run.usage[0]
+    until_us = fault.fault_with_actual_times.until_us
+    when = "despite your fault"
+    if at_us < fault.start_time_us:
+        when = "before your fault begins"
+    elif until_us is not None and at_us >= until_us:
+        when = "once your fault has ended"
+    return f"It gets it from {scene.events[learned[3]].get('src')} at {at_us / 1e6:.2f} s, {when}"
+
+
 LESSON = Lesson(
     name="gossip-spread",
     title="Gossip: how far does a rumor get?",
@@ -122,12 +142,12 @@ LESSON = Lesson(
     seed=4,
     facts=facts,
     holds=holds,
+    playground=("gossip", "Partition the nodes, start a rumor on one side, and then heal."),
     steps=(
         Step(
             "One node knows something",
-            """In *rumor mongering*, a gossip or *epidemic* protocol, a node with a new update is
-            *infective*: every second, it *pushes* the update to a random peer. A *susceptible*
-            peer, one that lacked it, becomes infective too. n1 starts.""",
+            """n1 has an update that all {nodes} nodes need. In *rumor mongering*, a gossip
+            protocol, every node that has the update *pushes* it to a random peer once a second.""",
             observes("Learned"),
             path=5,
             nodes=("n1",),
@@ -136,9 +156,21 @@ LESSON = Lesson(
                 "After how many seconds do half of the {nodes} nodes have the update?",
                 ("About 3", "About 10", "About 19"),
                 0,
-                """It takes {half} s. At first almost every push infects a new node, so the rumor
-                grows exponentially.""",
+                "It takes {half} s, although no node sends more than one push a second.",
             ),
+        ),
+        Step(
+            "An infection",
+            """The update spreads like an *epidemic*. A node without it is *susceptible*. The first
+            push has reached one, which is now *infective* too, so two nodes are pushing.""",
+            observes("Learned"),
+            panels=("topology",),
+        ),
+        Step(
+            "Exponential growth",
+            """While most nodes are susceptible, almost every push infects one. So the number of
+            infective nodes roughly doubles every second.""",
+            before_half,
         ),
         Step(
             "Half of them know",
@@ -156,12 +188,16 @@ LESSON = Lesson(
         Step(
             "The rumor dies out",
             """By {end} s, every infective node has pushed to an informed peer, and stops. Nothing
-            failed, yet {missed} never got the update: the *residue*.
-
-            For *eventual consistency*, systems add *anti-entropy*: nodes periodically compare all
-            their data with a random peer.""",
+            failed, yet {missed} never got the update: the *residue*.""",
             last_push,
             path=5,
+            panels=("topology",),
+        ),
+        Step(
+            "Reaching the rest",
+            """To reach the residue too, systems add *anti-entropy*: nodes periodically compare all
+            their data with a random peer. That costs more than a rumor, but it never stops.""",
+            at_end,
         ),
     ),
     number=Number(
@@ -201,6 +237,7 @@ faults:
   - {at: 1s, for: 10s, partition: [[n7]]}
 """,
         broken=n7_missed,
+        advice=advice,
     ),
     notes=(
         """Push is slow at the end, because a random peer is unlikely to be one of the last

@@ -145,6 +145,16 @@ def phi_is_wrong(scene: Scene) -> Result:
     return Ok("the phi accrual detector never suspects a live node")
 
 
+def advice(scene: Scene) -> str:
+    """Say how close an attempt took phi to its threshold."""
+    sampled = (one for one in scene.observations("SuspicionLevel") if one[2].detector == "phi")
+    at_us, node, seen, _ = max(sampled, key=lambda one: one[2].milli)
+    return (
+        f"The highest phi sampled is {seen.milli / 1000:.1f}, at {at_us / 1e6:.2f} s, for {node} "
+        f"watching {seen.peer}. To reach {settings(scene)['threshold']}, the silence must be longer"
+    )
+
+
 LESSON = Lesson(
     name="heartbeat-v-phi",
     title="Heartbeats and phi accrual: how long to wait?",
@@ -155,12 +165,38 @@ LESSON = Lesson(
     facts=facts,
     holds=holds,
     picture="charts",
+    playground=(
+        "phi-accrual",
+        "Pause a node until the others suspect it. Then raise the threshold until they do not.",
+    ),
     steps=(
         Step(
+            "Heartbeats",
+            """Every half second, each node sends a *heartbeat* to the others, to show that it is
+            alive. A node that crashes sends nothing.""",
+            happens("kind=message node=n1", nth=6),
+            path=5,
+            panels=("diagram",),
+            question=Question(
+                "How could n1 find out that n2 has crashed?",
+                ("n2 tells it", "Only from n2's silence", "The network reports it"),
+                1,
+                "A crash is invisible. n1 can only notice that no heartbeat has come for a while.",
+            ),
+            window_us=3_000_000,
+        ),
+        Step(
+            "A timeout",
+            """n1's *failure detector* measures how long each node has been silent, and suspects it
+            after a fixed *timeout* of {timeout}. Every heartbeat resets the silence. On this fast
+            network, it stays well below the timeout.""",
+            happens("kind=message node=n1", nth=14),
+            window_us=10_000_000,
+        ),
+        Step(
             "A node is suspected",
-            """Each node sends a *heartbeat* every half second. A *failure detector* suspects a node
-            after a fixed *timeout*: {timeout} of silence. That worked until delays became erratic
-            at 20 s. Now {observer} suspects {victim}, which is alive: a *false positive*.""",
+            """At 20 s, delays become erratic, and the fixed timeout expires after {timeout} of
+            silence. Now {observer} suspects {victim}, which is alive: a *false positive*.""",
             suspects("fixed"),
             path=5,
             question=Question(
@@ -264,6 +300,7 @@ faults:
   - {at: 30s, for: 2500ms, pause: n2}
 """,
         broken=phi_is_wrong,
+        advice=advice,
     ),
     notes=(
         """Phi is -log10 of the probability that a heartbeat arrives later still. That probability

@@ -103,6 +103,9 @@ class Exercise:
         may: The scenario keys that the attempt may change.
         faults: The permitted fault kinds. Empty permits all.
         broken: Checks the run. A violation solves the exercise.
+        advice: Says what happened instead of the goal, in an attempt whose faults took effect. By
+            default, the feedback quotes the run's timeline.
+        seed: The seed of the attempts, if it is not the lesson's.
     """
 
     task: str
@@ -113,6 +116,8 @@ class Exercise:
     may: tuple[str, ...] = ("faults",)
     faults: tuple[str, ...] = ()
     broken: Callable[[Scene], Result] | None = None  # None: the checks of the scenario
+    advice: Callable[[Scene], str] | None = None
+    seed: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +134,7 @@ class Lesson:
         terms: (term, definition) pairs, shown with ``sources`` at the end of the lesson.
         previous: An earlier edition with a different run, used to resume classes stored with it.
         message_fields: Fields whose values the space-time diagram adds to the names of messages.
+        playground: A core protocol, and what to try in its playground in the last chapter.
     """
 
     name: str
@@ -149,3 +155,10 @@ class Lesson:
     terms: tuple[tuple[str, str], ...] = ()
     previous: Lesson | None = None
     message_fields: tuple[str, ...] = ()
+    playground: tuple[str, str] | None = None
+
+    @property
+    def exercise_seed(self) -> int:
+        """The seed with which attempts at the exercise are run."""
+        own = None if self.exercise is None else self.exercise.seed
+        return self.seed if own is None else own

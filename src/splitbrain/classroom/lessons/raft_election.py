@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
+from itertools import groupby
 
 from splitbrain.classroom.lessons.goals import two_leaders_in_a_term
 from splitbrain.classroom.lessons.lesson import (
@@ -33,6 +35,7 @@ def facts(scene: Scene) -> Facts:
         if event["delta"].get("current_term") == 1
     ]
     return {
+        "candidate": candidates[0],
         "candidates": join_node_names(candidates),
         "first": first,
         "term": won.term,
@@ -51,6 +54,13 @@ def split_at_first(scene: Scene, after: int) -> Event | None:
     won = scene.observations("BecameLeader")
     together = happens("kind=timer type=ElectionTimeout", nth=4)
     return together(scene, after) if won and won[0][2].term > 1 else None
+
+
+def split_after_crash(scene: Scene, after: int) -> Event | None:
+    """Find the last vote of the first election after the leader's crash."""
+    votes = scene.select("kind=message type=VoteReply", after)
+    terms = groupby(votes, key=lambda event: event["value"]["term"])
+    return next(([*same][-1] for _, same in terms), None)
 
 
 def holds(scene: Scene) -> Result:
@@ -92,7 +102,25 @@ def rows(quick: bool) -> Iterator[Row]:
         yield source.chance(name, published, hits, runs)
 
 
-LESSON = Lesson(
+def advice(scene: Scene) -> str:
+    """Say who led in an attempt, and why that is safe."""
+    won = scene.observations("BecameLeader")
+    if not won:
+        return "Nobody is elected: each of the two leaders needs one vote besides its own"
+    at_us, first, seen, _ = won[0]
+    if len(won) > 1:
+        return (
+            f"{first} leads term {seen.term} and {won[1][1]} term {won[1][2].term}. Leaders of "
+            "different terms are allowed: both elections must start from the same term"
+        )
+    is_late = at_us < scene.run.usage[0].start_time_us
+    return (
+        f"Only {first} is elected, at {at_us / 1e6:.2f} s{', before your fault begins' * is_late}. "
+        "A second candidate needs a voter that has not heard from the first"
+    )
+
+
+_SPLIT_VOTE_FIRST = Lesson(
     name="raft-election",
     title="Raft elections: how long without a leader?",
     claim="""Raft elects at most one leader per term. But if election timeouts are too close
@@ -195,6 +223,8 @@ faults:
   - {at: 0s, for: 2s, partition: [[n1, n2], [n3, n4]]}
 """,
         broken=two_leaders_in_a_term,
+        advice=advice,
+        seed=1,
     ),
     notes=(
         """Students often suggest ranking the candidates. Raft's authors tried that, and found
@@ -216,5 +246,65 @@ faults:
         """Ongaro, Ousterhout, In Search of an Understandable Consensus Algorithm (extended), 2014,
         section 5.2""",
         "Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 9",
+    ),
+)
+*_, _CRASH, _NEXT_LEADER = _SPLIT_VOTE_FIRST.steps
+
+LESSON = replace(
+    _SPLIT_VOTE_FIRST,
+    seed=14761,  # the first election has only one candidate
+    previous=_SPLIT_VOTE_FIRST,
+    playground=("raft", "Crash the leader, and watch the election. Then cut the new one off."),
+    steps=(
+        Step(
+            "A candidate",
+            """Raft needs a leader, but every server starts as a *follower*. One that hears from no
+            leader within its random *election timeout* becomes a *candidate*, and asks for votes.
+            {candidate} times out first.""",
+            happens("kind=message type=RequestVote"),
+            path=5,
+            nodes=("{candidate}",),
+            question=Question(
+                "How many of the five votes should it need, counting its own?",
+                ("Three", "Four", "All five"),
+                0,
+                "A majority, or *quorum*, suffices. So two servers may be down.",
+            ),
+            window_us=60_000,
+        ),
+        Step(
+            "The first leader",
+            """{first} has a quorum and becomes leader. It sends *heartbeats* (AppendEntries), which
+            restart the followers' timeouts. As long as they arrive, there is no other election.""",
+            observes("BecameLeader"),
+            nodes=("{first}",),
+            window_us=220_000,
+        ),
+        Step(
+            "One vote per term",
+            """Every election starts a new *term*, in which each server votes only once. Any two
+            quorums share a server, so no term has two leaders: this is *election safety*.""",
+            happens("kind=message type=AppendEntries"),
+            path=5,
+            panels=("quorums",),
+        ),
+        replace(
+            _CRASH,
+            question=_CRASH.question
+            and replace(
+                _CRASH.question,
+                why="It takes {terms} terms and {took} s, during which nothing can be committed.",
+            ),
+        ),
+        Step(
+            "A split vote",
+            """The first election was lucky. This time, several followers time out before each
+            other's requests arrive. Each votes for itself, so none gets a quorum: a *split vote*.
+            They must time out again.""",
+            split_after_crash,
+            path=5,
+            window_us=90_000,
+        ),
+        _NEXT_LEADER,
     ),
 )

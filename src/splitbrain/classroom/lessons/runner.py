@@ -105,6 +105,7 @@ def guide(
     if verdict.verdict == "ok":
         chapters += steps(lesson, scene, minutes)
         chapters += extra_chapters(lesson) if minutes == PATHS[-1] and not changes else ()
+        chapters += [_playground_chapter(*lesson.playground)] if lesson.playground else ()
     claim = fill_text(lesson.claim)
     if verdict.verdict != "ok":  # neither the claim nor its measurement applies to this run
         claim, number = f"This run does not show the claim: {verdict.why}.", None
@@ -227,6 +228,11 @@ def _knob_chapter(lesson: Lesson, knob: Knob) -> Chapter:
     command = f"splitbrain lesson {lesson.name} {sets}"
     title = knob.title or f"Try {', '.join(knob.changes)}"
     return Chapter(title, f"`{command}`", question=_question(knob.question))
+
+
+def _playground_chapter(protocol: str, task: str) -> Chapter:
+    how = f"`splitbrain serve {protocol}` opens the playground."
+    return Chapter("Your turn", f"{fill_text(task)}\n\n{how}", playground=protocol)
 
 
 def _exercise_chapter(lesson: Lesson, exercise: Exercise) -> Chapter:

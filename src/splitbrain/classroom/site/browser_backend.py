@@ -221,7 +221,7 @@ class Lab:
 
         one = lesson(name)
         scenario = from_value(read_attempt(one, attempt.encode())) if exercise else scenario_of(one)
-        session = Session(scenario, one.seed)
+        session = Session(scenario, one.exercise_seed if exercise else one.seed)
         session.run_to(session.branch.scenario.duration_us)
         run = session.course.result(checked=True)
         guiding = LiveExercise(one) if exercise else LiveLesson(one, run, minutes)

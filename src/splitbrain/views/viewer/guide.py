@@ -75,6 +75,7 @@ class Chapter(_JsonMixin):
         variant: The index of the lesson variation that this chapter offers to run.
         exercise: Whether this chapter offers the lesson's exercise.
         until_us: The time at which the window ends at the latest.
+        playground: The core protocol whose playground this chapter offers to open.
     """
 
     title: str
@@ -89,6 +90,7 @@ class Chapter(_JsonMixin):
     variant: int | None = None
     exercise: bool = False
     until_us: int | None = None
+    playground: str = ""
 
     def __post_init__(self) -> None:
         """Validate the chapter's fields, raising FieldError."""

@@ -106,7 +106,7 @@ const stand = ({ us, chapter, view, answers = [] }) => {
   const parts = new URLSearchParams(view);
   if (sb.live.acts) for (const [title, answer] of answers) sb.answers.set(title, answer);
   if (parts.has('tools')) sb.setLesson(false);
-  if (chapter !== undefined && chapter !== null && sb.chapter() !== null) sb.turnTo(chapter);
+  if (chapter !== undefined && chapter !== null && sb.chapter() !== null) sb.turnTo(sb.savedChapter(parts, chapter, us));
   sb.see(parts);
   sb.goTime(us, true);
 };

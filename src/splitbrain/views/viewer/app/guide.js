@@ -241,10 +241,15 @@ sb.on('load', () => {
 });
 
 /** Where the chapter stands, µs; null if it stays where the run is. */
-const moment = () => {
-  const { at_us: us, event } = chapter();
+const moment = ({ at_us: us, event } = chapter()) => {
   const i = event === null ? -1 : event - sb.run.first;
   return event === null ? us : sb.t[Math.max(0, Math.min(sb.run.count - 1, i))];
+};
+
+/** The chapter that a saved view means: lessons have gained chapters since 0.4, so its time decides. */
+sb.savedChapter = (parts, number, us) => {
+  const found = guide().chapters.findIndex((one, later) => later >= number && moment(one) === us);
+  return found >= 0 && sb.isOldView(parts) ? found : number;
 };
 
 const arrive = () => {
@@ -340,7 +345,7 @@ sb.on('ready', () => {
   }
   sb.setLesson(embedded || !whole);
   const panels = address.has('panels') ? [...sb.openPanels(), 'guide'] : whole && [sb.pictureOf(guide().chapters[Math.max(0, wanted)]), 'guide'];
-  if (address.has('at')) sb.turnTo(reachable(Math.max(0, wanted)));
+  if (address.has('at')) sb.turnTo(reachable(sb.savedChapter(address, Math.max(0, wanted), sb.now)));
   else go(Math.max(0, wanted));
   if (panels) sb.openPanels(panels);
   listen();

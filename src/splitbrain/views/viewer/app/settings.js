@@ -49,7 +49,8 @@ sb.remember('filter', () => sb.filter, (text) => sb.setFilter(text));
 sb.remember('at', atText, setAt);
 sb.remember('select', selected, select);
 sb.remember('span', () => `${Math.round(sb.span.from_us)}..${Math.round(sb.span.until_us)}`, setSpan);
-for (const name of ['causal', 'cone', 'order', 'compress']) sb.remember(name, () => (sb.diagram[name] ? '1' : ''), (text) => sb.diagram.turn(name, text === '1'));
+sb.remember('compress', () => (sb.diagram.compress ? '1' : '0'), (text) => sb.diagram.turn('compress', text === '1'));
+for (const name of ['causal', 'cone', 'order']) sb.remember(name, () => (sb.diagram[name] ? '1' : ''), (text) => sb.diagram.turn(name, text === '1'));
 
 /** What the address remembers of the page as it stands, as a text; `without` some pieces. */
 sb.view = (without = []) => {
@@ -72,10 +73,13 @@ sb.address = () => new URLSearchParams(`${location.hash.slice(1)}&${location.sea
 /** Whether the address says what to show, and not only how. */
 sb.linksToView = () => [...sb.address().keys()].some((name) => pieces.has(name) && name !== 'theme' && name !== 'text');
 
+/** Whether a view was saved by release 0.4 or earlier, whose time axis was always to scale. */
+sb.isOldView = (parts) => parts.has('span') && !parts.has('compress');
+
 /** Takes from the address what it remembers; whether it names a moment. */
 sb.readLink = () => {
   const parts = sb.address();
-  if (parts.has('span') && !parts.has('compress')) sb.diagram.turn('compress', false); // as in all links of 0.4
+  if (sb.isOldView(parts)) sb.diagram.turn('compress', false);
   sb.see(parts);
   return parts.has('at') || sb.isExplaining();
 };

@@ -1,4 +1,4 @@
-// The buttons of a lesson's "Try it" and exercise chapters. The browser lab runs a variation on
+// The buttons of a lesson's "Try it", exercise and playground chapters. The browser lab runs a variation on
 // demand (`window.labHost`); other pages carry their variations in `sb.extra.variants`.
 
 const showVariant = async (index) => {
@@ -26,9 +26,10 @@ const showVariant = async (index) => {
 const button = (label, onclick) => sb.el('p', {}, sb.el('button', { type: 'button', class: 'primary', onclick }, label));
 
 /** Returns a chapter's text with a button in place of its last paragraph, the shell command, if this page can run it. */
-sb.tryIt = ({ text, variant, exercise }) => {
+sb.tryIt = ({ text, variant, exercise, playground }) => {
   const paragraphs = sb.prose(text);
   const before = paragraphs.slice(0, -1);
+  if (playground && window.labHost) return [before, button('Open the playground', () => parent.location.assign(`${parent.location.href.split('#')[0]}#${new URLSearchParams({ play: playground })}`))];
   if (exercise && window.labHost) return [before, button('Open the exercise', window.labHost.exercise)];
   if (!Number.isInteger(variant) || !(window.labHost || sb.extra.variants)) return paragraphs;
   return [before, sb.el('p', {}, 'The picture shows the original run. Predict the outcome, then try it.'), button('Run with this change', () => showVariant(variant))];
