@@ -80,6 +80,7 @@ def open_lesson(open_page: Any, name: str, *changes: str) -> Any:
 
 def test_detector_is_charted_once_the_text_introduces_it(open_page: Any) -> None:
     page = open_lesson(open_page, "heartbeat-v-phi")
+    page.keyboard.press("3")
     titles = []
     for _ in range(2):
         page.keyboard.press("PageDown")
@@ -100,7 +101,7 @@ def test_answer_uncovers_the_run_only_up_to_the_next_question(open_page: Any) ->
 
 def test_votes_and_decisions_are_labelled_with_their_values(open_page: Any) -> None:
     page = open_lesson(open_page, "blocked-commit")
-    page.keyboard.press("3")
+    page.keyboard.press("5")
     drawn(page)
     labels = page.evaluate("splitbrain.diagram.texts.map(({ text }) => text)")
     assert set(labels) == {"Prepare", "Vote(no)", "Decide(abort)"}

@@ -61,3 +61,35 @@ def test_attempt_that_breaks_the_correct_protocol_does_not_count() -> None:
     lost = "{at: 6s, for: 10ms, crash: [n1, n2, n3]}, {at: 6005ms, disk: [n1, n2, n3], fault: wipe}"
     checked = grade_attempt(one, read_attempt(one, f"faults: [{lost}]".encode()))
     assert checked.verdict == "not yet"
+
+
+@pytest.mark.parametrize(
+    ("name", "faults", "said"),
+    [
+        ("blocked-commit", "", "not changed faults"),
+        ("blocked-commit", "{at: 2s, for: 1ms, partition: [[n2]]}", "affected no node or message"),
+        ("blocked-commit", "{at: 1005ms, for: 3s, partition: [[n2]]}", "nobody commits"),
+        ("blocked-commit", "{at: 1025ms, for: 3s, partition: [[n1]]}", "only the coordinator"),
+        ("blocked-commit", "{at: 1025ms, for: 20ms, partition: [[n2]]}", "nobody aborts"),
+        ("gossip-spread", "{at: 1s, for: 3s, partition: [[n7]]}", "once your fault has ended"),
+        ("gossip-spread", "{at: 20s, for: 1s, pause: n7}", "before your fault begins"),
+        ("heartbeat-v-phi", "{at: 30s, for: 1s, pause: n2}", "watching n2"),
+        ("three-phase-commit", "{at: 1005ms, crash: n1}", "In your run: at 1.005 s, n1"),
+        pytest.param(
+            "raft-election", "{at: 2s, crash: leader}", "different terms", marks=pytest.mark.slow
+        ),
+    ],
+)
+def test_feedback_says_what_the_attempt_did(name: str, faults: str, said: str) -> None:
+    one = lesson(name)
+    grade = grade_attempt(one, read_attempt(one, f"faults: [{faults}]".encode()))
+    assert grade.verdict == "not yet"
+    assert said in grade.why
+
+
+@pytest.mark.parametrize("name", ["raft-election", "blocked-commit"])
+def test_new_edition_of_a_lesson_keeps_its_exercise(name: str) -> None:
+    """Attempts that students have saved must get the same grade."""
+    new, old = lesson(name), lesson(name).previous
+    assert old is not None
+    assert (read_attempt(new, b"{}"), new.exercise_seed) == (read_attempt(old, b"{}"), old.seed)

@@ -176,7 +176,7 @@ def test_lesson_names_titles_and_files_are_consistent() -> None:
 def test_phi_lesson_quotes_the_settings_and_the_charted_node() -> None:
     one = lesson("heartbeat-v-phi")
     scene = scene_of(one.name, "parameters.detectors.fixed.timeout=1100ms")
-    first, *_, crash, last = steps(one, scene, 15)
+    _, _, first, *_, crash, last = steps(one, scene, 15)
     assert "1.1 s of silence" in first.text
     detection = scene.events[last.event]  # the chart follows this event's node
     took = (detection["t"] - scene.events[crash.event]["t"]) / 1e6
@@ -196,3 +196,20 @@ def test_recovered_coordinator_only_answers_with_abort_and_later_transactions_co
     assert {(one["value"]["$"], one["value"]["commit"]) for one in sent} == {("Decide", False)}
     later = {seen.commit for t, _, seen, _ in scene.observations("Decided") if t > 6_000_000}
     assert later == {True}
+
+
+@pytest.mark.parametrize(
+    "name", ["heartbeat-v-phi", "gossip-spread", "raft-election", "blocked-commit"]
+)
+def test_first_lesson_starts_before_any_fault_and_ends_in_the_playground(name: str) -> None:
+    scene = scene_of(name)
+    _, second, *_, last = guide(lesson(name), scene, minutes=50).chapters
+    assert all(fault["id"] > second.event for fault in scene.select("kind=fault,crash"))
+    assert f"splitbrain serve {last.playground}`" in last.text
+
+
+def test_raft_lesson_shows_one_candidate_first_and_a_split_vote_later() -> None:
+    scene = scene_of("raft-election")
+    facts = lesson("raft-election").facts(scene)
+    assert (facts["candidates"], facts["term"]) == (facts["first"], 1)
+    assert facts["terms"] > 3  # the answer to its question is "More"

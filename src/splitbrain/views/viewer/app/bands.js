@@ -203,7 +203,7 @@ const drawRole = (event, { role, term, leader }, from, until, y) => {
   pen.fillStyle = sb.color('paper');
   pen.font = sb.font(12, 600);
   pen.textAlign = 'left';
-  pen.fillText(sb.fitted(pen, text, room - 10), from + 5, y + sb.px(4.4));
+  pen.fillText(sb.fitted(pen, text, room - sb.px(13)), from + sb.px(10), y + sb.px(4.4));
 };
 
 /** Hatches the times at which a node is down or stands still. */

@@ -70,7 +70,7 @@ d.drawIdle = () => {
   d.signs.add('zigzag: idle time, compressed');
   for (const gap of axis.gaps) {
     const [from, until] = gap.map(d.timeX);
-    pen.fillStyle = sb.faded('faint', 0.3);
+    pen.fillStyle = sb.faded('faint', 0.24);
     pen.fillRect(from, y, until - from, d.height);
     const teeth = Math.max(2, Math.round((until - from) / tooth));
     const zigzag = Array.from({ length: teeth + 1 }, (_, at) => [from + (at * (until - from)) / teeth, y + (at % 2 ? -0.7 : 0.7) * tooth]);

@@ -1,14 +1,16 @@
 // The protocol's state on the lanes: suspicions, doubt, rumors, and roles other than the leader's.
 
 const d = sb.diagram;
-const KINDS = {
-  suspicion: { color: 'fail', sign: 'red band: suspects a node', text: (peers) => `suspects ${peers}` },
-  doubt: { color: 'info', sign: 'yellow band: in doubt', text: (names) => (sb.isLesson() ? 'in doubt' : `in doubt about ${names}`) },
-  rumor: { color: 'ok', sign: 'green band: knows a rumor', text: (rumors) => `knows ${rumors}` },
-  leader: { color: 'accent', sign: 'blue band: leader', text: (term) => (term ? `leader, ${sb.termWord()} ${term}` : 'leader') },
-  candidate: { color: 'muted', sign: 'grey band: candidate', text: () => sb.roleWord('candidate') },
+const KINDS = { // `texts` are the labels, of which the first that fits is written
+  suspicion: { color: 'fail', sign: () => `red band: suspects${detectors().length > 1 ? ` (${detectors().join(', then ')})` : ''}`, texts: (peers, detector) => [`${detectors().length > 1 ? `${detector} ` : ''}suspects ${peers}`, peers] },
+  doubt: { color: 'info', sign: () => 'yellow band: in doubt', texts: (names) => [...(sb.isLesson() ? [] : [`in doubt about ${names}`]), 'in doubt'] },
+  rumor: { color: 'ok', sign: () => 'green band: knows a rumor', texts: (rumors) => [`knows ${rumors}`, rumors] },
+  leader: { color: 'accent', sign: () => 'blue band: leader', texts: (term) => [...(term ? [`leader, ${sb.termWord()} ${term}`] : []), 'leader'] },
+  candidate: { color: 'muted', sign: () => `grey band: ${sb.roleWord('candidate')}`, texts: () => [sb.roleWord('candidate')] },
 };
 let rows = []; // {kind, detector, periods: by node number, [[from µs, until µs, items]]}
+
+const detectors = () => rows.filter(({ kind }) => kind === 'suspicion').map(({ detector }) => detector);
 
 const candidacies = (node) => {
   const changes = sb.roleChanges(node);
@@ -37,37 +39,39 @@ const running = (node, from, until) => {
   return [from, until];
 };
 
+/** Reserves the room for a band's label, and returns the label; null if none fits. */
+const label = (node, texts, [from_us, until_us], top, high) => {
+  if (high < sb.px(12) || top < d.top || top + high > d.height || d.at(until_us) - d.at(from_us) < sb.px(16)) return null;
+  const [from, until] = running(node, Math.max(from_us, sb.span.from_us), until_us).map(d.at);
+  const x = Math.max(d.left, from) + sb.px(5);
+  d.pen.font = sb.font(12, 600);
+  const words = texts.find((one) => x + d.pen.measureText(one).width + sb.px(3) <= Math.min(d.end, until));
+  if (!words) return null;
+  d.labels.take(x, top, x + d.pen.measureText(words).width, top + high);
+  d.states.push({ node, words, x, y: top + high / 2 });
+  return words;
+};
+
 /** Draws a node's bands: under its line if there is room, so that they leave the events visible. */
 d.drawStates = (node, y) => {
   const { pen } = d;
   const high = Math.min(sb.px(18), (0.8 * d.lane) / rows.length);
-  const top = rows.length * high + sb.px(4) <= 0.7 * d.lane ? y + sb.px(4) : y - (rows.length * high) / 2;
-  const hasDetectors = rows.filter(({ kind }) => kind === 'suspicion').length > 1;
+  const first = rows.length * high + sb.px(4) <= d.lane / 2 ? y + sb.px(4) : y - (rows.length * high) / 2;
   rows.forEach(({ kind, detector, periods }, row) => {
-    const { color, sign, text } = KINDS[kind];
-    const prefix = hasDetectors && kind === 'suspicion' ? `${detector} ` : '';
+    const { color, sign, texts } = KINDS[kind];
+    const top = first + row * high;
     for (const [from_us, until_us, items] of periods[node]) {
       if (until_us < sb.span.from_us || from_us > Math.min(sb.span.until_us, sb.covered())) continue;
       const [from, until] = [Math.max(d.left, d.at(from_us)), Math.min(d.width - 12, d.at(until_us))];
-      const y = top + row * high;
       pen.fillStyle = sb.faded(color, 0.26);
-      pen.fillRect(from, y, Math.max(1, until - from), high - 1);
+      pen.fillRect(from, top, Math.max(1, until - from), high - 1);
       pen.fillStyle = sb.color(color);
-      if (from_us >= sb.span.from_us) pen.fillRect(from, y, 1.5, high - 1);
-      const [left, right] = running(node, Math.max(from_us, sb.span.from_us), until_us).map(d.at);
-      const room = Math.min(d.end, until, right) - Math.max(from, left) - sb.px(8);
-      pen.font = sb.font(12, 600);
-      const words = high >= sb.px(12) && room > 0 && [prefix + text(items), items].find((one) => one && pen.measureText(one).width <= room);
-      if (words !== prefix + text(items)) d.signs.add(hasDetectors && prefix ? `red bands: suspicions by ${detectors()}` : sign);
-      if (!words) continue;
-      const x = Math.max(from, left) + sb.px(5);
-      d.labels.take(x, y, x + pen.measureText(words).width, y + high);
-      d.states.push({ node, words, x, y: y + high / 2 });
+      if (from_us >= sb.span.from_us) pen.fillRect(from, top, 1.5, high - 1);
+      const labels = texts(items, detector);
+      if (label(node, labels, [from_us, until_us], top, high) !== labels[0]) d.signs.add(sign());
     }
   });
 };
-
-const detectors = () => rows.filter(({ kind }) => kind === 'suspicion').map(({ detector }) => detector).join(', then ');
 
 /** Writes the bands' labels, over the messages. */
 d.writeStates = () => {
