@@ -80,7 +80,7 @@ def views(browser: Any, folder: Path) -> Iterator[Path]:
     scenario = load(SCENARIO)
     file = folder / "run.html"
     write_page(run_scenario(scenario, scenario.seeds[0]), file)
-    page = open_page(browser, file)
+    page = open_page(browser, file, "#panels=diagram,events,about,node")
     page.evaluate("([from, until]) => splitbrain.setSpan(from, until)", [*SPAN_US])
     page.evaluate("us => splitbrain.goTime(us)", MOMENT_US)
     yield screenshot(page, folder / "view.png")

@@ -70,10 +70,10 @@ def test_attempt_that_breaks_the_correct_protocol_does_not_count() -> None:
         ("blocked-commit", "{at: 2s, for: 1ms, partition: [[n2]]}", "affected no node or message"),
         ("blocked-commit", "{at: 1005ms, for: 3s, partition: [[n2]]}", "nobody commits"),
         ("blocked-commit", "{at: 1025ms, for: 3s, partition: [[n1]]}", "only the coordinator"),
-        ("blocked-commit", "{at: 1025ms, for: 20ms, partition: [[n2]]}", "nobody aborts"),
+        ("blocked-commit", "{at: 1025ms, for: 20ms, pause: n2}", "nobody aborts"),
         ("gossip-spread", "{at: 1s, for: 3s, partition: [[n7]]}", "once your fault has ended"),
         ("gossip-spread", "{at: 20s, for: 1s, pause: n7}", "before your fault begins"),
-        ("heartbeat-v-phi", "{at: 30s, for: 1s, pause: n2}", "watching n2"),
+        ("heartbeat-v-phi", "{at: 30s, for: 1s, pause: n2}", "at 31.00 s"),
         ("three-phase-commit", "{at: 1005ms, crash: n1}", "In your run: at 1.005 s, n1"),
         pytest.param(
             "raft-election", "{at: 2s, crash: leader}", "different terms", marks=pytest.mark.slow

@@ -76,7 +76,7 @@ def advice(scene: Scene) -> str:
     at_us, node, first, _ = later[0]
     said = f"At {at_us / 1e6:.2f} s, {node} {'commits' if first.commit else 'aborts'}"
     if first.commit:
-        return f"{said}, and nobody aborts. Keep the decision from one participant for longer"
+        return f"{said}, and nobody aborts. One participant must miss the decision"
     if any(seen.commit for _, _, seen, _ in decided if seen.tx == first.tx):
         return f"{said}, and only the coordinator commits. One participant must get the decision"
     return f"{said}, and nobody commits. The coordinator must first receive three yes votes"
