@@ -79,7 +79,7 @@ def test_playback_advances_and_pauses(page: Any) -> None:
 
 def test_event_list_describes_events_as_text(page: Any) -> None:
     """A screen reader can follow the first transaction's prepare, vote and decision."""
-    page.evaluate("splitbrain.visit(23)")
+    page.evaluate("splitbrain.open('events'); splitbrain.visit(23)")
     rows = page.locator(".event")
     until(page, "document.querySelector('[data-event=\"23\"][aria-selected=true]')")
     reported = [" ".join(text.split()) for text in rows.all_inner_texts()]

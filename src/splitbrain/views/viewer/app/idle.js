@@ -2,7 +2,7 @@
 // scale while a message is in flight, so equal latencies have equal slopes.
 
 const d = sb.diagram;
-const READABLE = 10; // pixels across, of the median message
+const READABLE = 0.01; // the median latency as a part of the span: not in pixels, so that a class's screens agree
 const MIN_GAIN = 2; // how much wider it must get to be worth an uneven axis
 const LINEAR = { us: null, at: null, gaps: [] };
 let axis = LINEAR; // `us` and `at` (0 to 1) are the corners of the mapping; gaps: [[from µs, until µs]]
@@ -24,7 +24,7 @@ const compress = () => {
   const all = flights();
   const latencies = all.map(([sent, arrived]) => arrived - sent).filter(Boolean).sort((a, b) => a - b);
   const median = latencies[latencies.length >> 1];
-  if (!median || (median / (until - from)) * sb.room() >= sb.px(READABLE)) return LINEAR;
+  if (!median || median >= READABLE * (until - from)) return LINEAR;
   const margin = median / 5;
   const gaps = [];
   let idle = from; // since when
@@ -45,7 +45,7 @@ const compress = () => {
 /** Chooses the axis for the events in view. */
 d.measureIdle = () => {
   const applies = d.compress && !d.causal && !d.isDense();
-  const wanted = [applies, sb.span.from_us, sb.span.until_us, sb.room(), sb.px(1), sb.filter, sb.seen().nodes].join();
+  const wanted = [applies, sb.span.from_us, sb.span.until_us, sb.filter, sb.seen().nodes].join();
   if (key !== wanted) axis = applies ? compress() : LINEAR;
   key = wanted;
   d.gaps = axis.gaps;

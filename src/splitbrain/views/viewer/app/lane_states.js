@@ -54,6 +54,7 @@ const label = (node, texts, [from_us, until_us], top, high) => {
 
 /** Draws a node's bands: under its line if there is room, so that they leave the events visible. */
 d.drawStates = (node, y) => {
+  if (d.order) return; // vector clocks are written there
   const { pen } = d;
   const high = Math.min(sb.px(18), (0.8 * d.lane) / rows.length);
   const first = rows.length * high + sb.px(4) <= d.lane / 2 ? y + sb.px(4) : y - (rows.length * high) / 2;
