@@ -181,7 +181,7 @@ def biting() -> RunResult:
 
 
 def test_run_text_is_never_interpreted_as_html(open_page: Open, biting: RunResult) -> None:
-    page = open_page(biting)
+    page = open_page(biting, "#panels=diagram,events,about,node")
     page.evaluate("splitbrain.setFilter('type=Put')")
     assert "</script><img" in page.inner_text("h1")
     until(page, "document.querySelector('.rows').innerText.includes('onerror')")
