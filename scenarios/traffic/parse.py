@@ -252,6 +252,7 @@ _KEYS: Keys = {
     "from": ("from_us", parse_duration),
     "until": ("until_us", lambda value: None if value is None else parse_duration(value)),
     "client": ("options", partial(_options, keys=_CLIENT, what="a client", make=_client_options)),
+    "pinned": ("pinned", parse_flag),
     "calls": ("calls", parse_calls),
     "also": ("also", parse_calls),
 }

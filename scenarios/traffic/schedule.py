@@ -28,10 +28,9 @@ from typing import Any, Protocol, TypeVar
 
 from splitbrain.protocols.api import MS
 from splitbrain.protocols.client import info
-from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.clients.session_client import ClientStarted, SessionClient
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.traffic.budgeted_clients import with_retry_budget
+from splitbrain.scenarios.traffic.client_processes import client_process
 from splitbrain.scenarios.traffic.generators import CommandGenerator
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import ScriptedCall, Traffic, postponed_load
@@ -127,9 +126,8 @@ def schedule(
         )
         return traffic.names
     names = traffic.names
-    client = client_class_for_commands(with_retry_budget(client, traffic.options), traffic.commands)
     for name in names:
-        cluster.add(name, client(me=name, servers=known, options=traffic.options))
+        cluster.add(name, client_process(client, traffic, name, known))
 
     def start(offset_us: int) -> None:
         _make_calls(cluster, (*traffic.calls, *traffic.also), offset_us)

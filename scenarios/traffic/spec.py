@@ -91,6 +91,7 @@ class Traffic(Commands):
         from_us: Start time of the traffic.
         until_us: Time after which no operation is invoked; None for the end of the run.
         options: The clients' timeout, retry and queueing policy.
+        pinned: Whether client i uses only server i, wrapping around if there are more clients.
         calls: Scripted calls that replace the loop.
         also: Scripted calls in addition to the loop.
     """
@@ -106,6 +107,7 @@ class Traffic(Commands):
     options: ClientOptions = field(default_factory=ClientOptions)
     calls: tuple[ScriptedCall, ...] = ()
     also: tuple[ScriptedCall, ...] = ()
+    pinned: bool = False
 
     def __post_init__(self) -> None:
         try:

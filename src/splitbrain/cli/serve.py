@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from splitbrain.classroom.live.access_tokens import Addresses
     from splitbrain.classroom.live.export import SessionStore
     from splitbrain.classroom.live.page_data import GuideFactory
+    from splitbrain.classroom.live.playgrounds import Playground
     from splitbrain.classroom.live.server import Server
     from splitbrain.classroom.live.session import Session
     from splitbrain.classroom.live.shared_session import Room
@@ -45,12 +46,13 @@ SCHEMA = "splitbrain.serve/1"
 
 
 @with_examples(
+    "splitbrain serve raft --open                            # a playground",
     "splitbrain serve raft-split-brain --open",
     "splitbrain serve raft-split-brain --set 'faults=[]'     # nothing fails unless you break it",
     "splitbrain serve my-scenario.yaml --seed 7 --out lecture-3",
     "splitbrain serve raft-figure-8 --bind 192.168.1.20      # students can watch",
 )
-@scenario_argument()
+@scenario_argument(metavar="PROTOCOL|NAME|FILE")
 @seed_option
 @override_options
 @click.option(
@@ -90,17 +92,48 @@ def command(
 ) -> None:
     """Run a scenario live in the browser: crash, partition and heal nodes, rewind and branch.
 
+    A PROTOCOL opens its playground: heartbeat, phi-accrual, gossip, raft or two-phase-commit.
+
     Every action that you take is added to the scenario, so the run can be replayed exactly. Each
     modified branch of the run is saved as a scenario file. Ctrl-C stops the server; repeat the
     command with --out FOLDER to resume the session at the same URLs.
     """
     from splitbrain.classroom.live.session import Session
     from splitbrain.scenarios.loader import load_scenario
+    from splitbrain.scenarios.reading.overrides import parse_assignment
 
-    loaded = load_scenario(scenario, changes)
+    playground = _playground(scenario, out)
+    if playground is None:
+        loaded = load_scenario(scenario, changes)
+    else:
+        loaded = playground.scenario(dict(map(parse_assignment, changes)))
     session = Session(loaded, seed)
     click.get_current_context().call_on_close(session.close)
-    with_server(session, address, port, out, stop_us=stop_us, opens=opens, as_json=as_json)
+    with_server(
+        session,
+        address,
+        port,
+        out,
+        stop_us=stop_us,
+        opens=opens,
+        as_json=as_json,
+        playground=playground,
+    )
+
+
+def _playground(name: str, out: Path | None) -> Playground | None:
+    """Return the playground that ``name`` stands for, or None if it means a scenario.
+
+    ``two-phase-commit`` is also a bundled scenario, whose saved classes must still resume.
+    """
+    from splitbrain.classroom.live.export import saved_scenario_name
+    from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+    from splitbrain.scenarios.process.core_protocols import core_protocol
+
+    core = core_protocol(name)
+    if core is None or Path(name).is_file() or (out and saved_scenario_name(out) == name):
+        return None
+    return PLAYGROUNDS[core.name]
 
 
 def with_server(
@@ -114,6 +147,7 @@ def with_server(
     as_json: bool = False,
     guiding: GuideFactory | None = None,
     name: str = "",
+    playground: Playground | None = None,
 ) -> None:
     """Serve the interactive ``session`` until Ctrl-C.
 
@@ -138,7 +172,7 @@ def with_server(
     with _lock_session(folder):
         stays = _resume_session(keeper, session)
         keep(session)
-        room = Room(session, keep, stop_us, guiding)
+        room = Room(session, keep, stop_us, guiding, playground)
         try:
             server = _server(room, keeper, address, port)
             stays = stays or out is not None

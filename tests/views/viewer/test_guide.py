@@ -80,4 +80,4 @@ def test_every_panel_of_the_page_may_be_opened():
     scripts = (files("splitbrain.views.viewer") / "app").iterdir()
     texts = [one.read_text() for one in scripts if one.name.endswith(".js")]
     found = [name for text in texts for name in re.findall(r"sb\.panel\(\{\s*id: '(\w+)'", text)]
-    assert sorted(found) == sorted(PANELS)
+    assert sorted(found) == sorted((*PANELS, "playground"))  # it needs a session of its own

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import NamedTuple
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.session import Branch, Session
@@ -27,6 +27,7 @@ class LivePayload(NamedTuple):
     page: PageData
     guide: Guide | None
     finding: Finding | None
+    narration: Sequence[Mapping[str, Any]] = ()
 
 
 class RunSnapshot(NamedTuple):

@@ -24,12 +24,13 @@ from splitbrain._runtime.text import truncate
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.scenario_descriptions import DescribedFaults
 from splitbrain.classroom.live.user_actions import ActionContext, apply_action
-from splitbrain.scenarios.loader import from_bytes, from_value
+from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.plan import serialize_plan
+from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
 __all__ = ["Act", "Branch", "Replay", "Session"]
@@ -151,7 +152,12 @@ class Session:
     # -- acting ---------------------------------------------------------------------------
 
     def act(
-        self, line: Mapping[str, Any], after: int | None = None, seen: int | None = None
+        self,
+        line: Mapping[str, Any],
+        after: int | None = None,
+        seen: int | None = None,
+        *,
+        at_us: int | None = None,
     ) -> Act:
         """Apply a user action to the run.
 
@@ -160,6 +166,7 @@ class Session:
             after: The id of the event after which it takes effect. Defaults to the latest event.
             seen: The last event that the user has viewed. If it is later than ``after``, the
                 current branch is preserved and the action starts a new one.
+            at_us: The time at which it takes effect, instead of ``after``.
 
         Raises:
             FieldError: If the action is not possible. The session is unchanged.
@@ -171,8 +178,11 @@ class Session:
         for name, event in (("after", after), ("seen", after if seen is None else seen)):
             if type(event) is not int or not -1 <= event < count:
                 raise FieldError(event, f"an event id from -1 to {count - 1}", path=(name,))
-        at_us = course.moment_after(after)
-        kept = branch.before(course.time_of(after))
+        if at_us is None:
+            at_us, kept = course.moment_after(after), branch.before(course.time_of(after))
+        else:
+            course.run_to(at_us)
+            kept = branch.before(at_us)
         scene = self._scene(kept[-1].scenario if kept else branch.origin, at_us)
         changed, text = apply_action(line, scene)
         scenario = self._described.update_description(changed)
@@ -186,6 +196,20 @@ class Session:
         self._cache(self.current, created)
         return act
 
+    def set_parameter(self, path: str, value: object) -> None:
+        """Start a branch with the same actions, in which the setting at ``path`` has ``value``.
+
+        Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
+        """
+        branch, change = self.branch, {path: value}
+        setting = Act(0, f"{path.rpartition('.')[2]} = {value}", branch.origin)
+        start = branch.before(0)  # earlier settings
+        if start:
+            setting = replace(setting, scenario=start[-1].scenario)
+        changed = (setting, *branch.acts[len(start) :])
+        acts = (*start, *(replace(a, scenario=scenario_of(a.scenario, change)) for a in changed))
+        self._add(branch, acts[:-1], acts[-1], fork=True, name=setting.text)
+
     def _scene(self, scenario: Scenario, at_us: int) -> ActionContext:
         course = self.course
         seen = course.result(checked=False)
@@ -197,7 +221,9 @@ class Session:
 
         return ActionContext(scenario, at_us, seen.usage, seen.cluster.lifecycle, cluster)
 
-    def _add(self, branch: Branch, kept: tuple[Act, ...], act: Act, *, fork: bool) -> None:
+    def _add(
+        self, branch: Branch, kept: tuple[Act, ...], act: Act, *, fork: bool, name: str = ""
+    ) -> None:
         """Append a user action to ``branch``, or start a new branch with the action.
 
         A new branch is started if ``fork`` is true or ``branch`` is the unmodified scenario.
@@ -213,7 +239,7 @@ class Session:
             return
         if len(self.branches) >= MAX_BRANCHES:
             raise FieldError(len(self.branches) + 1, f"at most {MAX_BRANCHES} branches")
-        name = self._unique_name(act.text)
+        name = self._unique_name(name or act.text)
         created = Branch(name, branch.origin, (*kept, act), branch.name, act.at_us)
         self.branches = _with_parents({**self.branches, name: created})
         self.current = name
@@ -282,6 +308,12 @@ class Session:
         """Return a branch (by default the current one) as scenario YAML for `splitbrain run`."""
         branch = self.branch if name is None else self._lookup(name)
         return yaml_text(dict(branch.scenario.raw))
+
+    def text_until(self, us: int) -> str:
+        """Return the current branch as scenario YAML that ends at time ``us``."""
+        acts = self.branch.before(us)
+        scenario = acts[-1].scenario if acts else self.branch.origin
+        return yaml_text({**scenario.raw, "duration": format_duration(us)})
 
     def replay(self) -> Replay:
         """Rerun the current branch from its exported YAML and compare it with the live run."""

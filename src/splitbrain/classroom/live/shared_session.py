@@ -14,7 +14,9 @@ from dataclasses import asdict, fields
 from typing import Any
 
 from splitbrain.classroom.live.export import branch_summary
+from splitbrain.classroom.live.narration import narrate
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload, RunSnapshot
+from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.quiz_answers import Answers, Disclosures
 from splitbrain.classroom.live.session import Session
 from splitbrain.protocols.spec import spec_of
@@ -60,6 +62,7 @@ class Room:
             the run, renames a branch or switches to another branch.
         stop_us: The simulated time at which to pause until a user continues; None for no pause.
         guiding: A function that builds a lesson's guided tour once the run has finished.
+        playground: The playground that the pages show. The run then advances on request only.
     """
 
     def __init__(
@@ -68,9 +71,12 @@ class Room:
         changed: Callable[[Session], object] | None = None,
         stop_us: int | None = None,
         guiding: GuideFactory | None = None,
+        playground: Playground | None = None,
     ) -> None:
         self.session, self._changed = session, changed or (lambda session: None)
-        self._guiding = guiding
+        self._guiding, self._playground = guiding, playground
+        if playground is not None and stop_us is None:
+            stop_us = round(session.look.get("us", 0)) + playground.lookahead_us
         self._lock = threading.Condition()
         self._closed = False
         end_us = session.branch.scenario.duration_us
@@ -103,7 +109,13 @@ class Room:
         The worker thread finishes the run, because checking a completed run is slow.
         """
         last_us = min(self._stop_us, self.session.branch.scenario.duration_us - 1)
-        self.session.run_to(max(from_us + 1, min(from_us + AHEAD_US, last_us)))
+        if self._playground is None:
+            last_us = min(from_us + AHEAD_US, last_us)
+        self.session.run_to(max(from_us + 1, last_us))
+
+    def _stop_at(self, until: Any) -> None:
+        end_us = self.session.branch.scenario.duration_us
+        self._stop_us = end_us if until is None else min(parse_duration(until), end_us)
 
     def _unfinished(self) -> bool:
         course = self.session.course
@@ -224,6 +236,7 @@ class Room:
             "clients": list(clients),
             "commands": {c.__name__.lower(): _names(c) for c in commands},
             "operations": {operation.__name__: _names(operation) for operation in operations},
+            "playground": self._playground and asdict(self._playground),
         }
 
     def data(self) -> LivePayload:
@@ -234,7 +247,12 @@ class Room:
                 if self._packed is not None and self._packed.version == version:
                     return self._packed
                 snapshot = RunSnapshot.of(self.session)
-            self._packed = snapshot.payload(version, run, self._guiding)
+                narration = (
+                    narrate(snapshot.course.result(checked=False)) if self._playground else []
+                )
+            self._packed = snapshot.payload(version, run, self._guiding)._replace(
+                narration=narration
+            )
             if self._packed.guide is not None:
                 with self._lock:
                     self._disclosures.use(self._packed.guide)
@@ -248,7 +266,10 @@ class Room:
         """Execute a command of the form ``{"do": name, …}``.
 
         * ``act``: apply ``act`` (`live.user_actions`). ``after`` and ``seen``
-          are as in `Session.act`, and ``run`` identifies the run that the client displays.
+          are as in `Session.act`, and ``run`` identifies the run that the client displays. A
+          playground gives the time ``us`` instead, and the time ``until`` which to simulate.
+        * ``set``: repeat the actions with the setting at ``path`` changed to ``value``.
+        * ``save``: return the ``text`` of the scenario up to time ``us``.
         * ``run``: continue until time ``until``, or to the end if it is null.
         * ``switch``: make ``branch`` the current branch.
         * ``rename``: rename ``branch`` to ``to``.
@@ -279,34 +300,62 @@ class Room:
             self._notify("state")
             yield
 
-    def _do_act(self, act: Any, after: Any, seen: Any, run: Any) -> dict[str, Any]:
+    def _time(self, us: Any) -> int:
+        end_us = self.session.branch.scenario.duration_us
+        if type(us) is not int or not 0 < us <= end_us:
+            raise FieldError(us, f"a time in µs, from 1 to {end_us}", path=("us",))
+        return us
+
+    def _do_act(
+        self, act: Any, after: Any, seen: Any, run: Any, us: Any = None, until: Any = None
+    ) -> dict[str, Any]:
         if not isinstance(act, Mapping) or not all(isinstance(key, str) for key in act):
             raise FieldError(act, 'an action such as {"crash": "n1"}', path=("act",))
         with self._slow_command():
             if run != self._run:
                 here = f"the classroom's current run ({self.session.current}); reload it first"
                 raise StaleRunError(run, here, path=("run",))
-            done = self.session.act(act, after, seen)
+            if until is not None:
+                self._stop_at(until)
+            done = self.session.act(act, after, seen, at_us=None if us is None else self._time(us))
             self._run_ahead(done.at_us)
             self.session.look = {**self.session.look, "us": done.at_us}
             self._changed(self.session)
             self._publish()
             return {"at_us": done.at_us, "text": done.text, **self.state()}
 
+    def _do_set(self, path: Any, value: Any) -> dict[str, Any]:
+        offered = (
+            {p.path: p.values for p in self._playground.parameters} if self._playground else {}
+        )
+        if not isinstance(path, str) or path not in offered:
+            raise unknown_name_error(path, offered, "a parameter of the playground", ("path",))
+        if value not in offered[path]:
+            raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
+        with self._slow_command():
+            self.session.set_parameter(path, value)
+            return self._show_branch()
+
+    def _do_save(self, us: Any) -> dict[str, Any]:
+        with self._lock:
+            return {"text": self.session.text_until(self._time(us))}
+
     def _do_run(self, until: Any) -> dict[str, Any]:
         with self._lock:
-            end_us = self.session.branch.scenario.duration_us
-            self._stop_us = end_us if until is None else min(parse_duration(until), end_us)
+            self._stop_at(until)
             self._notify("state")
             return self.state()
 
     def _do_switch(self, branch: Any) -> dict[str, Any]:
         with self._slow_command():
             self.session.switch(branch)
-            self._changed(self.session)
-            self._run_ahead(0)
-            self._publish()
-            return self.state()
+            return self._show_branch()
+
+    def _show_branch(self) -> dict[str, Any]:
+        self._changed(self.session)
+        self._run_ahead(0)
+        self._publish()
+        return self.state()
 
     def _do_rename(self, branch: Any, to: Any) -> dict[str, Any]:
         with self._lock:
@@ -347,7 +396,9 @@ class Room:
 
 
 _KEYS: Mapping[str, tuple[str, ...]] = {
-    "act": ("act", "after", "seen", "run"),
+    "act": ("act", "after", "seen", "run", "us", "until"),
+    "set": ("path", "value"),
+    "save": ("us",),
     "run": ("until",),
     "switch": ("branch",),
     "rename": ("branch", "to"),

@@ -208,6 +208,16 @@ class Lab:
         self._room = TabRoom(Session(load_user_scenario(scenario, protocol), seed))
         return {"page": self._room.page()}
 
+    def do_play(self, name: str) -> dict[str, Any]:
+        """Start a core protocol's playground and return its page."""
+        from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+        from splitbrain.classroom.live.session import Session
+        from splitbrain.classroom.site.offline_classroom import TabRoom
+
+        playground = PLAYGROUNDS[name]
+        self._room = TabRoom(Session(playground.scenario()), playground=playground)
+        return {"page": self._room.page()}
+
     def do_lesson(
         self, name: str, minutes: int = 15, exercise: bool = False, attempt: str = "{}"
     ) -> dict[str, Any]:
@@ -333,3 +343,4 @@ def import_all() -> None:
     text = (LIBRARY / "rumor-push.yaml").read_text(encoding="utf-8")
     for word in ("run", "live"):
         lab.answer(json.dumps({"do": word, "scenario": text}))
+    lab.do_play("raft")

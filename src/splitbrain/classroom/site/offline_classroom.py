@@ -7,6 +7,7 @@ from contextlib import suppress
 from typing import Any
 
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload
+from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.live.shared_session import SLICE_US, Room, StaleRunError, error_body
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -19,9 +20,14 @@ __all__ = ["TabRoom"]
 class TabRoom(Room):
     """A single-user classroom without a worker thread. The caller drives it with `advance`."""
 
-    def __init__(self, session: Session, guiding: GuideFactory | None = None) -> None:
+    def __init__(
+        self,
+        session: Session,
+        guiding: GuideFactory | None = None,
+        playground: Playground | None = None,
+    ) -> None:
         with suppress(RuntimeError):  # Room.__init__ ends by starting a thread; Pyodide cannot
-            super().__init__(session, guiding=guiding)
+            super().__init__(session, guiding=guiding, playground=playground)
         self._known: dict[str, int] = {}
 
     def _work(self) -> None:
@@ -70,4 +76,5 @@ class TabRoom(Room):
 
 def _about(shown: LivePayload) -> dict[str, Any]:
     finding = shown.finding and shown.finding.to_json()
-    return {"version": shown.version, "run": shown.run, "finding": finding}
+    about = {"version": shown.version, "run": shown.run}
+    return {**about, "finding": finding, "narration": shown.narration}

@@ -10,7 +10,7 @@ from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.trace.validate import Event
 
-_HEARTBEAT_MS = 60
+_LEAD_IN_US = 270_000
 _SEED = 4  # without split votes, which would keep the visitor waiting
 SCENARIO = f"""\
 name: crash-the-leader
@@ -18,7 +18,7 @@ title: Five Raft servers lose three leaders
 protocol: raft
 parameters:
   election_timeout: [150ms, 300ms]
-  heartbeat: {_HEARTBEAT_MS}ms
+  heartbeat: 60ms
   pre_vote: false
 nodes: 5
 link: {{latency: 29ms}}
@@ -30,22 +30,20 @@ checks: [replicated-log]
 duration: 7s
 seeds: [{_SEED}]
 """
-"""With a constant latency, heartbeats are periodic: the page can repeat one without a seam."""
 
 
 def recording() -> dict[str, Any]:
     """Run `SCENARIO` and return the data for ``app/opening.js``. Times are in µs.
 
-    ``stops`` are the times before which playback waits for a click: each fault, and the end.
+    The page loops from just before the first crash until the end.
     """
     scene = Scene(run_scenario(from_bytes(SCENARIO.encode()), _SEED))
     events = scene.events
-    faults = {event["t"] for event in events if event["kind"] in ("crash", "recover")}
     nodes = [event["node"] for event in events if event["kind"] == "start"]
     return {
         "scenario": SCENARIO,
-        "period": 1000 * _HEARTBEAT_MS,
-        "stops": [*sorted(faults), scene.run.end_us - 1000 * _HEARTBEAT_MS],
+        "from": next(one["t"] for one in events if one["kind"] == "crash") - _LEAD_IN_US,
+        "until": scene.run.end_us,
         "nodes": {node: [*_states(events, node)] for node in nodes},
         "messages": [
             (events[one["cause"]]["t"], one["t"], one["src"], one["node"], one["value"]["$"])

@@ -10,14 +10,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from splitbrain.protocols.clients.custom_commands import client_class_for_commands
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.loader import from_value, load_scenario, read_raw
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.registry import resolve
-from splitbrain.scenarios.traffic.budgeted_clients import with_retry_budget
+from splitbrain.scenarios.traffic.client_processes import client_process
 from splitbrain.search.model_checking.checks import with_checks
 from splitbrain.search.model_checking.client_calls import (
     traffic_calls_by_client,
@@ -88,10 +87,7 @@ def model_of_scenario(
         operations |= first
         kinds = scenario.kinds
         for name in first:
-            client = with_retry_budget(
-                client_class_for_commands(kinds.client, traffic.commands), traffic.options
-            )
-            nodes[name] = client(me=name, servers=kinds.servers, options=traffic.options)
+            nodes[name] = client_process(kinds.client, traffic, name, kinds.servers)
         if not traffic.calls:
             left_out.append(f"the traffic after the first calls of {len(first)} clients")
     if scenario.simpy:

@@ -35,13 +35,14 @@ _ORDER = """
     charts chart_decided chart_told chart_dead chart_leaders chart_counts output
     ring merkle quorum_votes quorums
     svg picture print export compare
-    live answers join cut room inbox follow
+    live answers join cut room inbox
+    playground playground_picture playground_protocols follow
     explanation_bars explanation_diagram explanation
     page
 """
 SCRIPTS = tuple(_ORDER.split())
 """The viewer's scripts in load order. ``page`` is the entry point and must be last."""
-STYLES = ("style", "panels", "guide", "logs", "live", "explanation", "print")
+STYLES = ("style", "panels", "guide", "logs", "live", "playground", "explanation", "print")
 
 
 def write_page(run: AnyRun | PageData, file: Path, **more: Any) -> PageData:

@@ -18,7 +18,11 @@ const home = () => {
     sb.el(
       'section', { id: 'hero' },
       sb.el('div', { id: 'pitch' }, sb.el('h1', {}, 'Break a distributed system'), sb.el('p', {}, 'Crash servers, partition the network and replay every message, in a deterministic simulator.')),
-      sb.opening.figure, sb.opening.controls,
+      sb.opening.figure,
+      sb.el(
+        'div', { id: 'invitation' }, sb.el('a', { id: 'play', class: 'primary', href: '#play=raft' }, 'Open the playground'),
+        sb.el('p', {}, Object.entries(sb.given.playgrounds).map(([name, title]) => sb.el('a', { href: `#play=${name}` }, title))),
+      ),
     ),
     sb.el('div', { id: 'paths' }, sb.paths().map(([href, name, text]) => sb.el('a', { href, class: 'card' }, sb.el('h2', {}, `${name} →`), sb.el('p', {}, text)))),
     last ? sb.el('p', { id: 'resume' }, 'Continue with ', sb.linkTo(last.name, {}, last.title)) : '',

@@ -45,7 +45,9 @@ let opened = null;
 
 const route = () => {
   const starter = !location.hash && given.items[0]?.name === 'own' ? 'own' : null;
-  const item = sb.item(new URLSearchParams(location.hash.slice(1)).get('open') ?? starter);
+  const address = new URLSearchParams(location.hash.slice(1));
+  const item = sb.item(address.has('play') ? `play/${address.get('play')}` : address.get('open') ?? starter);
+  if (!item) sb.viewer()?.play?.(false);
   sb.renew(document.getElementById('bar'), bar());
   browse.replaceChildren(...(item ? [] : sb.screen(location.hash)));
   browse.scrollTop = 0;

@@ -87,7 +87,7 @@ const start = async (command) => {
   update({ running: false, status: '', report: reply?.report ?? '' });
   const [error] = state.errors;
   if (error) update({ side: 'write', tab: error.in === 'run' ? state.tab : error.in });
-  if (reply) show(reply, ['live', 'lesson'].includes(command.do));
+  if (reply) show(reply, ['live', 'lesson', 'play'].includes(command.do));
 };
 
 const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
@@ -97,9 +97,13 @@ const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
     if (reply.mistakes) throw new Error(reply.mistakes[0].text);
     return reply.page;
   };
-  sb.show(page, live, { variant, exercise: () => sb.navigate(`exercise/${lesson}`) });
+  const go = (hash) => {
+    location.hash = hash;
+  };
+  sb.show(page, live, { variant, exercise: () => sb.navigate(`exercise/${lesson}`), playgrounds: sb.given.playgrounds, play: (name) => go(`play=${name}`), home: () => go('home') });
   const viewer = sb.viewer();
   if (lesson) return;
+  if (state.side === 'playground') return followPlayground(viewer);
   viewer.on('ready', () => {
     viewer.setLesson(false); // the lab shows an exercise's task itself
     viewer.openPanels(live ? ['topology', 'live'] : [picture, 'events']);
@@ -114,6 +118,14 @@ const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
     update({ verdict: final ? { verdict: finding.good ? 'solved' : 'not yet', label: finding.says, why: finding.why } : null });
   });
 };
+
+/** Gives the playground the whole window. Its "All tools" brings back the editor, with the run so far. */
+const followPlayground = (viewer) => viewer.on('ready', () => viewer.on('panels', async () => {
+  const side = viewer.openPanels().includes('playground') ? 'playground' : 'see';
+  if ((side === 'playground') === (state.side === 'playground')) return;
+  update({ side });
+  if (side === 'see' && !drafts[state.item.name]) fill({ scenario: (await viewer.tell({ do: 'save', us: viewer.playground.nextTick() }))?.text });
+}));
 
 /** Shows why the run failed, and links the steps that ran the student's code to their lines. */
 const explain = (viewer) => {
@@ -150,7 +162,9 @@ const open = (item, autorun = true) => {
   const waits = drafts[item.name] || item.group === 'Shared';
   const tab = item.code || item.name === 'own' ? 'protocol' : 'scenario';
   update({ ...blank(), item, tab, seed: item.seed ?? '', side: waits || item.exerciseOf || item.name === 'own' ? 'write' : 'see' });
-  if (autorun && !waits) run();
+  if (item.play) update({ side: 'playground' });
+  if (autorun && item.play) start({ do: 'play', name: item.play });
+  else if (autorun && !waits) run();
 };
 
 const showProtocol = async () => {

@@ -27,9 +27,10 @@ const exercises = sb.given.items.filter(({ exercise }) => exercise).map(({ lesso
   { ...exercise, name: `exercise/${lesson}`, title: `Exercise: ${title}`, exerciseOf: lesson }
 ));
 const opening = { name: 'opening/raft', title: 'Crash the leader', scenario: sb.given.opening.scenario, picture: 'topology' };
+const playgrounds = Object.entries(sb.given.playgrounds).map(([play, title]) => ({ name: `play/${play}`, title: `${title} playground`, play }));
 
-/** Finds a lesson (it has `lesson`), an exercise (`exerciseOf`) or a scenario by name. */
-sb.item = (name) => [...sb.given.items, ...exercises, opening, ...sb.saved.others].find((one) => one.name === name);
+/** Finds a lesson (it has `lesson`), an exercise (`exerciseOf`), a playground (`play`) or a scenario by name. */
+sb.item = (name) => [...sb.given.items, ...exercises, opening, ...playgrounds, ...sb.saved.others].find((one) => one.name === name);
 
 sb.button = (label, onclick, attributes = {}) => sb.el('button', { type: 'button', onclick, data: { key: attributes.id ?? label }, ...attributes }, label);
 sb.linkTo = (name, attributes, ...children) => sb.el('a', { href: `#${new URLSearchParams({ open: name })}`, ...attributes }, children);

@@ -13,7 +13,7 @@ let told = ''; // what the class knows of this page
 let waits = 0;
 
 const tell = () => {
-  if (waits || !sb.mayAct()) return;
+  if (waits || !sb.mayAct() || !sb.extra.live.token) return; // the lab has no students
   waits = setTimeout(() => {
     waits = 0;
     const look = JSON.stringify(here());
@@ -22,7 +22,7 @@ const tell = () => {
     sb.tell({ do: 'look', ...here() });
   }, 200);
 };
-for (const name of ['cursor', 'span', 'select', 'filter', 'panels']) sb.on(name, tell);
+for (const name of ['cursor', 'span', 'select', 'filter', 'panels', 'play']) sb.on(name, tell);
 
 /** Does what moves this page although nobody has moved it here: the class stays where it is. */
 sb.unseen = async (change) => {
@@ -44,9 +44,10 @@ sb.follow = (look = sb.live.look) => {
     sb.turnTo(chapter);
     taken.delete('panels'); // a chapter opens its own
   }
-  if (Math.abs(sb.now - us) >= 1) sb.goTime(us, true);
+  if (Math.abs(sb.now - us) >= (sb.playing() ? sb.speed * 5e5 : 1)) sb.goTime(us, true);
   if (view === undefined) sb.reveal(sb.now);
   else takeOver(new URLSearchParams(view));
+  if (!sb.playing() && Math.abs(sb.now - us) >= 1) sb.goTime(us, true); // it may just have stopped playing
 };
 
 const takeOver = (view) => {

@@ -114,6 +114,8 @@ const catchUp = async () => {
   while (loaded < sb.live.state.version && !sb.live.gone) await (loading ??= load());
 };
 
+sb.catchUp = catchUp;
+
 const load = async () => {
   try {
     while (loaded < sb.live.state.version) {
@@ -122,6 +124,7 @@ const load = async () => {
       const data = await answer.json();
       if (data.run !== run) seen = -1;
       if (place !== null) sb.now = place;
+      given().narration = data.narration;
       if (data.guide) sb.extra.guide = data.guide;
       if (data.guide) given().finding = data.finding;
       await (place === null ? sb.unseen(() => sb.load(data)) : sb.load(data));

@@ -42,15 +42,17 @@ sb.speed = 0.1; // simulated seconds a second
 sb.loop = null; // {from_us, until_us}: play this again and again
 let playing = false;
 let last = 0;
+let frame = 0;
 const CALM_MS = 700;
 
 sb.playing = () => playing;
 
 sb.play = (on) => {
   playing = on && sb.run.count > 0;
-  if (playing && sb.now >= end()) sb.goTime(sb.loop?.from_us ?? sb.from_us);
+  if (playing && sb.now >= end() && !sb.isWaiting()) sb.goTime(sb.loop?.from_us ?? sb.from_us);
   last = performance.now();
-  if (playing) requestAnimationFrame(tick);
+  cancelAnimationFrame(frame);
+  if (playing) frame = requestAnimationFrame(tick);
   sb.fire('play');
 };
 
@@ -58,8 +60,10 @@ const end = () => Math.min(sb.loop?.until_us ?? sb.run.end_us, sb.covered());
 
 const tick = (at) => {
   if (!playing) return;
-  if (sb.calm() && at - last < CALM_MS) { // in steps, for those who want no motion
-    requestAnimationFrame(tick);
+  const waiting = sb.isWaiting();
+  if (waiting) last = at;
+  if (waiting || (sb.calm() && at - last < CALM_MS)) { // in steps, for those who want no motion
+    frame = requestAnimationFrame(tick);
     return;
   }
   const now = sb.now + Math.max(0, at - last) * 1000 * sb.speed;
@@ -68,11 +72,10 @@ const tick = (at) => {
   else if (sb.loop) sb.goTime(sb.loop.from_us);
   else {
     sb.goTime(end());
-    sb.play(false);
-    return;
+    if (!sb.isWaiting()) return sb.play(false);
   }
   sb.reveal(sb.now);
-  requestAnimationFrame(tick);
+  frame = requestAnimationFrame(tick);
 };
 
 /** How many simulated seconds pass in a second, 1/1000 to 10. */

@@ -1,0 +1,8 @@
+name: heartbeat-playground
+title: Every node sends a heartbeat each second, and suspects a peer after a fixed timeout
+protocol: heartbeat
+parameters: {interval: 1s, detectors: {fixed: {timeout: 3s}}}
+nodes: 4
+link: {latency: 300ms..500ms, loss: 0%}
+metrics: [qos]
+duration: 30m

@@ -1,0 +1,176 @@
+"""Browser tests for the playgrounds: five stories, each told with the picture and controls only."""
+
+from __future__ import annotations
+
+import json
+import re
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+from splitbrain.classroom.live.session import Session
+from splitbrain.classroom.live.shared_session import Room
+from splitbrain.cli import main
+from splitbrain.sim.trace.read import iter_events
+from tests.browser.conftest import drawn, resize
+from tests.browser.test_live import serving
+
+
+class Teacher:
+    """Operates a playground, and counts the clicks and drags."""
+
+    def __init__(self, page, server=None):
+        self.page, self.server, self.actions = page, server, 0
+
+    def settle(self):
+        self.actions += 1
+        drawn(self.page)
+        self.page.locator(".stage[aria-busy=false]").wait_for()
+
+    def node(self, name):
+        return self.page.get_by_role("button", name=re.compile(f"^{name}:"))
+
+    def choose(self, name, action):
+        self.node(name).click()
+        self.page.get_by_role("menuitem", name=action).click()
+        self.settle()
+
+    def press(self, label):
+        self.page.get_by_role("button", name=label, exact=True).click()
+        self.settle()
+
+    def slide(self, label, value):
+        self.page.get_by_role("slider", name=label).fill(str(value))
+        self.settle()
+
+    def partition(self, start, end):
+        """Drag from the gap between two nodes to the gap between two others."""
+        for pair, then in ((start, self.page.mouse.down), (end, self.page.mouse.up)):
+            boxes = [self.node(name).bounding_box() for name in pair]
+            x = sum(box["x"] + box["width"] / 2 for box in boxes) / 2
+            y = sum(box["y"] + box["height"] / 2 for box in boxes) / 2
+            self.page.mouse.move(x, y, steps=3)
+            then()
+        self.settle()
+
+    def sees(self, name):
+        return self.node(name).get_attribute("aria-label")
+
+    def reads(self, part=".lines"):
+        return self.page.locator(part).inner_text()
+
+
+@contextmanager
+def playing(browser, name, **options):
+    playground = PLAYGROUNDS[name]
+    for server in serving(Room(Session(playground.scenario()), playground=playground)):
+        page = browser.new_page(
+            viewport={"width": 1366, "height": 768}, reduced_motion="reduce", **options
+        )
+        errors = []
+        page.on("pageerror", lambda error, errors=errors: errors.append(error))
+        page.goto(server.url(server.teacher))
+        page.locator(".stage[aria-busy=false]").wait_for()
+        yield Teacher(page, server)
+        page.close()
+        assert not errors
+
+
+def raft(teacher):
+    teacher.slide("Time", 400)
+    assert teacher.sees("n4") == "n4: leader, term 1"
+    teacher.partition(("n5", "n1"), ("n3", "n4"))
+    teacher.choose("n4", "Request")
+    teacher.slide("Time", 1100)
+    assert teacher.sees("n4") == "n4: leader, term 1"
+    assert "but n4 still thinks it leads" in teacher.reads()
+    assert teacher.page.locator(".cell.open b").all_inner_texts() == ["x=1", "x=1"]
+    teacher.press("Heal")
+    teacher.slide("Time", 1400)
+    assert teacher.sees("n4").startswith("n4: follower")
+    assert teacher.page.locator("s.old").all_inner_texts() == ["x=1", "x=1"]
+    assert "x=1 of term 1 is overwritten at n4, n5" in teacher.reads()
+
+
+def two_phase_commit(teacher):
+    teacher.choose("n1", "Begin a transaction")
+    teacher.press("Step")
+    teacher.choose("n1", "Crash")
+    teacher.slide("Time", 1350)
+    for name in ("n2", "n3", "n4"):
+        assert "voted yes, in doubt" in teacher.sees(name)
+    assert "n2–n4 are in doubt about T1" in teacher.reads()
+    assert "x, by T1" in teacher.reads(".state")
+
+
+def suspect_paused_node(teacher):
+    teacher.slide("Time", 5000)
+    teacher.choose("n3", "Pause")
+    teacher.slide("Time", 9000)
+    assert "suspected by all" in teacher.sees("n3")
+
+
+def phi_accrual(teacher):
+    suspect_paused_node(teacher)
+    teacher.choose("n3", "Resume")
+    teacher.slide("Time", 12000)
+    assert "wrongly suspect n3" in teacher.reads()
+    teacher.slide("Threshold", 7)
+    assert "n3 resumes" in teacher.reads()
+    assert "suspect" not in teacher.reads()
+
+
+def gossip(teacher):
+    teacher.partition(("n10", "n1"), ("n5", "n6"))
+    teacher.choose("n2", "Start a rumor")
+    teacher.slide("Time", 14000)
+    teacher.slide("Time", 20000)
+    assert "reaches 5 of 10 nodes" in teacher.reads()
+    assert "has A" not in teacher.sees("n8")
+    teacher.press("Heal")
+    teacher.slide("Time", 29000)
+    assert "reaches all 10 nodes" in teacher.reads()
+
+
+def heartbeat(teacher):
+    teacher.slide("Time", 4000)
+    teacher.choose("n3", "Pause")
+    teacher.slide("Time", 5000)
+    assert "suspect" not in teacher.reads()  # although the run is simulated further
+    teacher.slide("Time", 8500)
+    assert "n1, n2, n4 wrongly suspect n3" in teacher.reads()
+
+
+STORIES = dict(
+    zip(PLAYGROUNDS, (heartbeat, phi_accrual, gossip, raft, two_phase_commit), strict=True)
+)
+
+
+def without_text(events):
+    return [{key: value for key, value in event.items() if key != "text"} for event in events]
+
+
+@pytest.mark.parametrize("name", STORIES)
+def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_path: Path):
+    with playing(browser, name) as teacher:
+        STORIES[name](teacher)
+        assert teacher.actions <= 10
+        with teacher.page.expect_download() as download:
+            teacher.press("Save")
+        download.value.save_as(tmp_path / "saved.yaml")
+        shown = teacher.page.evaluate(
+            "Array.from({length: splitbrain.cursor + 1}, (_, i) => splitbrain.raw(i))"
+        )
+        for size in ((1920, 1080), (1366, 768)):
+            resize(teacher.page, *size)
+            assert not teacher.page.evaluate(
+                "[...document.querySelectorAll('html, .playground, .state')]"
+                ".some((e) => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth)"
+            )
+    out = tmp_path / "run"
+    done = CliRunner().invoke(main, ["run", str(tmp_path / "saved.yaml"), "--out", str(out)])
+    assert done.exit_code == 0, done.output
+    assert [*iter_events(out / "trace.jsonl.gz")] == [*map(json.loads, shown)]
