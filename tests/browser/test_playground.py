@@ -15,7 +15,7 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.live.shared_session import Room
 from splitbrain.cli import main
 from splitbrain.sim.trace.read import iter_events
-from tests.browser.conftest import drawn, resize
+from tests.browser.conftest import accessibility_violations, drawn, resize, until
 from tests.browser.test_live import serving
 
 
@@ -43,7 +43,7 @@ class Teacher:
         self.settle()
 
     def slide(self, label, value):
-        self.page.get_by_role("slider", name=label).fill(str(value))
+        self.page.get_by_role("slider", name=label, exact=True).fill(str(value))
         self.settle()
 
     def partition(self, start, end):
@@ -89,9 +89,9 @@ def raft(teacher):
     assert "but n4 still thinks it leads" in teacher.reads()
     assert teacher.page.locator(".cell.open b").all_inner_texts() == ["x=1", "x=1"]
     teacher.press("Heal")
-    teacher.slide("Time", 1400)
+    teacher.slide("Time", 1335)
     assert teacher.sees("n4").startswith("n4: follower")
-    assert teacher.page.locator("s.old").all_inner_texts() == ["x=1", "x=1"]
+    assert teacher.page.locator(".old").all_inner_texts() == ["was x=1"] * 2
     assert "x=1 of term 1 is overwritten at n4, n5" in teacher.reads()
 
 

@@ -1,7 +1,7 @@
 name: gossip-playground
-title: Every two seconds, each node gossips with a random partner
+title: Every two seconds, each node gossips with random partners
 protocol: rumor
-parameters: {mode: push, k: null, fanout: 1, period: 2s, phase: random}
+parameters: {mode: push, k: null, fanout: 2, period: 2s, phase: random}
 nodes: 10
 link: {latency: 400ms..500ms}
 duration: 30m

@@ -39,7 +39,7 @@ const menu = (entries) => (element) => {
 };
 
 const pill = (text, [x, y], tone, more = {}) => {
-  const width = 26 + 10.2 * text.length;
+  const width = 26 + 9.8 * text.length;
   const limit = reach()[0] + 105 - width / 2;
   return el('g', { class: 'pill', transform: `translate(${Math.max(-limit, Math.min(limit, x))},${y})`, style: { color: sb.color(tone) }, ...more }, el('rect', { x: -width / 2, y: -16, width, height: 32, rx: 16 }), el('text', { y: 6 }, text));
 };

@@ -167,10 +167,9 @@ const overwritten = () => overwrites().filter(({ us }) => us <= sb.now);
 const logCell = (row, index) => {
   const entry = index <= row.last && row.cell(index);
   const old = overwritten().findLast((one) => one.node === row.node && one.index === index)?.old;
-  return [
-    entry ? cell(entry.kinds.includes('committed') ? 'solid' : 'open', tone(entry.title), entryText(entry), `term ${entry.title}`) : cell('', 'faint'),
-    old && el('s', { class: 'old', title: 'overwritten' }, entryText(old)),
-  ];
+  const was = old && el('span', { class: 'old' }, `was ${entryText(old)}`);
+  if (!entry) return cell('', 'faint', null, was);
+  return cell(entry.kinds.includes('committed') ? 'solid' : 'open', tone(entry.title), entryText(entry), was ?? `term ${entry.title}`);
 };
 
 const requestLine = ({ t: us, node, operation, value }) => {
@@ -181,12 +180,12 @@ const requestLine = ({ t: us, node, operation, value }) => {
 
 const overwriteLine = (same) => {
   const unique = (of) => [...new Set(same.map(of))].sort().join(', ');
-  return { us: same[0].us, kind: 'loss', text: `uncommitted ${unique(({ old }) => entryText(old))} of term ${same[0].old.title} is overwritten at ${unique(({ node }) => node)}` };
+  return { us: same[0].us, kind: 'loss', text: `${unique(({ old }) => entryText(old))} of term ${same[0].old.title} is overwritten at ${unique(({ node }) => node)}` };
 };
 
 const raft = {
   title: 'Logs',
-  note: 'Solid: committed. Dashed: not known to be. Struck out: overwritten.',
+  note: 'Solid: committed. Dashed: not known to be committed.',
   suggestion: 'Whose election timeout will run out first?',
   timers: ['ElectionTimeout'],
   legend: [['● append entries', 'accent'], ['● vote request', 'fail'], ['○ reply', 'muted'], ['◠ election timeout', 'muted']],
@@ -213,7 +212,7 @@ const raft = {
 const observations = perRun(() => eventsWith('observe').flatMap(({ t, node, effects }) => effects.filter(({ observe }) => observe?.tx).map(({ observe }) => ({ ...observe, tx: String(observe.tx), t, node }))));
 const observed = (kind) => observations().filter(({ $, t }) => $ === kind && t <= sb.now);
 const txName = (tx) => `T${observed('Began').findIndex((one) => one.tx === String(tx)) + 1}`;
-const locks = (name) => Object.values(fields(name).prepared ?? {}).map(({ tx, writes }) => ({ tx: String(tx), keys: writes.map(([key]) => key.split('/').at(-1)).join(', ') }));
+const locks = (name) => Object.values(fields(name).prepared ?? {}).map(({ tx, coordinator, writes }) => ({ tx: String(tx), coordinator, keys: writes.map(([key]) => key.split('/').at(-1)).join(', ') }));
 
 /** Returns a node's part in a transaction as {part, outcome, color}, or null if it has none yet. */
 const standing = (name, { tx, node: coordinator }) => {
@@ -222,7 +221,7 @@ const standing = (name, { tx, node: coordinator }) => {
   if (locks(name).some((one) => one.tx === tx) || (vote?.yes && !decision)) return { part, outcome: 'in doubt', color: 'fail' };
   if (decision || vote) return decision?.commit ? { part, outcome: 'commit', color: 'ok' } : { part, outcome: 'abort', color: 'crash' };
   const forgot = sb.lapses(name).some(([kind, from]) => kind === 'crash' && from <= sb.now && from > observed('Began').find((one) => one.tx === tx).t);
-  return part ? { part, outcome: forgot ? 'no decision' : 'waiting' } : null;
+  return part ? { part, outcome: forgot ? 'undecided' : 'waiting' } : null;
 };
 
 const shards = () => setting('parameters.shards') ?? nodes();
@@ -238,15 +237,18 @@ const twoPhaseCommit = {
   request: (node) => ['Begin a transaction', { invoke: 'Transact', node, with: { add: Object.fromEntries(shards().map((shard, at) => [`${shard}/${'xyz'[at % 3]}`, 1])) } }],
   node: (name) => {
     const [lock] = locks(name);
-    return lock ? { lines: ['voted yes', 'in doubt'], tone: 'fail', badge: `${lock.keys} is locked` } : { lines: [commitRole(name)] };
+    if (!lock) return { lines: [commitRole(name)] };
+    const blocked = !sb.life(lock.coordinator, sb.cursor).up || sb.isCut(lock.coordinator, name);
+    return { lines: ['voted yes', 'in doubt'], tone: 'fail', badge: `${blocked ? 'blocked, ' : ''}${lock.keys} is locked` };
   },
+  narration: () => observed('Began').map(({ t: us, node, tx }) => ({ us, text: `${node} begins ${txName(tx)} and asks for votes` })),
   message: ({ $: type, tx, yes, commit }) => ({
     Prepare: { tone: 'accent', label: 'prepare' }, Vote: { tone: 'muted', hollow: true, label: yes ? 'yes' : 'no' },
     Decide: { tone: 'ok', label: commit ? 'commit' : 'abort' }, Inquire: { tone: 'fail', label: `${txName(tx)}?` },
   }[type] ?? { tone: 'muted', hollow: true, label: 'ack' }),
   state: () => table(nodes(), [
-    ...observed('Began').slice(-3).map((began) => [txName(began.tx), nodes().map((name) => {
-      const { part, outcome, color } = standing(name, began) ?? {};
+    ...Array.from({ length: 3 }, (_, at) => observed('Began').slice(-3)[at]).map((began) => [began && txName(began.tx), nodes().map((name) => {
+      const { part, outcome, color } = (began && standing(name, began)) ?? {};
       return cell(color ? 'solid' : '', color ?? (outcome ? 'ink' : 'faint'), outcome, part);
     })]),
     ['Locks', nodes().map((name) => el('b', { class: 'wrong' }, locks(name).map(({ tx, keys }) => `${keys}, by ${txName(tx)}`).join('; ')))],
