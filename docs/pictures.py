@@ -100,14 +100,24 @@ def quantize(path: Path) -> Any:
 
 def screens(names: Sequence[str]) -> None:
     """Take the named browser screenshots, or all of them if ``names`` is empty."""
-    from docs.screens import browser, classroom, comparison, invitation, lab, lesson, views
+    from docs.screens import (
+        browser,
+        classroom,
+        comparison,
+        invitation,
+        lab,
+        lesson,
+        playground,
+        views,
+    )
     from splitbrain.classroom.lessons.catalogue import NAMES
 
     lessons = [name for name in NAMES if wanted(names, f"lesson-{name}.png")]
     compared, live = (wanted(names, name) for name in ("view-compare.png", "classroom.png"))
     panels = not names or any(name.startswith("view") for name in names if name != "view-compare")
     site, join = wanted(names, "site.png"), wanted(names, "classroom-join.png")
-    if not (lessons or panels or compared or live or site or join):
+    plays = wanted(names, "playground.png")
+    if not (lessons or panels or compared or live or site or join or plays):
         return
     with tempfile.TemporaryDirectory() as folder, browser() as chromium:
         for output in views(chromium, Path(folder)) if panels else ():
@@ -117,6 +127,8 @@ def screens(names: Sequence[str]) -> None:
             save_picture(comparison(chromium, Path(folder)), "view-compare.png")
         if live:
             save_picture(classroom(chromium, Path(folder)), "classroom.png")
+        if plays:
+            save_picture(playground(chromium, Path(folder)), "playground.png")
         if join:
             save_picture(invitation(chromium, Path(folder)), "classroom-join.png")
         if site:

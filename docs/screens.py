@@ -144,12 +144,15 @@ def comparison(browser: Any, folder: Path) -> Path:
 @contextmanager
 def live_server(scenario: str, changes: Sequence[str]) -> Iterator[str]:
     """Start a classroom server and yield its teacher URL."""
+    from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
     from splitbrain.classroom.live.server import Server
     from splitbrain.classroom.live.session import Session
     from splitbrain.classroom.live.shared_session import Room
     from splitbrain.scenarios.loader import load_scenario
 
-    room = Room(Session(load_scenario(scenario, changes)))
+    played = PLAYGROUNDS.get(scenario)
+    loaded = played.scenario() if played else load_scenario(scenario, changes)
+    room = Room(Session(loaded), playground=played)
     server = Server(room)
     server.student_url = STUDENT_URL
     Thread(target=server.serve_forever, daemon=True).start()
@@ -176,6 +179,25 @@ def classroom(browser: Any, folder: Path) -> Path:
         draw(page, LINE_PATH)
         path = screenshot(page, folder / "classroom.png")
         page.mouse.up()
+        page.close()
+    return path
+
+
+def playground(browser: Any, folder: Path) -> Path:
+    """Capture the Raft playground with a leader on each side of a partition."""
+    with live_server("raft", ()) as address:
+        page = browser.new_page(viewport=SIZE, reduced_motion="reduce", color_scheme="light")
+        page.goto(address)
+        page.wait_for_selector("html[data-ready]")
+        for us, act in (
+            (300_000, {"client": "c4", "put": ["x", 1]}),
+            (500_000, {"partition": [["n4", "n5"]]}),
+            (550_000, {"client": "c4", "put": ["x", 2]}),
+        ):
+            page.evaluate("us => splitbrain.goTime(us)", us)
+            page.evaluate("act => splitbrain.playground.act(act)", act)
+        page.evaluate("splitbrain.goTime(1_130_000)")
+        path = screenshot(page, folder / "playground.png")
         page.close()
     return path
 

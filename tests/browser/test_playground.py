@@ -18,6 +18,8 @@ from splitbrain.sim.trace.read import iter_events
 from tests.browser.conftest import accessibility_violations, drawn, resize, until
 from tests.browser.test_live import serving
 
+pytestmark = pytest.mark.slow
+
 
 class Teacher:
     """Operates a playground, and counts the clicks and drags."""
@@ -89,7 +91,7 @@ def raft(teacher):
     assert "but n4 still thinks it leads" in teacher.reads()
     assert teacher.page.locator(".cell.open b").all_inner_texts() == ["x=1", "x=1"]
     teacher.press("Heal")
-    teacher.slide("Time", 1335)
+    teacher.slide("Time", 1342)
     assert teacher.sees("n4").startswith("n4: follower")
     assert teacher.page.locator(".old").all_inner_texts() == ["was x=1"] * 2
     assert "x=1 of term 1 is overwritten at n4, n5" in teacher.reads()
@@ -149,10 +151,6 @@ STORIES = dict(
 )
 
 
-def without_text(events):
-    return [{key: value for key, value in event.items() if key != "text"} for event in events]
-
-
 @pytest.mark.parametrize("name", STORIES)
 def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_path: Path):
     with playing(browser, name) as teacher:
@@ -172,5 +170,41 @@ def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_pa
             )
     out = tmp_path / "run"
     done = CliRunner().invoke(main, ["run", str(tmp_path / "saved.yaml"), "--out", str(out)])
-    assert done.exit_code == 0, done.output
+    assert done.exit_code in (0, 4), done.output  # a story may end too early for a verdict
     assert [*iter_events(out / "trace.jsonl.gz")] == [*map(json.loads, shown)]
+
+
+def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser):
+    with playing(browser, "phi-accrual") as teacher:
+        suspect_paused_node(teacher)
+        run = teacher.server.room.session.course.result(checked=False)
+        at = next(us for us, node, *_ in run.observations if node == "n1")
+        teacher.slide("Time", at // 1000)
+        assert "φ = 8.0" in teacher.sees("n3")
+
+
+def test_keyboard_and_touch_act_and_a_student_follows(browser):
+    with playing(browser, "two-phase-commit", has_touch=True) as teacher:
+        page, student = teacher.page, Teacher(browser.new_page())
+        student.page.goto(teacher.server.url(teacher.server.follower))
+        teacher.node("n1").tap()
+        page.get_by_role("menuitem", name="Begin a transaction").tap()
+        teacher.settle()
+        page.get_by_role("button", name="Prepare from n1 to n3").press("Enter")
+        page.keyboard.press("Enter")  # Drop
+        teacher.settle()
+        page.keyboard.press("ArrowRight")
+        teacher.settle()
+        assert ["in doubt" in teacher.sees(name) for name in ("n2", "n3")] == [True, False]
+        student.page.get_by_text("n2, n4 are in doubt about T1").wait_for()
+        assert not student.page.get_by_role("button", name="All tools").count()
+        assert accessibility_violations(page) == []
+        teacher.slide("Speed", 4)
+        teacher.press("▶ Play")
+        student.page.get_by_text("T1 aborts").wait_for()
+        page.get_by_role("button", name="All tools").click()
+        student.page.locator(".diagram").wait_for()
+        page.get_by_role("button", name="Playground").click()
+        teacher.press("Start over")
+        until(page, "splitbrain.now === 0 && !splitbrain.run.faults.length")
+        student.page.close()

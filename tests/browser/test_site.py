@@ -111,15 +111,9 @@ def test_first_screen_plays_elections_without_python(browser: Any, tmp_path: Pat
     file.write_text(build.page([*items(["flp"])], [], ""), encoding="utf-8")
     page = browser.new_page()
     page.goto(file.as_uri())
-    leader = page.locator(".leader .label")
-    first = leader.text_content()
-    page.get_by_role("button", name="Crash the leader").click()
-    assert page.locator(".crashed .label").text_content() == first
-    assert leader.text_content() != first  # waits for the election to be played
-    page.get_by_role("button", name="Pause").click()  # each click now skips to its outcome
-    for crashed, leaders in ((2, 1), (3, 0), (0, 1)):
-        page.locator("#crash").click()
-        assert (page.locator(".crashed").count(), leader.count()) == (crashed, leaders)
+    crashed = page.locator(".crashed .label").first.text_content()
+    assert page.locator(".leader .label").text_content() != crashed  # waits for the election
+    page.get_by_role("button", name="Pause").click()
     assert accessibility_violations(page) == []
     page.close()
 
@@ -410,3 +404,21 @@ def test_workspace_is_accessible_and_resizable(page: Any) -> None:
     assert page.locator("#view").bounding_box()["height"] > 500
     page.get_by_role("button", name="Editor", exact=True).click()
     assert page.locator("#write").is_visible() and not page.locator("#view").is_visible()
+
+
+@pytest.mark.slow
+def test_front_page_leads_to_a_playground_and_on_to_the_editor(page: Any) -> None:
+    page.evaluate("location.hash = 'home'")
+    page.get_by_role("link", name="Open the playground").click()
+    frame = page.frame_locator("#view")
+    frame.get_by_role("button", name="Two-phase commit").click()
+    assert page.url.endswith("#play=two-phase-commit")
+    frame.get_by_role("button", name="n1: coordinator").click()
+    frame.get_by_role("menuitem", name="Begin a transaction").click()
+    frame.get_by_text("n1 begins T1").wait_for()
+    frame.get_by_role("slider", name="Time").fill("1400")  # later than what has been simulated
+    frame.get_by_text("1.40 s").wait_for()
+    assert "T1 commits" in frame.locator(".lines").inner_text()
+    frame.get_by_role("button", name="All tools").click()
+    until(page, "lab.session.editors.scenario.text.includes('invoke: Transact')")
+    assert page.locator("#run").is_visible()

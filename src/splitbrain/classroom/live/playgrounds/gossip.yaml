@@ -4,4 +4,5 @@ protocol: rumor
 parameters: {mode: push, k: null, fanout: 2, period: 2s, phase: random}
 nodes: 10
 link: {latency: 400ms..500ms}
+checks: [delivered-to-all: {bound: 30s}]
 duration: 30m

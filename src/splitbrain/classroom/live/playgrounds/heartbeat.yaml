@@ -4,5 +4,6 @@ protocol: heartbeat
 parameters: {interval: 1s, detectors: {fixed: {timeout: 3s}}}
 nodes: 4
 link: {latency: 300ms..500ms, loss: 0%}
+checks: [eventually-perfect: {bound: 10s}]
 metrics: [qos]
 duration: 30m

@@ -154,7 +154,7 @@ sb.tell = async (command) => {
     });
     const told = await answer.json();
     if (answer.ok) {
-      sb.refused = '';
+      if (command.do !== 'look') sb.refused = '';
       if (told.version !== undefined) take(told);
       if (command.do !== 'look') changed();
       return told;

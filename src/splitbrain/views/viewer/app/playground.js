@@ -10,7 +10,7 @@ const TICK_US = 1000; // actions take effect at whole milliseconds
 const MAX_LINES = 100;
 
 const given = () => sb.extra?.live?.offers.playground;
-const isOpen = () => sb.openPanels().includes('playground');
+const isOpen = () => Boolean(given()) && sb.openPanels().includes('playground');
 const button = (label, onclick, more = {}) => el('button', { type: 'button', onclick, data: { key: label }, ...more }, label);
 const playbackUs = (seconds, speed = sb.speed) => Math.round(seconds * speed * 1e6);
 const lookahead = (us) => `${Math.round(us) + playbackUs(LOOKAHEAD_S)}us`;
@@ -19,7 +19,8 @@ const parts = {};
 const part = (name, tag = 'div', more = {}) => (parts[name] = el(tag, { class: name, ...more }));
 let pending = 0; // changes of the run that are not shown yet
 let queue = Promise.resolve();
-let furthest = 0;
+let furthest = 0; // µs that playback has reached
+let extending = false;
 
 sb.playground = {
   view: () => sb.playgroundViews[given().name],
@@ -54,10 +55,10 @@ sb.playground.act = (act) => change(() => ({ do: 'act', act, us: sb.playground.n
 /** Simulates further once playback comes close to the end of what is known. */
 const extend = (us = sb.now) => {
   const { stop_us: stop, duration_us: end } = sb.live.state;
-  if (extend.busy || !sb.mayAct() || stop >= end || us + playbackUs(LOOKAHEAD_S / 4) < stop) return;
-  extend.busy = true;
+  if (extending || !sb.mayAct() || stop >= end || us + playbackUs(LOOKAHEAD_S / 4) < stop) return;
+  extending = true;
   sb.tell({ do: 'run', until: lookahead(us) }).finally(() => {
-    extend.busy = false;
+    extending = false;
     sb.draw();
   });
 };
@@ -70,7 +71,8 @@ const seek = (us) => {
 };
 sb.on('load', () => sought !== null && queueMicrotask(() => seek(sought)));
 
-sb.isWaiting = () => Boolean(given()) && (pending > 0 || (sb.now >= sb.run.end_us && !sb.live.state.over) || Boolean(document.querySelector('.menu, [data-drawing]')));
+/** Returns whether playback must wait: for the simulator, or for the teacher to finish an action. */
+sb.isWaiting = () => isOpen() && (pending > 0 || (sb.now >= sb.run.end_us && !sb.live.state.over) || Boolean(document.querySelector('.menu, [data-drawing]')));
 
 const step = () => seek(sb.t[sb.cursor + 1] ?? sb.now + playbackUs(1));
 const rewind = () => seek(sb.now - playbackUs(REWIND_S));
@@ -185,7 +187,7 @@ sb.on('panels', () => {
 sb.on('play', () => isOpen() && sb.draw());
 
 // Students' pages play by themselves between the teacher's updates, which would be too few to animate.
-sb.remember('playing', () => (given() && sb.playing() ? String(sb.speed) : ''), (speed) => {
+sb.remember('playing', () => (given() && sb.playing() && !sb.isWaiting() ? String(sb.speed) : ''), (speed) => {
   if (!given() || sb.live?.acts) return;
   if (speed) sb.setSpeed(Number(speed));
   if (Boolean(speed) !== sb.playing()) sb.play(Boolean(speed));

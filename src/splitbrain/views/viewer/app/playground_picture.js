@@ -94,7 +94,7 @@ const recentMessages = (latency) => {
 };
 
 const messages = () => {
-  const latency = sb.readTime(String(playground.setting('link.latency')).split('..').at(-1)) ?? 5e5;
+  const latency = sb.readTime(String(playground.setting('link.latency') ?? playground.setting('link')).split('..').at(-1)) ?? 5e5;
   const all = recentMessages(latency);
   const canDrop = ({ us, end }) => (end?.t ?? us + latency) > playground.nextTick();
   return all.map((message) => {

@@ -73,6 +73,7 @@ const silence = (monitor, peer) => {
   const us = sb.now - watch.last_us;
   const detail = watch.last_us === null ? 'not heard yet' : `silent ${sb.time(us, 1)}`;
   if (suspects(monitor, peer)) return cell('solid', 'fail', 'suspects', detail);
+  if (sb.life(monitor, sb.cursor).paused) return cell('', 'muted', null, 'paused');
   return cell('meter', 'ink', 'trusts', detail, { '--part': `${watch.last_us === null ? 0 : (100 * us) / watch.timeout_us}%` });
 };
 
@@ -112,7 +113,7 @@ const phiAccrual = {
   suggestion: 'Pause a node until it is suspected, and resume it. Then raise the threshold.',
   node: (name) => {
     const level = phi(estimator(nodes()[0], name), sb.now);
-    const seen = name === nodes()[0] ? { lines: ['point of', 'view'], tone: 'accent' } : { lines: ['alive', level > 99 ? 'φ > 99' : `φ = ${level.toFixed(1)}`] };
+    const seen = name === nodes()[0] ? { lines: ['observer'], tone: 'accent' } : { lines: ['alive', level > 99 ? 'φ > 99' : `φ = ${level.toFixed(1)}`] };
     return { ...seen, badge: suspectedBy(name) };
   },
   state: () => {
@@ -129,14 +130,14 @@ const rumorName = (number) => String.fromCharCode(65 + (number % 26)) + (Math.fl
 
 const gossip = {
   title: 'How many nodes have the rumor',
-  note: 'In each round, every node gossips with random partners.',
+  note: 'Push: a node tells random partners. Pull: it asks them.',
   suggestion: 'Click a node and start a rumor.',
   timers: ['CycleDue'],
   legend: [['● carries a rumor', tone(1)], ['○ carries none', 'muted'], ['◠ next round', 'muted']],
   request: (node) => ['Start a rumor', { invoke: 'Publish', node, with: { rumor: rumorName(rumors().length) } }],
   node: (name) => {
     const known = rumors().filter((one) => one.nodes.slice(0, one.count).includes(name));
-    return { lines: [known.length ? `has ${known.slice(-2).map(({ rumor }) => rumor).join(' ')}` : ''], tone: known.at(-1)?.tone };
+    return { lines: [known.length ? `has ${known.at(-1).rumor}${known.length > 1 ? ` +${known.length - 1}` : ''}` : ''], tone: known.at(-1)?.tone };
   },
   message: (value) => {
     const latest = rumors().findLast(({ rumor }) => value.rumors?.includes(rumor));
@@ -144,7 +145,10 @@ const gossip = {
   },
   state: () => chart({
     span: 40e6, ticks: [0, Math.round(nodes().length / 2), nodes().length],
-    curves: () => rumors().slice(-4).map(({ rumor, tone: color, t, count }) => [rumor, color, [...t.slice(0, count).flatMap((us, at) => [[us, at], [us, at + 1]]), [sb.now, count]]]),
+    curves: (from) => rumors().slice(-3).map(({ rumor, tone: color, t, count }) => {
+      const steps = [...t.slice(0, count).flatMap((us, at) => [[us, at], [us, at + 1]]), [sb.now, count]];
+      return [rumor, color, steps.slice(Math.max(0, steps.findLastIndex(([us]) => us < from)))];
+    }),
   }),
 };
 

@@ -43,6 +43,7 @@ sb.loop = null; // {from_us, until_us}: play this again and again
 let playing = false;
 let last = 0;
 let frame = 0;
+let waiting = false;
 const CALM_MS = 700;
 
 sb.playing = () => playing;
@@ -60,7 +61,10 @@ const end = () => Math.min(sb.loop?.until_us ?? sb.run.end_us, sb.covered());
 
 const tick = (at) => {
   if (!playing) return;
-  const waiting = sb.isWaiting();
+  if (waiting !== sb.isWaiting()) {
+    waiting = !waiting;
+    sb.fire('play');
+  }
   if (waiting) last = at;
   if (waiting || (sb.calm() && at - last < CALM_MS)) { // in steps, for those who want no motion
     frame = requestAnimationFrame(tick);

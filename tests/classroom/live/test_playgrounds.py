@@ -1,0 +1,81 @@
+"""Tests for the playgrounds' scenarios and commands. tests/browser tests their pages."""
+
+from __future__ import annotations
+
+import pytest
+
+from splitbrain.classroom.live.export import SessionStore
+from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+from splitbrain.classroom.live.session import Session
+from splitbrain.classroom.site.offline_classroom import TabRoom
+from splitbrain.cli.serve import _playground
+from splitbrain.scenarios.loader import load
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.sim.validation import FieldError
+
+
+def room_of(name):
+    return TabRoom(Session(PLAYGROUNDS[name].scenario()), playground=PLAYGROUNDS[name])
+
+
+def act(room, action, us):
+    room.do({"do": "act", "act": action, "us": us, "run": room.state()["run"]})
+
+
+@pytest.mark.parametrize("core", CORE_PROTOCOLS, ids=lambda core: core.name)
+def test_core_protocol_has_a_quiet_playground_with_valid_parameters(core):
+    playground = _playground(core.name, None)
+    assert not playground.scenario().faults.faults and not playground.scenario().workload
+    for parameter in playground.parameters:
+        for value in parameter.values:
+            playground.scenario({parameter.path: value})
+
+
+def test_changed_parameters_keep_the_actions_and_survive_a_restart(tmp_path):
+    room = room_of("heartbeat")
+    act(room, {"crash": "n2"}, 2_000_000)
+    room.do({"do": "set", "path": "parameters.detectors.fixed.timeout", "value": "5s"})
+    room.do({"do": "set", "path": "link.loss", "value": "10%"})
+    act(room, {"crash": "n3"}, 1_000_000)  # in the past, so n2 no longer crashes
+    SessionStore(tmp_path).write(room.session)
+    resumed = Session(PLAYGROUNDS["heartbeat"].scenario())
+    assert SessionStore(tmp_path).take_up(resumed)
+    scenarios = [branch.scenario.raw for branch in resumed.branches.values()]
+    assert [[fault["crash"] for fault in raw["faults"]] for raw in scenarios[3:]] == [
+        ["n2"],
+        ["n3"],
+    ]
+    for raw in scenarios[3:]:
+        assert raw["parameters"]["detectors"]["fixed"]["timeout"] == "5s"
+        assert raw["link"]["loss"] == "10%"
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        {"do": "set", "path": "nodes", "value": 7},
+        {"do": "set", "path": "parameters.fanout", "value": 99},
+        {"do": "save", "us": "soon"},
+        {"do": "act", "act": {"crash": "n1"}, "us": -1, "run": 0},
+    ],
+)
+def test_invalid_command_is_rejected(command):
+    room = room_of("gossip")
+    with pytest.raises(FieldError):
+        room.do(command)
+    assert len(room.session.branches) == 1
+
+
+def test_raft_request_goes_to_the_chosen_server_even_after_a_leader_hint():
+    room = room_of("raft")
+    for value, (client, us) in enumerate((("c1", 400_000), ("c1", 500_000), ("c4", 600_000))):
+        act(room, {"client": client, "put": ["x", value]}, us)
+    outcomes = [one.outcome for one in room.session.course.cluster.history]
+    assert [one.value for one in outcomes[:2]] == ["not-leader"] * 2
+    assert outcomes[2].kind == "ok"  # n4 leads
+
+
+def test_class_of_the_scenario_named_like_a_playground_still_resumes(tmp_path):
+    assert _playground("two-phase-commit", tmp_path) is not None
+    SessionStore(tmp_path).write(Session(load("two-phase-commit")))
+    assert _playground("two-phase-commit", tmp_path) is None
