@@ -79,3 +79,9 @@ def test_class_of_the_scenario_named_like_a_playground_still_resumes(tmp_path):
     assert _playground("two-phase-commit", tmp_path) is not None
     SessionStore(tmp_path).write(Session(load("two-phase-commit")))
     assert _playground("two-phase-commit", tmp_path) is None
+
+
+def test_partition_is_narrated_before_it_has_blocked_a_message():
+    room = room_of("two-phase-commit")
+    act(room, {"partition": [["n2"]]}, 1000)
+    assert [(line["us"], line["kind"]) for line in room.data().narration] == [(1000, "fault")]

@@ -22,6 +22,8 @@ _OPEN_END = re.compile("(, or|, each)? until the end")
 
 def narrate(run: RunResult) -> list[dict[str, Any]]:
     """Return lines as ``{us, kind, texts}``, where ``texts`` lists ``[from_us, wording]``."""
+    # The timeline omits a partition that has blocked nothing, but the teacher has just drawn it.
+    run = replace(run, usage=[replace(one, touched=1) if one.groups else one for one in run.usage])
     # The page narrates requests itself: an operation's fact states its outcome from the start.
     facts = [fact for fact in read_facts(run) if fact.kind not in ("operation", "outage")]
     periods = [fact.at_us for fact in facts if fact.kind in ("fault", "repair")]

@@ -147,7 +147,7 @@ const narration = () => {
     const [since, text] = texts.findLast(([from]) => from <= sb.now);
     return { us: kind === 'spread' ? since : us, kind, text }; // a count is true from its latest update on
   });
-  const lines = [...worded, ...(sb.playground.view().narration?.() ?? [])].filter(({ us }) => us <= sb.now).sort((a, b) => a.us - b.us);
+  const lines = [...(sb.playground.view().narration?.() ?? []), ...worded].filter(({ us }) => us <= sb.now).sort((a, b) => a.us - b.us);
   if (!lines.length) return el('li', { class: 'hint' }, sb.playground.view().suggestion);
   return lines.slice(-MAX_LINES).reverse().map(({ us, kind, text }) => el('li', { class: kind }, el('time', {}, clock(us)), text));
 };

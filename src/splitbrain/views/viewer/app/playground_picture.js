@@ -130,7 +130,7 @@ const suspicions = () => (view().suspicions?.() ?? []).map(([from, to]) => {
 const partition = ({ index, cut: [[side]] }, order) => {
   const inside = (at) => side.includes(nodes().at(at % nodes().length));
   const gaps = nodes().flatMap((_, at) => (inside(at) === inside(at + 1) ? [] : [at + 0.5]));
-  if (!gaps.length) return null;
+  if (!gaps.length) return [];
   const curves = gaps.map((gap, at) => (at % 2 ? `Q0,0 ${onRing(gap, 0.9)}L${onRing(gap, 1.25)}` : `M${onRing(gap, 1.25)}L${onRing(gap, 0.9)}`));
   const heal = pressable(`heal ${index}`, 'Heal', () => playground.act({ heal: index }));
   return [el('path', { class: 'partition', d: curves.join('') }), pill('✕ Heal', onRing(gaps[order % gaps.length], 1.28), 'cut', heal)];
@@ -140,7 +140,7 @@ playground.drawPicture = (svg) => {
   const width = reach()[0] + 108;
   svg.setAttribute('viewBox', `${-width} -318 ${2 * width} ${nodes().length % 2 ? 600 : 636}`);
   const partitions = sb.lasting().filter(({ cut }) => cut.length).map(partition);
-  sb.renew(svg, [links(), suspicions(), partitions, nodes().map(node), messages()].map((layer) => el('g', {}, layer)));
+  sb.renew(svg, [links(), suspicions(), partitions.map(([curve]) => curve), nodes().map(node), partitions.map(([, heal]) => heal), messages()].map((layer) => el('g', {}, layer)));
 };
 
 playground.attachPicture = (svg) => {

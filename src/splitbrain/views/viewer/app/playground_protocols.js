@@ -40,7 +40,8 @@ const chart = ({ span, ticks, threshold, curves }) => {
   const labelled = curves(from).filter(([, , points]) => points.length).sort((a, b) => a[2].at(-1)[1] - b[2].at(-1)[1]);
   return el(
     'svg', { class: 'chart', viewBox: '0 0 530 260', role: 'img', 'aria-label': 'Chart' },
-    bands.map(([text, start, end], at) => el('g', { class: 'band' }, el('rect', { x: x(start), y: 45, width: x(end) - x(start), height: 190 }), at >= bands.length - 2 && el('text', { x: Math.min(430, x(start)), y: 38 - 19 * (bands.length - 1 - at) }, text))),
+    el('g', { class: 'bands' }, bands.map(([, start, end]) => el('rect', { x: x(start), y: 45, width: x(end) - x(start), height: 190 }))),
+    bands.slice(-2).reverse().map(([text, start], at) => el('text', { class: 'band', x: Math.min(385, x(start)), y: 38 - 19 * at }, text)),
     ticks.map((value) => [el('path', { class: 'grid', d: `M36,${y(value)}h450` }), el('text', { x: 28, y: y(value) + 5, 'text-anchor': 'end' }, String(value))]),
     times.map((us) => el('text', { x: 36 + (450 * (us - from)) / span, y: 256, 'text-anchor': 'middle' }, sb.time(us, 0))),
     threshold && el('g', { class: 'threshold' }, el('path', { d: `M36,${y(threshold)}h450` }), el('text', { x: 42, y: y(threshold) - 7 }, `threshold ${threshold}`)),
@@ -69,7 +70,7 @@ const detector = {
 
 const silence = (monitor, peer) => {
   const watch = estimator(monitor, peer);
-  if (!watch) return null;
+  if (!watch) return monitor !== peer && cell('', 'muted', null, 'crashed');
   const us = sb.now - watch.last_us;
   const detail = watch.last_us === null ? 'not heard yet' : `silent ${sb.time(us, 1)}`;
   if (suspects(monitor, peer)) return cell('solid', 'fail', 'suspects', detail);
@@ -137,7 +138,7 @@ const gossip = {
   request: (node) => ['Start a rumor', { invoke: 'Publish', node, with: { rumor: rumorName(rumors().length) } }],
   node: (name) => {
     const known = rumors().filter((one) => one.nodes.slice(0, one.count).includes(name));
-    return { lines: [known.length ? `has ${known.at(-1).rumor}${known.length > 1 ? ` +${known.length - 1}` : ''}` : ''], tone: known.at(-1)?.tone };
+    return { lines: [`${known.length === 1 ? 'has ' : ''}${known.slice(-3).map(({ rumor }) => rumor).join(' ')}`], tone: known.at(-1)?.tone };
   },
   message: (value) => {
     const latest = rumors().findLast(({ rumor }) => value.rumors?.includes(rumor));
