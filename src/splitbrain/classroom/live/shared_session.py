@@ -397,14 +397,14 @@ class Room:
 
 _KEYS: Mapping[str, tuple[str, ...]] = {
     "act": ("act", "after", "seen", "run", "us", "until"),
-    "set": ("path", "value"),
-    "save": ("us",),
     "run": ("until",),
     "switch": ("branch",),
     "rename": ("branch", "to"),
     "look": ("us", "chapter", "view"),
     "replay": (),
     "reveal": ("title", "show"),
+    "set": ("path", "value"),
+    "save": ("us",),
 }
 
 
