@@ -42,6 +42,11 @@ class CoreProtocol:
         return tuple(dict.fromkeys((self.name, *self.abbreviations, self.registered)))
 
     @property
+    def short(self) -> str:
+        """Its shortest usual name, which no scenario has."""
+        return (*self.abbreviations, self.name)[0]
+
+    @property
     def demo(self) -> str:
         """The name of its demo scenario."""
         return f"demo-{self.name}"

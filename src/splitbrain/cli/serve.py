@@ -92,7 +92,7 @@ def command(
 ) -> None:
     """Run a scenario live in the browser: crash, partition and heal nodes, rewind and branch.
 
-    A PROTOCOL opens its playground: heartbeat, phi-accrual, gossip, raft or two-phase-commit.
+    A PROTOCOL opens its playground: heartbeat, phi-accrual, gossip, raft or 2pc.
 
     Every action that you take is added to the scenario, so the run can be replayed exactly. Each
     modified branch of the run is saved as a scenario file. Ctrl-C stops the server; repeat the
@@ -102,7 +102,7 @@ def command(
     from splitbrain.scenarios.loader import load_scenario
     from splitbrain.scenarios.reading.overrides import parse_assignment
 
-    playground = _playground(scenario, out)
+    playground = _playground(scenario)
     if playground is None:
         loaded = load_scenario(scenario, changes)
     else:
@@ -121,17 +121,17 @@ def command(
     )
 
 
-def _playground(name: str, out: Path | None) -> Playground | None:
-    """Return the playground that ``name`` stands for, or None if it means a scenario.
-
-    ``two-phase-commit`` is also a bundled scenario, whose saved classes must still resume.
-    """
-    from splitbrain.classroom.live.export import saved_scenario_name
+def _playground(name: str) -> Playground | None:
+    """Return the playground that ``name`` stands for, or None if it means a scenario."""
     from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+    from splitbrain.scenarios.loader import library
     from splitbrain.scenarios.process.core_protocols import core_protocol
 
     core = core_protocol(name)
-    if core is None or Path(name).is_file() or (out and saved_scenario_name(out) == name):
+    if core is None or Path(name).is_file():
+        return None
+    if name in library():
+        click.echo(f"serving the scenario {name}; for the playground, give {core.short}", err=True)
         return None
     return PLAYGROUNDS[core.name]
 

@@ -205,7 +205,7 @@ def test_first_lesson_starts_before_any_fault_and_ends_in_the_playground(name: s
     scene = scene_of(name)
     _, second, *_, last = guide(lesson(name), scene, minutes=50).chapters
     assert all(fault["id"] > second.event for fault in scene.select("kind=fault,crash"))
-    assert f"splitbrain serve {last.playground}`" in last.text
+    assert f"splitbrain serve {last.playground.replace('two-phase-commit', '2pc')}`" in last.text
 
 
 def test_raft_lesson_shows_one_candidate_first_and_a_split_vote_later() -> None:

@@ -9,7 +9,6 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.cli.serve import _playground
-from splitbrain.scenarios.loader import load
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.sim.validation import FieldError
 
@@ -24,7 +23,7 @@ def act(room, action, us):
 
 @pytest.mark.parametrize("core", CORE_PROTOCOLS, ids=lambda core: core.name)
 def test_core_protocol_has_a_quiet_playground_with_valid_parameters(core):
-    playground = _playground(core.name, None)
+    playground = _playground(core.short)
     assert not playground.scenario().faults.faults and not playground.scenario().workload
     for parameter in playground.parameters:
         for value in parameter.values:
@@ -75,10 +74,10 @@ def test_raft_request_goes_to_the_chosen_server_even_after_a_leader_hint():
     assert outcomes[2].kind == "ok"  # n4 leads
 
 
-def test_class_of_the_scenario_named_like_a_playground_still_resumes(tmp_path):
-    assert _playground("two-phase-commit", tmp_path) is not None
-    SessionStore(tmp_path).write(Session(load("two-phase-commit")))
-    assert _playground("two-phase-commit", tmp_path) is None
+def test_scenario_named_like_a_playground_keeps_its_meaning(capsys):
+    assert _playground("2pc") is PLAYGROUNDS["two-phase-commit"]
+    assert _playground("two-phase-commit") is None
+    assert "2pc" in capsys.readouterr().err
 
 
 def test_partition_is_narrated_before_it_has_blocked_a_message():

@@ -363,7 +363,7 @@ def test_ctrl_c_stops_the_server_and_lists_saved_files(tmp_path: Path) -> None:
         connection.request(
             "POST",
             "/do",
-            json.dumps({"do": "act", "act": act, "us": 1000, "run": 0}),
+            json.dumps({"do": "act", "act": act, "after": 10, "run": 0}),
             {"Authorization": f"Bearer {token}", "Content-Type": "application/json"},
         )
         assert connection.getresponse().status == 200

@@ -10,6 +10,7 @@ from splitbrain.classroom.lessons.lesson import PATHS, Exercise, Facts, Knob, Le
 from splitbrain.classroom.lessons.scene import MissingError, Scene, at_end, last_start_event
 from splitbrain.scenarios.loader import find, from_value, read_raw
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.reading.overrides import parse_assignment, with_overrides
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.result import Result, Unknown
@@ -231,7 +232,8 @@ def _knob_chapter(lesson: Lesson, knob: Knob) -> Chapter:
 
 
 def _playground_chapter(protocol: str, task: str) -> Chapter:
-    how = f"`splitbrain serve {protocol}` opens the playground."
+    core = core_protocol(protocol)
+    how = f"`splitbrain serve {core.short if core else protocol}` opens the playground."
     return Chapter("Your turn", f"{fill_text(task)}\n\n{how}", playground=protocol)
 
 

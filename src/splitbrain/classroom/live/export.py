@@ -33,14 +33,6 @@ def free_folder(name: str) -> Path:
     return next(one for one in _numbered(base / f"{name}-live") if _claim_folder(one))
 
 
-def saved_scenario_name(folder: Path) -> str | None:
-    """Return the name of the scenario whose session is saved in ``folder``, if there is one."""
-    try:
-        return str(json.loads((folder / CLASS).read_bytes())["scenario"]["name"])
-    except (OSError, LookupError, TypeError, ValueError):
-        return None
-
-
 class SessionStore:
     """Saves a live session to ``folder`` without overwriting the user's files.
 
