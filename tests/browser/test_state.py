@@ -46,3 +46,17 @@ def test_old_link_finds_its_chapter_and_the_lesson_ends_in_the_playground(open_p
     page.get_by_role("button", name="Open the playground").click()
     assert page.evaluate("location.hash") == "#play=gossip"
     page.close()
+
+
+def test_wheel_zooms_into_the_moment_under_the_pointer_on_a_compressed_axis(open_page):
+    page = open_page("two-phase-coordinator-crash")
+    drawn(page)
+    place = "splitbrain.diagram.at(3_010_000)"
+    x, box = page.evaluate(place), page.locator("canvas.diagram").bounding_box()
+    page.mouse.move(box["x"] + x, box["y"] + 100)
+    for _ in range(8):
+        page.mouse.wheel(0, -100)
+        drawn(page)
+    assert page.evaluate("splitbrain.span.until_us - splitbrain.span.from_us") < 1e6
+    assert page.evaluate(place) == pytest.approx(x, abs=10)
+    page.close()

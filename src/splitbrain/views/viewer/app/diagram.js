@@ -52,6 +52,8 @@ const measure = () => {
   d.lines = []; // [name, from, to] of the messages that are named
 };
 
+d.measure = measure;
+
 const rank = (i) => (columns ? columns[Math.min(i, columns.length - 1)] : i);
 
 const ranked = (place) => (columns ? sb.lastAtMost(columns, place) : place);

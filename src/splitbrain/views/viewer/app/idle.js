@@ -62,6 +62,25 @@ const interpolate = (value, from, to) => {
 d.timeX = (us) => (axis.us ? d.left + interpolate(us, axis.us, axis.at) * sb.room() : sb.x(us));
 d.timeAt = (x) => (axis.us ? interpolate((x - d.left) / sb.room(), axis.at, axis.us) : sb.us(x));
 
+let anchor = {}; // {x, us, span} after the latest zoom, so that errors do not add up while the pointer rests
+
+/** Zooms around a position. Each span has its own axis, so bisection finds one that keeps the moment there. */
+d.zoomAt = (factor, x) => {
+  const us = anchor.x === x && anchor.span === sb.span ? anchor.us : d.us(x);
+  sb.zoom(factor, us);
+  d.measure();
+  const size = sb.span.until_us - sb.span.from_us;
+  let [early, late] = [us - size, us]; // bounds on the span's start
+  for (let tries = 0; tries < 16 && !d.causal && Math.abs(d.timeX(us) - x) > 1; tries += 1) {
+    const from = (early + late) / 2;
+    sb.setSpan(from, from + size);
+    d.measure();
+    if (d.timeX(us) > x) early = from;
+    else late = from;
+  }
+  anchor = { x, us, span: sb.span };
+};
+
 /** Marks each compressed period with a zigzag over a tint, and labels the times at which they end. */
 d.drawIdle = () => {
   const { pen } = d;

@@ -149,5 +149,5 @@ const wheel = (event) => {
   if (!across && scrolls && !event.ctrlKey && !event.metaKey) return; // the lanes scroll
   event.preventDefault();
   if (across) sb.pan((event.deltaX || event.deltaY) / sb.room());
-  else sb.zoom(Math.exp(Math.max(-60, Math.min(60, event.deltaY)) / 150), d.us(event.offsetX));
+  else d.zoomAt(Math.exp(Math.max(-60, Math.min(60, event.deltaY)) / 150), event.offsetX);
 };
