@@ -421,4 +421,21 @@ def test_front_page_leads_to_a_playground_and_on_to_the_editor(page: Any) -> Non
     assert "T1 commits" in frame.locator(".lines").inner_text()
     frame.get_by_role("button", name="All tools").click()
     until(page, "lab.session.editors.scenario.text.includes('invoke: Transact')")
-    assert page.locator("#run").is_visible()
+    page.locator("#run").click()
+    until(page, f"{IDLE} && lab.session.state.verdict")
+    page.evaluate("location.hash = 'home'")
+    page.get_by_role("link", name="Two-phase commit", exact=True).click()
+    frame.get_by_role("button", name="n1: coordinator").wait_for()
+
+
+@pytest.mark.slow
+def test_last_chapter_of_a_lesson_opens_its_playground(page: Any) -> None:
+    page.evaluate("lab.session.update({minutes: 15})")
+    open_item(page, "lesson/blocked-commit")
+    until(page, "lab.viewer()?.chapter?.() === 0")
+    frame = page.frame_locator("#view")
+    chapters = page.evaluate("lab.viewer().run.guide.chapters")
+    frame.get_by_label("Chapter", exact=True).select_option(index=len(chapters) - 1)
+    frame.get_by_role("button", name="Open the playground").click()
+    frame.get_by_role("button", name="n1: coordinator").wait_for()
+    assert page.url.endswith("#play=two-phase-commit")

@@ -54,7 +54,9 @@ const route = () => {
   [browse.hidden, sb.workspace.hidden] = [Boolean(item), !item];
   sb.opening.play(sb.opening.figure.isConnected);
   document.title = item ? `${item.title} · splitbrain` : 'splitbrain';
-  if (item && item !== opened) session.open(item);
+  const left = item?.play && session.state.side !== 'playground'; // by "All tools", whose Run replaces it
+  if (item && (item !== opened || (left && !sb.viewer()?.extra?.live?.offers.playground))) session.open(item);
+  else if (left) sb.viewer().openPanels(['playground']);
   opened = item ?? opened;
 };
 
