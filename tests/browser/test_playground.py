@@ -66,9 +66,9 @@ class Teacher:
 
 
 @contextmanager
-def playing(browser, name, **options):
+def playing(browser, name, changes=None, **options):
     playground = PLAYGROUNDS[name]
-    for server in serving(Room(Session(playground.scenario()), playground=playground)):
+    for server in serving(Room(Session(playground.scenario(changes)), playground=playground)):
         page = browser.new_page(
             viewport={"width": 1366, "height": 768}, reduced_motion="reduce", **options
         )
@@ -174,13 +174,28 @@ def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_pa
     assert [*iter_events(out / "trace.jsonl.gz")] == [*map(json.loads, shown)]
 
 
-def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser):
-    with playing(browser, "phi-accrual") as teacher:
+@pytest.mark.parametrize(
+    ("form", "threshold"), [("logistic", 8), ("normal", 8), ("exponential", 1), ("ratio", 2)]
+)
+def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser, form, threshold):
+    changes = {
+        "parameters.detectors.phi.form": form,
+        "parameters.detectors.phi.threshold": threshold,
+    }
+    with playing(browser, "phi-accrual", changes) as teacher:
         suspect_paused_node(teacher)
         run = teacher.server.room.session.course.result(checked=False)
         at = next(us for us, node, *_ in run.observations if node == "n1")
         teacher.slide("Time", at // 1000)
-        assert "φ = 8.0" in teacher.sees("n3")
+        assert f"φ = {threshold}.0" in teacher.sees("n3")
+        teacher.choose("n1", "Crash")
+        assert "φ" not in teacher.sees("n3")
+
+
+def test_request_reaches_an_added_raft_server(browser):
+    with playing(browser, "raft", {"nodes": [*"abcdef"]}) as teacher:
+        teacher.choose("f", "Request")
+        assert "a client asks f to write x=1" in teacher.reads()
 
 
 def test_keyboard_and_touch_act_and_a_student_follows(browser):

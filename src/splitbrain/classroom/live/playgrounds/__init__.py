@@ -34,7 +34,10 @@ class Playground:
 
     def scenario(self, changes: Mapping[str, Any] | None = None) -> Scenario:
         """Load the scenario, with overrides by dotted path."""
-        return scenario_of(Path(__file__).with_name(f"{self.name}.yaml"), changes)
+        found = scenario_of(Path(__file__).with_name(f"{self.name}.yaml"), changes)
+        if found.traffic is not None and len(found.traffic.names) < len(found.nodes):
+            return scenario_of(found, {"traffic.clients": len(found.nodes)})  # one for each server
+        return found
 
     @property
     def lookahead_us(self) -> int:

@@ -55,7 +55,10 @@ const chart = ({ span, ticks, threshold, curves }) => {
 // -- failure detectors --------------------------------------------------------------------------
 
 const suspects = (monitor, peer) => fields(monitor).suspected?.some?.(([, name]) => name === peer);
-const estimator = (monitor, peer, i) => Object.values(fields(monitor, i).watched?.[peer]?.estimators ?? {})[0];
+const estimator = (name, monitor, peer, i) => {
+  const all = fields(monitor, i).watched?.[peer]?.estimators ?? {};
+  return all[name] ?? Object.values(all)[0];
+};
 const suspectedBy = (peer) => {
   const monitors = nodes().filter((monitor) => suspects(monitor, peer));
   return monitors.length > 0 && `suspected by ${monitors.length === nodes().length - 1 ? 'all' : monitors.join(', ')}`;
@@ -69,7 +72,7 @@ const detector = {
 };
 
 const silence = (monitor, peer) => {
-  const watch = estimator(monitor, peer);
+  const watch = estimator('fixed', monitor, peer);
   if (!watch) return monitor !== peer && cell('', 'muted', null, 'crashed');
   const us = sb.now - watch.last_us;
   const detail = watch.last_us === null ? 'not heard yet' : `silent ${sb.time(us, 1)}`;
@@ -87,24 +90,37 @@ const heartbeat = {
   state: () => table(nodes().map((peer) => `about ${peer}`), nodes().map((monitor) => [monitor, nodes().map((peer) => silence(monitor, peer))])),
 };
 
-/** Evaluates φ from an estimator's recorded state, as `PhiAccrual.phi` does in its logistic form. */
+const ERFC = [0.17087277, -0.82215223, 1.48851587, -1.13520398, 0.27886807, -0.18628806, 0.09678418, 0.37409196, 1.00002368, -1.26551223];
+
+/** Returns -log10 of the normal distribution's upper tail, by `erfcc` of Numerical Recipes (§6.2). */
+const normalPhi = (y) => {
+  const t = 1 / (1 + Math.abs(y) / Math.sqrt(8));
+  const logTail = Math.log(t / 2) - (y * y) / 2 + ERFC.reduce((sum, factor) => sum * t + factor);
+  return Math.abs(y < 0 ? Math.log1p(-Math.exp(logTail)) : logTail) * Math.LOG10E;
+};
+
+/** Evaluates φ from an estimator's recorded state, as `PhiAccrual.phi` does; null if there is none. */
 const phi = (watch, us) => {
-  if (!watch?.window?.count) return 0;
-  const { count, total, squares } = watch.window;
-  const deviation = Math.max(watch.options.min_std_us, Math.sqrt(Math.max(0, squares / count - (total / count) ** 2)));
-  const y = (us - watch.last_us - total / count - watch.options.acceptable_pause_us) / deviation;
-  return Math.log10(1 + Math.exp(Math.min(700, y * (1.5976 + 0.070566 * y * y))));
+  if (!watch?.window) return null;
+  const { window: { count, total, squares }, options } = watch;
+  if (!count) return options.undefined === 'dead' ? options.threshold : 0;
+  const mean = (total + options.prior_weight * options.prior_us) / (count + options.prior_weight);
+  const deviation = Math.max(1, options.min_std_us, Math.sqrt(Math.max(0, squares / count - (total / count) ** 2)));
+  const [ratio, y] = [(us - watch.last_us) / mean, (us - watch.last_us - mean - options.acceptable_pause_us) / deviation];
+  const logistic = Math.log10(1 + Math.exp(Math.min(700, y * (1.5976 + 0.070566 * y * y))));
+  return { logistic, normal: normalPhi(y), exponential: ratio * Math.LOG10E, ratio }[options.form];
 };
 
 const watches = perRun(() => new Map()); // by event of the first node: its estimators afterwards
 const phiCurve = (peer, from) => {
   const lane = sb.lane(nodes()[0]);
   const times = Array.from({ length: Math.floor((sb.now - from) / 5e4) }, (_, at) => (Math.ceil(from / 5e4) + at) * 5e4);
-  return [...times, sb.now].map((us) => {
+  const points = [...times, sb.now].map((us) => {
     const i = lane[sb.lastAtMost(lane, sb.lastAtMost(sb.t, us))];
-    if (!watches().has(i)) watches().set(i, Object.fromEntries(nodes().map((name) => [name, estimator(nodes()[0], name, i)])));
+    if (!watches().has(i)) watches().set(i, Object.fromEntries(nodes().map((name) => [name, estimator('phi', nodes()[0], name, i)])));
     return [us, phi(watches().get(i)[peer], us)];
   });
+  return points.slice(points.findLastIndex(([, level]) => level === null) + 1); // a crash erases the observer's levels
 };
 
 const phiAccrual = {
@@ -113,8 +129,8 @@ const phiAccrual = {
   note: 'φ rises during silence. Above the threshold, n1 suspects the node.',
   suggestion: 'Pause a node until it is suspected, and resume it. Then raise the threshold.',
   node: (name) => {
-    const level = phi(estimator(nodes()[0], name), sb.now);
-    const seen = name === nodes()[0] ? { lines: ['observer'], tone: 'accent' } : { lines: ['alive', level > 99 ? 'φ > 99' : `φ = ${level.toFixed(1)}`] };
+    const level = phi(estimator('phi', nodes()[0], name), sb.now);
+    const seen = name === nodes()[0] ? { lines: ['observer'], tone: 'accent' } : { lines: ['alive', level !== null && (level > 99 ? 'φ > 99' : `φ = ${level.toFixed(1)}`)] };
     return { ...seen, badge: suspectedBy(name) };
   },
   state: () => {
@@ -157,7 +173,7 @@ const gossip = {
 
 const LOG_COLUMNS = 6;
 const entryText = ({ text }) => text.replace('noop', 'no-op').replace(/^put (\S+) /, '$1=');
-const writeText = (command) => (command?.key ? `${command.key}=${command.value}` : null);
+const writeText = (command) => (command?.$ === 'Put' ? `${command.key}=${command.value}` : null);
 const requests = perRun(() => eventsWith('operation').filter(({ kind }) => kind === 'operation'));
 const replies = perRun(() => eventsWith('reply').flatMap(({ t, effects }) => effects.filter((one) => 'reply' in one).map((one) => ({ ...one, t }))));
 
@@ -180,7 +196,8 @@ const logCell = (row, index) => {
 const requestLine = ({ t: us, node, operation, value }) => {
   const reply = replies().find((one) => one.reply === operation && one.t <= sb.now);
   const outcome = !reply ? '' : reply.outcome === 'ok' ? ': committed' : { timeout: ': no answer', 'not-leader': ': refused, not the leader' }[reply.value] ?? `: ${reply.value}`;
-  return { us, text: `a client asks n${node.slice(1)} to write ${writeText(value)}${outcome}` };
+  const server = nodes()[(node.slice(1) - 1) % nodes().length];
+  return { us, text: `a client asks ${server} ${writeText(value) ? `to write ${writeText(value)}` : `for a ${value.$}`}${outcome}` };
 };
 
 const overwriteLine = (same) => {
@@ -194,7 +211,7 @@ const raft = {
   suggestion: 'Whose election timeout will run out first?',
   timers: ['ElectionTimeout'],
   legend: [['● append entries', 'accent'], ['● vote request', 'fail'], ['○ reply', 'muted'], ['◠ election timeout', 'muted']],
-  request: (name) => ['Request', { client: `c${name.slice(1)}`, put: ['x', requests().filter(({ t }) => t <= sb.now).length + 1] }],
+  request: (name) => ['Request', { client: `c${nodes().indexOf(name) + 1}`, put: ['x', requests().filter(({ t }) => t <= sb.now).length + 1] }],
   node: (name) => {
     const { role, term } = sb.role(name, sb.cursor);
     return { lines: [(role ?? 'follower').replace('_', '-'), `term ${term ?? 0}`], tone: role === 'leader' ? tone(term) : role?.endsWith('candidate') ? 'crash' : null };
