@@ -84,3 +84,15 @@ def test_partition_is_narrated_before_it_has_blocked_a_message():
     room = room_of("two-phase-commit")
     act(room, {"partition": [["n2"]]}, 1000)
     assert [(line["us"], line["kind"]) for line in room.data().narration] == [(1000, "fault")]
+
+
+def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
+    room = room_of("two-phase-commit")
+    act(
+        room,
+        {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1, "n3/x": 1, "n4/x": 1}}},
+        1000,
+    )
+    act(room, {"partition": [["n3"]]}, 250_000)
+    (line,) = [line for line in room.data().narration if "in doubt" in line["texts"][0][1]]
+    assert line["texts"][-1][1] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"

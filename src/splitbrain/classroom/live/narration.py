@@ -17,7 +17,7 @@ from splitbrain.report.run_timeline.facts import Fact, group_by
 from splitbrain.scenarios.runs.result import RunResult
 
 _FACTS_PER_LINE = 12  # bounds the cost of rewording a line after each of its facts
-_OPEN_END = re.compile("(, or|, each)? until the end")
+_OPEN_END = re.compile("(, each)? until the end")
 
 
 def narrate(run: RunResult) -> list[dict[str, Any]]:
@@ -43,4 +43,7 @@ def _wordings(facts: Sequence[Fact]) -> Iterator[tuple[int, str]]:
             for one in facts
             if one.at_us <= now
         ]
-        yield now, _OPEN_END.sub("", known[0].describe(known))
+        # Described together, periods that still last would seem to be as short as the others.
+        parts = group_by(known, lambda one: one.until_us is None)
+        texts = (facts[0].describe(parts[is_open]) for is_open in sorted(parts))
+        yield now, _OPEN_END.sub("", "; ".join(texts))

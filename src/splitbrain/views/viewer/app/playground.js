@@ -162,7 +162,7 @@ const draw = () => {
   const problem = sb.refused || sb.live.state.error;
   sb.renew(parts.bar, bar());
   sb.renew(parts.key, view.legend.map(([text, tone]) => el('span', { style: { color: sb.color(tone) } }, text)));
-  sb.renew(parts.advice, problem ? el('b', { class: 'wrong', role: 'alert' }, problem) : sb.live.acts && 'Click a node or a message to act on it. Drag between nodes to partition.');
+  sb.renew(parts.advice, problem ? el('b', { class: 'wrong', role: 'alert' }, problem) : sb.live.acts && 'Click a node or a message to act on it. Draw a line to split the network.');
   sb.renew(parts.state, el('h2', {}, view.title), view.state(), el('p', { class: 'hint' }, view.note), el('div', { class: 'parameters' }, given().parameters.map(parameter)));
   sb.renew(parts.lines, narration());
   sb.renew(parts.controls, controls());

@@ -31,6 +31,7 @@ const chart = ({ span, ticks, threshold, curves }) => {
   const from = Math.max(0, sb.now - span);
   const x = (us) => 36 + (450 * (Math.max(from, Math.min(us ?? Infinity, sb.now)) - from)) / span;
   const y = (value) => 235 - 190 * Math.min(1, value / ticks.at(-1));
+  const tick = (value) => `${threshold && value === ticks.at(-1) ? '≥' : ''}${value}`; // φ has no upper bound
   const bands = [
     ...nodes().flatMap((name) => sb.lapses(name).map(([kind, start, end]) => [`${name} ${kind === 'crash' ? 'crashed' : 'paused'}`, start, end])),
     ...sb.run.faults.filter(({ cut }) => cut.length).map((fault) => ['partition', fault.from_us, fault.until_us]),
@@ -42,7 +43,7 @@ const chart = ({ span, ticks, threshold, curves }) => {
     'svg', { class: 'chart', viewBox: '0 0 530 260', role: 'img', 'aria-label': 'Chart' },
     el('g', { class: 'bands' }, bands.map(([, start, end]) => el('rect', { x: x(start), y: 45, width: x(end) - x(start), height: 190 }))),
     bands.slice(-2).reverse().map(([text, start], at) => el('text', { class: 'band', x: Math.min(385, x(start)), y: 38 - 19 * at }, text)),
-    ticks.map((value) => [el('path', { class: 'grid', d: `M36,${y(value)}h450` }), el('text', { x: 28, y: y(value) + 5, 'text-anchor': 'end' }, String(value))]),
+    ticks.map((value) => [el('path', { class: 'grid', d: `M36,${y(value)}h450` }), el('text', { x: 33, y: y(value) + 5, 'text-anchor': 'end' }, tick(value))]),
     times.map((us) => el('text', { x: 36 + (450 * (us - from)) / span, y: 256, 'text-anchor': 'middle' }, sb.time(us, 0))),
     threshold && el('g', { class: 'threshold' }, el('path', { d: `M36,${y(threshold)}h450` }), el('text', { x: 42, y: y(threshold) - 7 }, `threshold ${threshold}`)),
     labelled.map(([label, color, points]) => {
@@ -252,7 +253,7 @@ const commitRole = (name) => (shards().includes(name) ? 'participant' : 'coordin
 const twoPhaseCommit = {
   title: 'Transactions',
   note: 'In doubt: it voted yes, so it may neither commit nor abort alone.',
-  suggestion: 'Click n1 and begin a transaction. What if n1 crashes after the votes?',
+  suggestion: 'Click n1 and begin a transaction. What if n1 crashes while the votes are in flight?',
   timers: ['VotesDue', 'StillInDoubt', 'AcksDue'],
   legend: [['● prepare', 'accent'], ['○ vote, ack', 'muted'], ['● decision', 'ok'], ['● asks for the decision', 'fail'], ['◠ timeout', 'muted']],
   role: commitRole,
