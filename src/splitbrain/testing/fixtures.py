@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -52,6 +52,7 @@ class ScenarioRunner:
 
     def __init__(self, item: pytest.Item, artifacts: Path, *, decides: bool = False) -> None:
         self.item, self.artifacts, self.decides = item, artifacts, decides
+        self.vacuous: list[int] = []  # the seeds without activity so far
 
     def run(
         self, wanted: object, seed: int, trace: bool, changes: Mapping[str, object]
@@ -107,15 +108,15 @@ class ScenarioRunner:
         }
         return properties if run.digest is None else {**properties, "splitbrain_digest": run.digest}
 
-    def require_pass(self, run: RunResult, vacuous: Sequence[int] = ()) -> None:
-        """Fail the test unless all checks hold. ``vacuous`` are its seeds without activity."""
+    def require_pass(self, run: RunResult) -> None:
+        """Fail the test unless all checks hold. An inconclusive verdict also fails it."""
         __tracebackhide__ = True
         verdict = run.verdict
         if verdict.verdict == "ok":
             return
         lines = [f"{run.scenario.name}, seed {run.seed}: {verdict.verdict}: {verdict.why}"]
-        if run.seed in vacuous[1:]:
-            lines.append(f"{TOO_MANY}: {', '.join(map(str, vacuous))}")
+        if run.seed in self.vacuous[1:]:
+            lines.append(f"{TOO_MANY}: {', '.join(map(str, self.vacuous))}")
         if run.scenario.drawn:
             lines.append(f"drawn:   {format_settings(run.scenario.drawn)}")
         if is_reported():

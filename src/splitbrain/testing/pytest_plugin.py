@@ -204,7 +204,6 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             shown = seeds if _reads_the_seed(request.node) else ()
             seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
             runs.only_seed = splitbrain_seed
-        vacuous: list[int] = []
 
         def run_seed(number: int) -> RunResult:
             __tracebackhide__ = True
@@ -215,13 +214,13 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if must_pass and seed is None:
                 request.config.stash[_VACUOUS].count_recoveries(request.node, result)
             if must_pass and seed is None and is_vacuous(result):
-                vacuous.append(number)
-                if len(vacuous) <= tolerated_vacuous_runs(len(seeds)):
+                runs.vacuous.append(number)
+                if len(runs.vacuous) <= tolerated_vacuous_runs(len(seeds)):
                     return result
                 if len(seeds) == 1:
                     request.config.stash[_VACUOUS].skip_if_tolerable(request.node, result)
             if must_pass:
-                runs.require_pass(result, vacuous)
+                runs.require_pass(result)
             return result
 
         first = run_seed(seeds[0])
