@@ -104,7 +104,9 @@ const messages = () => {
     // A message that the network discards as it is sent is shown going part of its way.
     const [part, last] = [(sb.now - us) / travel, lost ? Math.min(1, (end.t - us) / travel) || 0.3 : 1];
     if (part >= last + (lost ? 0.3 : 0)) return null;
-    const transform = `translate(${between(from, to, Math.min(part, last), 9)})`;
+    const [x, y] = between(from, to, Math.min(part, last), 9);
+    const transform = `translate(${x},${y})`;
+    const hasRoom = [from, to].map(position).every((centre) => Math.hypot(centre[0] - x, centre[1] - (y - 20)) > radius() + 36);
     if (part >= last) return el('text', { class: 'lost', transform, y: 7, data: { key } }, '✕');
     const { tone, hollow, label } = view().message(value);
     const skip = all.filter((one) => one.from === from && one.to === to && one.value.$ === value.$ && canDrop(one)).indexOf(message);
@@ -112,7 +114,7 @@ const messages = () => {
     const attributes = skip < 0 ? { data: { key } } : pressable(key, `${value.$} from ${from} to ${to}`, menu(() => [drop]));
     return el(
       'g', { class: `packet ${hollow ? 'hollow' : ''}`, transform, style: { color: sb.color(tone) }, ...attributes },
-      el('circle', { class: 'target', r: 22 }), el('circle', { class: 'body', r: 9 }), label && el('text', { y: -15 }, label),
+      el('circle', { class: 'target', r: 22 }), el('circle', { class: 'body', r: 9 }), label && hasRoom && el('text', { y: -15 }, label),
     );
   });
 };
