@@ -1,4 +1,4 @@
-"""What a run's clients achieved after its faults. Evidence from before a fault does not test it."""
+"""Checks that operations succeed after a run's faults. Earlier successes do not test a fault."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def describe_stall(run: RunResult, results: Results) -> str:
 
 
 def describe_outage(run: RunResult) -> str:
-    """Describe how operations were tried in vain from a listed fault on, or return "".
+    """Describe the operations after a listed fault if none of them succeeded, or return "".
 
     That may be what the scenario is about, so it is a warning and does not change the verdict.
     """

@@ -1,4 +1,4 @@
-"""Browser tests for the playgrounds: five stories, each told with the picture and controls only."""
+"""Browser tests for the playgrounds: five stories that use only the picture and controls."""
 
 from __future__ import annotations
 

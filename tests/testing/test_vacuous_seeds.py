@@ -1,4 +1,4 @@
-"""A test tolerates seeds without activity in a quarter of its seeds, as a campaign does."""
+"""As in a campaign, up to a quarter of a test's seeds may have too little activity."""
 
 from collections import Counter
 from xml.etree import ElementTree

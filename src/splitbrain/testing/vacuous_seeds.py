@@ -35,7 +35,7 @@ class VacuousSeeds:
         self._reported: dict[str, list[list[bool | None]]] = defaultdict(list)  # by first case
 
     def count_recoveries(self, item: pytest.Item, run: RunResult) -> None:
-        """Note whether a run that must pass had a success after a recovery."""
+        """Record whether an operation of this run succeeded after a node recovered."""
         from splitbrain.scenarios.checks.after_faults import spans_crash
 
         self._spans[item.nodeid].append(spans_crash(run))
