@@ -21,9 +21,9 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.programs.external.guest import runtime_used_by_run
-from splitbrain.sim.programs.external.program import Program
-from splitbrain.sim.programs.external.selection import choose_runtime
+from splitbrain.sim.programs.maelstrom.runtimes.guest import runtime_used_by_run
+from splitbrain.sim.programs.maelstrom.runtimes.selection import choose_runtime
+from splitbrain.sim.programs.program import Program
 from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
 EXAMPLES = Path(__file__).parents[1] / "examples" / "maelstrom"

@@ -19,9 +19,9 @@ from benchmarks import Measurement
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import load_scenario
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.sim.programs.external.children import process_cpu_s
-from splitbrain.sim.programs.external.program import Unsupported
-from splitbrain.sim.programs.external.ptrace.self_test import why_unavailable
+from splitbrain.sim.programs.children import process_cpu_s
+from splitbrain.sim.programs.maelstrom.runtimes.ptrace.self_test import why_unavailable
+from splitbrain.sim.programs.program import Unsupported
 from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
 EXAMPLES = Path(__file__).parents[1] / "examples/servers"
@@ -48,7 +48,7 @@ def measure(file: str, seed: int, *changes: str) -> Sample:
     ``os.times`` misses the servers, whose parent is the init of their pid namespace. So this reads
     their CPU clocks just before they are killed, and misses only processes that have exited before.
     """
-    from splitbrain.sim.programs.external.ptrace.scheduler import Tracer  # imports only on Linux
+    from splitbrain.sim.programs.linux.tracer.scheduler import Tracer  # imports only on Linux
 
     servers_cpu_s, stops, close = 0.0, 0, Tracer.close
 
@@ -93,8 +93,8 @@ def why_skipped() -> str:
 
 def _why_no_namespaces() -> str:
     # These import only on Linux.
-    from splitbrain.sim.programs.command.native.container import Container
-    from splitbrain.sim.programs.command.native.executable import Executable
+    from splitbrain.sim.programs.linux.syscalls.container import Container
+    from splitbrain.sim.programs.linux.tracer.executable import Executable
 
     shell = Executable("/bin/sh", ("sh",), {}, "/usr")
     try:

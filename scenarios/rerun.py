@@ -17,8 +17,8 @@ from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun
 from splitbrain.sim.programs.output import Output
 
 if TYPE_CHECKING:
-    from splitbrain.sim.programs.aio.app_snapshots import AppSnapshots
-    from splitbrain.sim.programs.aio.threads.reports import ThreadReports
+    from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
+    from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports
 
 
 def record_app_snapshots(
@@ -27,7 +27,7 @@ def record_app_snapshots(
     """Repeat a run, once, and return the values of ``node.app``; None if unused or it differs."""
     if run.on != "simulator" or not run.cluster.get_or_create_shared_state(AppUsage).assigned:
         return None
-    from splitbrain.sim.programs.aio.app_snapshots import AppSnapshots
+    from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 
     def prepare(cluster: Cluster) -> None:
         snapshots = cluster.get_or_create_shared_state(AppSnapshots)
@@ -48,7 +48,7 @@ def rerun_program(run: RunResult, steps: Collection[int] = ()) -> dict[int, Sour
     Without ``steps``, an earlier identical repetition is reused. One that differed is not, because
     the tracing itself may have disturbed the program.
     """
-    from splitbrain.sim.programs.aio.acting_lines import ActingLines
+    from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
 
     def prepare(cluster: Cluster) -> None:
         acting = cluster.get_or_create_shared_state(ActingLines)

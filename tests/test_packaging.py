@@ -226,7 +226,7 @@ def test_a_missing_extra_is_named_in_one_line(
 
 
 FOR_EXTRAS = (
-    "splitbrain.sim.programs.rpc.",
+    "splitbrain.sim.programs.python.grpc.",
     *("splitbrain.sim.testing", "splitbrain.testing."),
     *("splitbrain.grpc_runner", "splitbrain.grpc_demo."),
 )

@@ -22,8 +22,19 @@ from splitbrain.protocols.canonical import is_value_class
 from splitbrain.protocols.machines import MACHINES, Machine, transactions
 from splitbrain.protocols.spec import spec_of
 
-MOVED = {"protocols.spec.FieldDeclaration": "protocols.api.Declared"}
-"""Maps the current name of each class that has moved to its name in release 0.1.
+MOVED = {
+    "protocols.spec.FieldDeclaration": "protocols.api.Declared",
+    "sim.programs.python.handle.RecordedCall": "sim.programs.aio.handle.RecordedCall",
+    "sim.programs.host.host.Wake": "sim.programs.aio.host.Wake",
+    "sim.programs.host.kernel.Continue": "sim.programs.aio.kernel.Continue",
+    "sim.programs.host.machine.Shutdown": "sim.programs.aio.machine.Shutdown",
+    "sim.programs.host.net.packets.Tcp": "sim.programs.aio.packets.Tcp",
+    "sim.programs.host.net.packets.TcpControl": "sim.programs.aio.packets.TcpControl",
+    "sim.programs.host.net.packets.Udp": "sim.programs.aio.packets.Udp",
+    "sim.programs.program.Program": "sim.programs.external.program.Program",
+    "sim.programs.program.Runtime": "sim.programs.external.program.Runtime",
+}
+"""Maps the current name of each class that has moved to its name when it was first released.
 
 The codec hashes the old name, so that encoded data stays compatible.
 """

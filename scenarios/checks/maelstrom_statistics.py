@@ -26,8 +26,8 @@ from splitbrain.sim.check.workloads.offset_logs import POLL_ORDER, POLL_SKIP, UN
 from splitbrain.sim.check.workloads.reporting import end_time_or_start
 from splitbrain.sim.check.workloads.sets_and_queues import LOST, UNEXPECTED
 from splitbrain.sim.history.operations import KINDS, History, Operation
-from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
+from splitbrain.sim.programs.maelstrom.runtimes.guest import runtime_used_by_run
 from splitbrain.sim.programs.maelstrom.services import StaleRead
 from splitbrain.sim.units import format_duration
 

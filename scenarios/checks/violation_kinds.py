@@ -73,7 +73,7 @@ def error_kind(error: BaseException) -> str:
     The label is `HUNG` for a hang. Otherwise it names the root cause, as in ``error: KeyError``.
     """
     from splitbrain._runtime.error_attribution import RunHung
-    from splitbrain.sim.programs.external.program import ProgramError
+    from splitbrain.sim.programs.program import ProgramError
 
     if isinstance(error, RunHung):
         return HUNG

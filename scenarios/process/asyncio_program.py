@@ -8,9 +8,9 @@ from splitbrain.protocols.api import Context, NodeId, on, process
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
 from splitbrain.protocols.clients.session_client import SessionClient
-from splitbrain.sim.programs.aio.handle import NodeHandle, await_call_as_outcome
-from splitbrain.sim.programs.aio.machine import Machine
-from splitbrain.sim.programs.aio.process import AsyncioProcess, call_hook
+from splitbrain.sim.programs.host.machine import Machine
+from splitbrain.sim.programs.python.handle import NodeHandle, await_call_as_outcome
+from splitbrain.sim.programs.python.process import AsyncioProcess, call_hook
 
 
 class ProgramClient(SessionClient):

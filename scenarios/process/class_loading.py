@@ -66,7 +66,7 @@ def _import(path: str) -> type:
     module, name = module_of(path, "Class")
     cls = getattr(module, name, None)
     if iscoroutinefunction(cls) or isfunction(cls):
-        from splitbrain.sim.programs.aio.process import (
+        from splitbrain.sim.programs.python.process import (
             make_process_class,  # asyncio is slow to import
         )
 

@@ -31,7 +31,7 @@ def describe_executables(raw: Raw) -> dict[str, list[dict[str, Any]]]:
     """Return ``{EXECUTABLES: […]}`` with their hashes and environments, or {} without any."""
     found: dict[tuple[str, str], dict[str, Any]] = {}
     for launch in _traced_launches(raw):
-        from splitbrain.sim.programs.command.native.executable import find_executable
+        from splitbrain.sim.programs.linux.tracer.executable import find_executable
 
         # Validation reports a missing executable if a node runs it.
         with suppress(ValueError, OSError):
@@ -58,7 +58,7 @@ def traced_command_digests(raw: Raw) -> Iterator[str]:
 
 def _in_directory(word: str) -> str:
     """Return the path in a word such as ``--config=a.conf``, relative to ``directory``."""
-    from splitbrain.sim.programs.command.native.executable import PROJECT
+    from splitbrain.sim.programs.linux.tracer.executable import PROJECT
 
     path = word.rpartition("=")[2].removeprefix(f"{PROJECT}/")
     return "" if os.path.isabs(path) else path  # the node has its own /data, /tmp and /proc

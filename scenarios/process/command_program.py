@@ -11,9 +11,6 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from splitbrain.protocols.api import process
 from splitbrain.scenarios.process.asyncio_program import Program
-from splitbrain.sim.programs.aio.handle import NodeHandle
-from splitbrain.sim.programs.aio.host import Host
-from splitbrain.sim.programs.aio.machine import Machine
 from splitbrain.sim.programs.command.keys import (
     CommandKeys,
     Launch,
@@ -22,15 +19,18 @@ from splitbrain.sim.programs.command.keys import (
     launch_of,
 )
 from splitbrain.sim.programs.command.patterns import check_patterns
-from splitbrain.sim.programs.command.python.interpreter import Interpreter, interpreter_of
 from splitbrain.sim.programs.command.python_entry import Entry, find_entry
 from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.python.handle import NodeHandle
+from splitbrain.sim.programs.python.scripts.interpreter import Interpreter, interpreter_of
 from splitbrain.sim.programs.starting import StartupErrors
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
-    from splitbrain.sim.programs.command.native.executable import Executable
+    from splitbrain.sim.programs.linux.tracer.executable import Executable
 
 
 def _program_words(words: tuple[str, ...], directory: str) -> list[str]:
@@ -115,7 +115,7 @@ class Command(CommandKeys, Program):
 
     def _find_executable(self, launch: Launch) -> Executable:
         """Return the executable of a traced command, after checking those of its setup too."""
-        from splitbrain.sim.programs.command.native.executable import find_executable
+        from splitbrain.sim.programs.linux.tracer.executable import find_executable
 
         def find(key: str, words: tuple[str, ...]) -> Executable:
             try:
@@ -141,7 +141,7 @@ class Command(CommandKeys, Program):
         try:
             launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of, self.me)
             if launch.is_traced:
-                from splitbrain.sim.programs.command.native.incarnation import Incarnation
+                from splitbrain.sim.programs.linux.incarnation import Incarnation
 
                 incarnation = Incarnation(host, launch, self._find_executable(launch))
                 host.get_or_create_component(_traced_main).append(incarnation.run)

@@ -38,7 +38,7 @@ def test_missing_pytest_is_named(splitbrain: Splitbrain, monkeypatch: pytest.Mon
 def test_missing_server_and_library_are_named_and_the_command_is_trusted(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch, tmp_path_factory
 ) -> None:
-    from splitbrain.sim.programs.command.native import executable
+    from splitbrain.sim.programs.linux.tracer import executable
 
     programs = tmp_path_factory.mktemp("bin")
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path_factory.mktemp("cache")))

@@ -24,7 +24,7 @@ from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.faults.faults import CrashLoop, Target
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.topology.topology import Topology
-from tests.sim.programs.aio.harness import simulate
+from tests.sim.programs.host.harness import simulate
 
 
 class Slow:

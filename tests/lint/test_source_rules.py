@@ -126,10 +126,10 @@ def test_the_simulator_imports_the_contract_and_no_concrete_protocol(path: Path)
 
 @each_file_of("sim", *APPLICATION, "protocols")
 def test_slow_imports_are_deferred(path: Path) -> None:
-    """Only grpc_runner and programs.rpc import gRPC at module level; both are imported lazily."""
+    """Only grpc_runner and python.grpc import gRPC at module level; both are imported lazily."""
     real = "grpc_runner" in path.relative_to(ROOT).parts
     slow = SLOW_TO_IMPORT - {"grpc"} if real else {*SLOW_TO_IMPORT, "grpc_demo"}
-    if path.parent == ROOT / "sim/programs/rpc":
+    if path.parent == ROOT / "sim/programs/python/grpc":
         slow -= {"grpc"}
     loaded = list(imported_when_loaded(parse(path)))
     assert [name for name in loaded if top_package(name) in slow] == []

@@ -14,8 +14,8 @@ import pytest
 from click.testing import CliRunner, Result
 
 from splitbrain.cli import main
-from splitbrain.sim.programs.external.program import Program
-from splitbrain.sim.programs.external.selection import choose_runtime
+from splitbrain.sim.programs.maelstrom.runtimes.selection import choose_runtime
+from splitbrain.sim.programs.program import Program
 
 EXAMPLES = Path(__file__).parents[2] / "examples" / "maelstrom"
 

@@ -20,7 +20,7 @@ from splitbrain.scenarios.traffic.parse import parse_traffic
 from splitbrain.sim.check.linearizable import Budget
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name, parse_nemesis
-from splitbrain.sim.programs.external.divergence import record_environment
+from splitbrain.sim.programs.maelstrom.divergence import record_environment
 from splitbrain.sim.programs.maelstrom.messages import parse_message_line
 from splitbrain.sim.programs.maelstrom.operations import Poll, Send
 from tests.maelstrom.conftest import cli, maelstrom

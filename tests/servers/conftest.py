@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.interpreters import ROOT
-from tests.sim.programs.native.support import why_no_containers
+from tests.sim.programs.linux.support import why_no_containers
 
 EXAMPLES = ROOT / "examples/servers"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")

@@ -1,6 +1,4 @@
-"""Command lines as nodes.
+"""What all command lines share: scenario keys, placeholders, patterns and the restart policy.
 
-The modules here define the scenario keys, their placeholders and the restart policy, whatever runs
-the command. The package ``python`` runs a Python command on the simulated host, and ``native``
-runs any executable there under the tracer.
+``python.scripts`` runs a Python command, and ``linux`` runs any other executable.
 """

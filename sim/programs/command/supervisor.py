@@ -12,11 +12,11 @@ from splitbrain._runtime.text import truncate
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.cluster.roles import LoggedRoles
-from splitbrain.sim.programs.aio.host import Host
-from splitbrain.sim.programs.aio.machine import Machine
-from splitbrain.sim.programs.aio.packets import Tcp, Udp
-from splitbrain.sim.programs.aio.running import Halt
 from splitbrain.sim.programs.command.patterns import match_role
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.machine import Machine
+from splitbrain.sim.programs.host.net.packets import Tcp, Udp
+from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.lifecycle import CommandExit, StartupFailed
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.units import format_duration

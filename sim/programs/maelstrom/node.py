@@ -7,9 +7,6 @@ import os
 from splitbrain._runtime import shell
 from splitbrain.protocols.api import Context, assumes, on, on_timer, process, timer, volatile
 from splitbrain.protocols.values import MS, SECOND, NodeId
-from splitbrain.sim.programs.external.guest import ExternalGuest
-from splitbrain.sim.programs.external.program import Program, RuntimeName
-from splitbrain.sim.programs.external.selection import resolve_command
 from splitbrain.sim.programs.lifecycle import CannotRun, ProgramNode, get_or_create_guest
 from splitbrain.sim.programs.maelstrom.client import MaelstromClient, find_unexpected_field
 from splitbrain.sim.programs.maelstrom.messages import (
@@ -23,9 +20,12 @@ from splitbrain.sim.programs.maelstrom.messages import (
     send_and_count_message,
     to_json_text,
 )
+from splitbrain.sim.programs.maelstrom.runtimes.guest import ExternalGuest
+from splitbrain.sim.programs.maelstrom.runtimes.selection import resolve_command
 from splitbrain.sim.programs.maelstrom.services import SERVICES
 from splitbrain.sim.programs.maelstrom.topologies import Shape, neighbours
 from splitbrain.sim.programs.output import Output
+from splitbrain.sim.programs.program import Program, RuntimeName
 from splitbrain.sim.programs.program_files import TRUST_VARIABLE, is_command_trusted
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError

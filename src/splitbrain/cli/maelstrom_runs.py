@@ -26,9 +26,9 @@ from splitbrain.search.campaign.tally import Tally, is_vacuous
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.programs.external.divergence import NOT_SIMULATED
-from splitbrain.sim.programs.external.guest import runtime_used_by_run
+from splitbrain.sim.programs.maelstrom.divergence import NOT_SIMULATED
 from splitbrain.sim.programs.maelstrom.messages import MessageCounts
+from splitbrain.sim.programs.maelstrom.runtimes.guest import runtime_used_by_run
 from splitbrain.sim.programs.output import Output
 
 _BUDGET = Obligation("message-budget")

@@ -104,7 +104,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     if unset:
         lines.append(f"replayed without variables that the recorded run lacked: {', '.join(unset)}")
     if is_maelstrom and outcome == "different":
-        from splitbrain.sim.programs.external.divergence import possible_causes
+        from splitbrain.sim.programs.maelstrom.divergence import possible_causes
 
         lines += possible_causes(stored.path.parent)
     print_result(as_json, data, lines)
@@ -120,7 +120,7 @@ def _rerun_in_recorded_environment(
     comes first all the same, because the program may need a new variable in order to start here.
     """
     from splitbrain.scenarios.loader import ScenarioError
-    from splitbrain.sim.programs.external.divergence import added_variables, without_variables
+    from splitbrain.sim.programs.maelstrom.divergence import added_variables, without_variables
 
     added = added_variables(path.parent)
     first: RunResult | RunStopped

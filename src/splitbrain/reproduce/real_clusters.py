@@ -28,8 +28,8 @@ from splitbrain.sim.cluster.network_rules import PASS, CallableRule, Drop, Envel
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.programs.command.keys import Launch
-from splitbrain.sim.programs.command.native.executable import find_executable
 from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.linux.tracer.executable import find_executable
 from splitbrain.sim.programs.output import Output
 from splitbrain.sim.recordings.recording import LOST, Recording
 from splitbrain.sim.topology.topology import Topology

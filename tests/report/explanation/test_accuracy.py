@@ -7,7 +7,9 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.explanation.facts import _OWN_FIELDS
 from splitbrain.sim.programs import output
-from splitbrain.sim.programs.aio import handle, machine, packets
+from splitbrain.sim.programs.host import machine
+from splitbrain.sim.programs.host.net import packets
+from splitbrain.sim.programs.python import handle
 
 
 @sb.message

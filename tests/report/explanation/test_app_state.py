@@ -13,7 +13,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.explanation import explain
 from splitbrain.scenarios import rerun
-from splitbrain.sim.programs.aio.app_snapshots import AppSnapshots
+from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 
 SOURCE = Path(__file__).read_text(encoding="utf-8").splitlines()
 

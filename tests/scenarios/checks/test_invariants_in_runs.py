@@ -92,7 +92,7 @@ def test_a_program_warns_if_captured_clocks_cannot_be_redirected(monkeypatch):
     with pytest.warns(UserWarning, match="without the GIL"):
         assert run_leases(has_nodes).to_json()["warnings"]
     monkeypatch.undo()
-    layout = "splitbrain.sim.programs.aio.captured_functions._has_known_layout"
+    layout = "splitbrain.sim.programs.host.captured_functions._has_known_layout"
     monkeypatch.setattr(layout, lambda: False)
     with pytest.warns(UserWarning, match="unknown layout"):
         run_leases(has_nodes)

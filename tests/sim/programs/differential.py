@@ -19,16 +19,17 @@ from pathlib import Path
 
 import splitbrain as sb
 from splitbrain.sim.programs.output import Output
-from tests.sim.programs.aio.harness import simulate
-from tests.sim.programs.native import case_runner
+from tests.sim.programs.host.harness import simulate
+from tests.sim.programs.linux import case_runner
 
 BLOCKING_KINDS = sorted(
-    path.stem.removesuffix("_cases") for path in Path(__file__).parent.glob("threads/*_cases.py")
+    path.stem.removesuffix("_cases")
+    for path in Path(__file__).parent.glob("host/threads/*_cases.py")
 )
 
 
 def blocking_cases(kind):
-    return import_module(f"tests.sim.programs.threads.{kind}_cases").CASES
+    return import_module(f"tests.sim.programs.host.threads.{kind}_cases").CASES
 
 
 def blocking_outcomes(case):
@@ -41,7 +42,7 @@ def blocking_outcomes(case):
 
 def file_outcomes(case):
     """Return the real and the simulated result of a case, each with the files that it leaves."""
-    from tests.sim.programs.files.cases import populate, tree
+    from tests.sim.programs.python.files.cases import populate, tree
 
     async def run():
         return case(), tree()
@@ -73,7 +74,7 @@ def traced_outcomes(kind):
     """Return the real and the traced results of all cases of a kind, as text by name."""
     here = Path(__file__).parent
     with tempfile.TemporaryDirectory() as directory:  # a run would hash the whole repository
-        for file in here.glob("*/*case*.py"):
+        for file in here.rglob("*case*.py"):
             copy = Path(directory, file.relative_to(here.parents[2]))
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(file, copy)
@@ -107,7 +108,8 @@ if __name__ == "__main__":
     if kind in BLOCKING_KINDS:
         cases = blocking_cases(kind)
     else:
-        cases = import_module(f"tests.sim.programs.{kind}.cases").CASES
+        package = "grpc" if kind == "rpc" else kind
+        cases = import_module(f"tests.sim.programs.python.{package}.cases").CASES
     for name, case in cases.items():
         real, simulated = outcomes(case)
         assert simulated == real, f"{name}:\nreal:      {real}\nsimulated: {simulated}"

@@ -21,10 +21,10 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.cli import main
 from splitbrain.protocols.commit.messages import Began, Decided, Voted
 from splitbrain.search.crash_map import crash_map
-from splitbrain.sim.programs.aio.process import make_process_class
+from splitbrain.sim.programs.python.process import make_process_class
 from splitbrain.sim.testing.stateful import ClusterMachine
 from splitbrain.testing import check, scenarios
-from tests.sim.programs.aio import store
+from tests.sim.programs.host import store
 
 BOOTS = count()
 OWNER = None

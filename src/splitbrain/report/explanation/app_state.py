@@ -29,7 +29,9 @@ def with_app_state(
     recorded = events and record_app_snapshots(run, lambda cls: _names(run, checks, [cls]))
     if not recorded:
         return witness, events, initial_states
-    from splitbrain.sim.programs.aio.app_snapshots import source_name  # it imports asyncio
+    from splitbrain.sim.programs.host.inspection.app_snapshots import (
+        source_name,  # it imports asyncio
+    )
 
     read = {*map(source_name, _names(run, [witness.check], recorded.classes))}
     read = read | {"app"} if read & {"app", "read"} else set()

@@ -14,9 +14,9 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.cluster.recorder import encode_json
-from splitbrain.sim.programs.external.program import ProgramError
 from splitbrain.sim.programs.lifecycle import CommandExit
 from splitbrain.sim.programs.output import Output, strip_ansi_colours
+from splitbrain.sim.programs.program import ProgramError
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult

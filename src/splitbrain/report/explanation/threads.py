@@ -14,7 +14,7 @@ from splitbrain.scenarios.rerun import thread_reports
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.programs.aio.threads.reports import ThreadReports, ThreadStack
+    from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports, ThreadStack
 
 _MAX_NODES, _MAX_THREADS, _MAX_FRAMES, _MAX_RACES = 3, 12, 4, 3
 

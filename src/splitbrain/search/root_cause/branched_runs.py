@@ -23,8 +23,8 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.faults.nemesis_spec import nemesis_from_plan
 from splitbrain.sim.faults.plan import Plan
-from splitbrain.sim.programs.external.guest import runtime_used_by_run
 from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.maelstrom.runtimes.guest import runtime_used_by_run
 
 FAILURE_GRACE_US = 1 * SECOND
 """How much later than the original run a continuation may fail and still be counted."""

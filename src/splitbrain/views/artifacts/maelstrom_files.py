@@ -24,9 +24,9 @@ from splitbrain.sim.check.evidence import combine_results
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.history.operations import Operation
-from splitbrain.sim.programs.external.divergence import ENVIRONMENT_FILE, record_environment
-from splitbrain.sim.programs.external.program import ProgramError
+from splitbrain.sim.programs.maelstrom.divergence import ENVIRONMENT_FILE, record_environment
 from splitbrain.sim.programs.output import Output
+from splitbrain.sim.programs.program import ProgramError
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult

@@ -13,8 +13,8 @@ import splitbrain as sb
 from splitbrain.protocols.api import Map
 from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import Launch, launch_of, remembering_trust
-from splitbrain.sim.programs.command.native.executable import find_executable
 from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.linux.tracer.executable import find_executable
 
 pytestmark = pytest.mark.skipif(
     (sys.platform, platform.machine()) != ("linux", "x86_64"), reason="needs Linux x86-64"

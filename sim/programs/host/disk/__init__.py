@@ -1,0 +1,1 @@
+"""The files of a machine, and which changes to them survive a kill or a power loss."""

@@ -1,0 +1,250 @@
+"""The durability model: which changes to files survive a kill or a power loss.
+
+A change is first in the *journal*, while the step that made it is still in progress as far as other
+nodes can tell. It is then *unsynced* (in the page cache), and *durable* after an fsync.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+import stat
+from collections import deque
+from collections.abc import Iterator
+from copy import deepcopy
+from math import inf
+from random import Random
+from typing import NamedTuple
+
+from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, File, Inode, Write
+
+SECTOR_BYTES = 512
+MAX_UNSYNCED = 1024
+"""Older changes are written back, so that a program that never syncs uses bounded memory."""
+
+
+class Relink(NamedTuple):
+    """An atomic change of directory entries: a creation, a removal or a rename."""
+
+    entries: tuple[Entry, ...]
+    description: str
+    number: int = 0  # its position among the volume's changes
+
+    def changed_directories(self) -> list[Directory]:
+        """List the directories that change."""
+        return [entry.directory for entry in self.entries]
+
+    def persist(self) -> None:
+        """Make the change durable."""
+        for entry in self.entries:
+            entry.apply(entry.directory.durable)
+
+
+class Sync(NamedTuple):
+    """An fsync of one inode, or of everything.
+
+    An fsync that takes time covers only the first ``upto`` changes: those made before it began.
+    """
+
+    inode: Inode | None
+    upto: float = inf
+
+
+Change = Write | Relink | Sync
+
+
+class Volume:
+    """The files of one node, across its incarnations.
+
+    Args:
+        real: The real directory whose files it starts with, or "" to start with only ``/data``.
+    """
+
+    def __init__(self, real: str = os.sep) -> None:
+        self.inode_numbers = itertools.count(1 << 48)  # above those of real files
+        self.root = Directory(1, stat.S_IFDIR | 0o755, real=real)
+        if self.root.get("data") is None:
+            data = self.root.initial["data"] = Directory(next(self.inode_numbers), self.root.mode)
+            data.links = 1
+        self.changes = 0
+        self._journal: deque[Change] = deque()
+        self._unsynced: deque[Relink] = deque()
+
+    def copy(self) -> Volume:
+        """Return an independent copy."""
+        number = next(self.inode_numbers)  # Python 3.14 cannot copy a count
+        self.inode_numbers = itertools.count(number)
+        return deepcopy(self, {id(self.inode_numbers): itertools.count(number)})
+
+    def apply_change(self, change: Change) -> None:
+        """Make a change visible to the program."""
+        self.changes += 1
+        self._journal.append(
+            change if isinstance(change, Sync) else change._replace(number=self.changes)
+        )
+        if isinstance(change, Write):
+            change.apply(change.file.data)
+        elif isinstance(change, Relink):
+            for entry in change.entries:
+                if (replaced := entry.directory.get(entry.name)) is not None:
+                    replaced.links -= 1
+                if entry.inode is not None:
+                    entry.inode.links += 1
+                entry.apply(entry.directory.entries)
+
+    def mark_changes_complete(self, count: int) -> None:
+        """Record that no crash can precede the first ``count`` changes."""
+        while len(self._journal) > self.changes - count:
+            change = self._journal.popleft()
+            if isinstance(change, Write):
+                change.file.unsynced_writes.append(change)
+                _persist_unsynced_writes(change.file, keep=MAX_UNSYNCED)
+            elif isinstance(change, Relink):
+                self._unsynced.append(change)
+                if len(self._unsynced) > MAX_UNSYNCED:
+                    self._unsynced.popleft().persist()
+            else:
+                self._sync(*change)
+
+    def _sync(self, inode: Inode | None, upto: float) -> None:
+        if inode is None:
+            while self._unsynced and self._unsynced[0].number <= upto:
+                self._unsynced.popleft().persist()
+            for found in self._walk_inodes(durable=True):
+                self._sync(found, upto)
+        elif isinstance(inode, File):
+            later = sum(write.number > upto for write in inode.unsynced_writes)
+            _persist_unsynced_writes(inode, keep=later)
+        elif isinstance(inode, Directory):
+            # A rename is atomic, so it takes along the earlier changes of its other directory.
+            needed, changes, synced = {inode}, self._unsynced, []
+            self._unsynced = deque()
+            for change in reversed(changes):
+                if change.number > upto or needed.isdisjoint(change.changed_directories()):
+                    self._unsynced.appendleft(change)
+                else:
+                    needed.update(change.changed_directories())
+                    synced.append(change)
+            for change in reversed(synced):
+                change.persist()
+
+    def crash(self, rng: Random, *, power_loss: bool, tears: bool = False) -> list[str]:
+        """Draw the state after a crash, and describe the losses.
+
+        With ``tears``, a power loss tears one unsynced write of each file.
+        """
+        losses = []
+        if self._journal:
+            undone = rng.randrange(len(self._journal) + 1)
+            self.mark_changes_complete(self.changes - undone)
+            self._journal.clear()
+            if undone:
+                losses.append(f"the crash preceded the last {undone} file operation(s)")
+        if power_loss:
+            losses += self._lose_unsynced_entries(rng)
+        self._rebuild_directories()
+        for inode in self._walk_inodes():
+            if isinstance(inode, File):
+                if (
+                    power_loss
+                    and inode.unsynced_writes
+                    and (loss := _lose_unsynced_writes(inode, rng, tears))
+                ):
+                    losses.append(f"power loss: {inode.label}: {loss}")
+                inode.invalidate_cached_data()
+        return losses
+
+    def _lose_unsynced_entries(self, rng: Random) -> Iterator[str]:
+        """Keep a prefix of each directory's unsynced changes."""
+        cut: set[Directory] = set()
+        survival = rng.choice((0, 0.5, 1 - 1 / (len(self._unsynced) + 1), 1))
+        while self._unsynced:
+            change = self._unsynced.popleft()
+            if cut.isdisjoint(change.changed_directories()) and rng.random() < survival:
+                change.persist()
+            else:
+                if not cut.issuperset(change.changed_directories()):
+                    yield f"power loss: directory rolled back to before {change.description}"
+                cut.update(change.changed_directories())
+
+    def _rebuild_directories(self) -> None:
+        """Derive the current directory entries and link counts from the surviving changes."""
+        unsynced: dict[Inode, list[Entry]] = {}
+        for change in self._unsynced:
+            for entry in change.entries:
+                unsynced.setdefault(entry.directory, []).append(entry)
+        links: dict[Inode, int] = {}
+        for inode in self._walk_inodes():
+            inode.links = links[inode] = links.get(inode, 0) + 1
+            if isinstance(inode, Directory):
+                inode.entries = dict(inode.durable)
+                for entry in unsynced.get(inode, ()):
+                    entry.apply(inode.entries)
+
+    def _walk_inodes(self, *, durable: bool = False) -> Iterator[Inode]:
+        """Yield the inode of each known path. A directory is read after it has been yielded."""
+        queue: deque[Inode | None] = deque([self.root])
+        while queue:
+            inode = queue.popleft()
+            if inode is not None:
+                yield inode
+            if isinstance(inode, Directory):
+                entries = inode.initial | (inode.durable if durable else inode.entries)
+                queue += (entries[name] for name in sorted(entries))
+
+
+def _persist_unsynced_writes(file: File, keep: int = 0) -> None:
+    while len(file.unsynced_writes) > keep:
+        file.unsynced_writes.popleft().apply(file.durable)
+
+
+def _lose_unsynced_writes(file: File, rng: Random, tears: bool) -> str | None:
+    count = len(file.unsynced_writes)
+    outcomes = ("lost", "lost", "prefix", "torn", "reordered", "kept")
+    outcome = "torn" if tears else rng.choice(outcomes)
+    loss = None
+    if outcome == "kept":
+        _persist_unsynced_writes(file)
+    elif outcome == "reordered":
+        if sectors := _lose_sectors(file, rng):
+            loss = f"lost {sectors} sector(s) of {count} unsynced write(s)"
+    else:
+        lost = count if outcome == "lost" else 1 + rng.randrange(count)
+        _persist_unsynced_writes(file, keep=lost)
+        loss = f"lost the last {lost} of {count} unsynced write(s)"
+        if outcome == "torn" and (kept := _tear_write(file.unsynced_writes[0], rng)):
+            loss += f", except for {kept} byte(s) of a torn write"
+    file.unsynced_writes.clear()
+    return loss
+
+
+def _tear_write(write: Write, rng: Random) -> int:
+    """Persist a prefix of a write and return its length. Overwriting a sector is atomic."""
+    file, offset, data, _ = write
+    if not data:
+        return 0
+    end = offset + rng.randrange(len(data))
+    if end < len(file.durable):
+        end = max(offset, end - end % SECTOR_BYTES)
+    if end > offset:
+        Write(file, offset, data[: end - offset]).apply(file.durable)
+    return end - offset
+
+
+def _lose_sectors(file: File, rng: Random) -> int:
+    """Persist the file's size, but leave random sectors at an older version. Count those."""
+    stale: set[int] = set()
+    for write in file.unsynced_writes:
+        _, offset, data, _ = write
+        if data is None:
+            write.apply(file.durable)
+            continue
+        end = offset + len(data)
+        Write(file, end, b"").apply(file.durable)
+        for sector in range(offset - offset % SECTOR_BYTES, end, SECTOR_BYTES):
+            if sector in stale or rng.random() < 0.5:
+                stale.add(sector)
+            else:
+                low, high = max(sector, offset), min(sector + SECTOR_BYTES, end)
+                file.durable[low:high] = data[low - offset : high - offset]
+    return len(stale)

@@ -1,0 +1,365 @@
+"""One incarnation of a program: its event loop, sockets, clocks and global variables."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+import warnings
+from asyncio import _enter_task, _get_running_loop, _leave_task, _set_running_loop, current_task
+from collections.abc import Callable, Coroutine
+from contextvars import Context as Variables
+from itertools import count
+from types import TracebackType
+from typing import Any, NoReturn, TypeVar, cast
+
+from splitbrain._runtime.error_attribution import error_location, library_lines
+from splitbrain._runtime.watchdog import progress
+from splitbrain.protocols.api import Context, timer
+from splitbrain.sim.programs.host.clock import Clock
+from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
+from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS, AppSnapshots
+from splitbrain.sim.programs.host.isolation import HostGlobals
+from splitbrain.sim.programs.host.loop import Loop, is_programming_error
+from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
+from splitbrain.sim.programs.host.net.stack import Net
+from splitbrain.sim.programs.host.running import (
+    Halt,
+    NotSimulatedError,
+    outside_simulation,
+    running,
+)
+from splitbrain.sim.programs.host.threads.deadlock import note_possible_deadlock
+from splitbrain.sim.programs.host.threads.scheduler import Scheduler
+from splitbrain.sim.programs.lifecycle import CannotRun, describe_refusal
+from splitbrain.sim.programs.output import Output
+
+T = TypeVar("T")
+MAX_LINE = 2000
+
+
+@timer
+class Wake:
+    """The event loop's earliest timer is due."""
+
+
+_WAKE = Wake()
+
+
+def describe_exception(error: BaseException) -> str:
+    """Describe an exception without paths or standard library frames, which vary by machine."""
+    frames = [
+        f"{module}:{line}"
+        for frame, line in traceback.walk_tb(error.__traceback__)
+        if (module := frame.f_globals.get("__name__", "")).partition(".")[0]
+        not in sys.stdlib_module_names
+        and not module.startswith("splitbrain.sim.")
+    ]
+    text = f"{type(error).__name__}: {error}".removesuffix(": ")
+    return f"{text} (at {' > '.join(frames[-4:])})" if frames else text
+
+
+class Host:
+    """Runs a program from its boot to its crash. It has effects only while ``ctx`` is set."""
+
+    def __init__(self, machine: Any) -> None:
+        node = machine.node
+        self.machine, self.process, self.rng = machine, node.process, machine.rng
+        self.name: str = node.alias or node.id
+        self.number: int = next(machine.world.host_numbers)
+        self.alive = True
+        self.app: Any = None
+        self.on_log_record: Callable[[str], None] | None = None
+        self.ctx: Context | None = None
+        self.next_fd = count(SOCKET_FDS.start).__next__
+        self.clock = Clock(node, self.rng.randrange(100_000_000, 1_000_000_000))
+        self.net = Net(self)
+        self.loop = Loop(self)
+        self.threads = Scheduler(self)
+        self.globals: HostGlobals = machine.world.isolation.new_globals(self)
+        self.wake_us: int | None = None
+        self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
+        self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
+        self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
+        self.threads.reports = self._acting.threads if self._acting.wanted else None
+        self._has_probe: bool = self.process._has_probe()
+        self._failure: BaseException | None = None
+        self._fields: dict[str, object] = {}
+        self._parts: dict[object, object] = {}
+
+    def get_or_create_component(self, create: Callable[[Host], T]) -> T:
+        """Return this incarnation's one result of ``create``."""
+        if create not in self._parts:
+            self._parts[create] = create(self)
+        return cast(T, self._parts[create])
+
+    # -- running --------------------------------------------------------------------------
+
+    def call_in_context(self, function: Callable[..., T], *args: Any) -> T:
+        """Call a function with this host's clocks, loop and global variables."""
+        loop: Any = _get_running_loop()
+        outer, hooks = running.host, sys.get_asyncgen_hooks()
+        self.clock.sync_to_simulated_time()
+        nested = bool(self.globals.originals)
+        task = loop and current_task(loop)  # the caller's own, as in a notebook or an async test
+        try:
+            self.globals.install_host_values()
+            if task is not None:
+                _leave_task(loop, task)
+            running.host = self
+            _set_running_loop(self.loop)
+            sys.set_asyncgen_hooks(*self._hooks)
+            return function(*args)
+        finally:
+            running.host = outer
+            try:
+                self._restore_context(loop, task, hooks, nested)
+            except BaseException:  # Ctrl-C or the watchdog: the caller still needs its own state
+                self._restore_context(loop, task, hooks, nested)
+                raise
+
+    def _restore_context(self, loop: Any, task: Any, hooks: Any, nested: bool) -> None:
+        if not nested:
+            self.globals.restore_originals()
+        _set_running_loop(loop)
+        sys.set_asyncgen_hooks(*hooks)
+        if task is not None and current_task(loop) is None:
+            _enter_task(loop, task)
+
+    def run_event_step(
+        self, ctx: Context, event: Callable[..., object], *args: Any, may_be_idle: bool = False
+    ) -> None:
+        """Call ``event``, run the loop until it is idle, and set a timer for its next deadline.
+
+        Pass ``may_be_idle`` for an event that runs no code of the program and often wakes none.
+        """
+        if not self.alive:
+            return
+        self.ctx, due_us, progress.has_stepped = ctx, None, True
+        step = self.machine.node.step_cause
+        is_traced = step in self._acting.wanted
+        try:
+            if is_traced:
+                with self._acting.tracing(step, self.process, lambda: self.app):
+                    due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+            elif not may_be_idle or (self._has_probe and self.app is not None):
+                due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+            elif self._run_event_outside_program(event, args):
+                due_us = self.call_in_context(self._drain_loop)
+            else:
+                due_us = self.loop.begin_waiting()
+        except Halt:
+            pass
+        finally:
+            self.ctx = None
+        if is_traced:
+            self._acting.threads.record_stacks(self, step)
+        if self._snapshots.recording:
+            self._record_app()
+        if self._fields:  # the host has halted in this step
+            self.restore_crash_snapshot()
+        if (error := self._failure) is not None:
+            if not isinstance(error, NotSimulatedError):
+                raise error
+            place = error_location(error)  # a refusal is no verdict
+            raise self.machine.node.build_run_error(CannotRun, str(error), None, place) from error
+        if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
+            self.wake_us = due_us
+            late_us = 1 + int(self.rng.random() * self.process.lateness_us)
+            ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
+        self.machine.world.collect_garbage_if_due(1)
+
+    def _run_event_outside_program(
+        self, event: Callable[..., object], args: tuple[Any, ...]
+    ) -> bool:
+        """Call ``event`` without the program's globals, and return whether the loop has work."""
+        outer = running.host
+        self.clock.sync_to_simulated_time()
+        try:
+            running.host = self
+            event(*args)
+            return self.loop.has_work()
+        finally:
+            running.host = outer
+
+    def _run_event_and_drain_loop(
+        self, event: Callable[..., object], args: tuple[Any, ...]
+    ) -> int | None:
+        event(*args)
+        return self._drain_loop()
+
+    def _drain_loop(self) -> int | None:
+        due_us = self.loop.run_until_idle()
+        # A preempted thread may be halfway through an update, so the fields keep their values.
+        if self._has_probe and self.app is not None and self.alive and not self.threads.preempted:
+            self.observe_app(self.process._run_probe)
+        return due_us
+
+    def observe_app(self, function: Callable[[Any], T]) -> T:
+        """Return ``function(app)``, which no lock of a suspended thread can block."""
+        threads = self.threads
+        before, threads.is_observing = threads.is_observing, True
+        try:
+            return function(self.app)
+        finally:
+            threads.is_observing = before
+
+    def _record_app(self) -> None:
+        if self.alive:
+            node = self.machine.node
+            self._snapshots.record(node.id, self.number, node.step_cause, self.app)
+
+    def mark_wake_timer_unset(self) -> None:
+        """Note that the `Wake` timer is no longer set."""
+        self.wake_us = None
+
+    def spawn_supervised_task(self, coroutine: Coroutine[Any, Any, object]) -> None:
+        """Start a task whose exception ends the run."""
+
+        def on_done(task: Any) -> None:
+            if not task.cancelled() and task.exception() is not None:
+                self.fail_run(task.exception())
+
+        self.loop.create_task(coroutine, context=Variables()).add_done_callback(on_done)
+
+    def release_program_objects(self) -> None:
+        """Release the program's objects. Call this on a dead host, through `call_in_context`."""
+        if self._failure is None:
+            note_possible_deadlock(self)
+        self.threads.discard()
+        for loop in (*self.threads.event_loops, self.loop):
+            loop.discard_tasks()
+        self.threads.event_loops.clear()
+        self.app = self._failure = None
+        self.net.connections.clear()
+        self.net.accepted.clear()
+        self._parts.clear()
+        self.globals.discard_host_values()
+
+    # -- effects --------------------------------------------------------------------------
+
+    def send(self, dst: str, message: object) -> None:
+        """Send a message to a node."""
+        if self.ctx is not None:
+            self.threads.busy_loops.note_activity()
+            self.ctx.send(dst, message)
+
+    def observe(self, observation: object) -> None:
+        """Emit an observation."""
+        if self.ctx is not None:
+            with outside_simulation():
+                try:
+                    self.ctx.observe(observation)
+                except Exception as error:  # the program must not swallow a checker's error
+                    self.fail_run(error)
+
+    def write_trace_line(self, stream: str, text: str) -> None:
+        """Write a line to the trace, without the object addresses that differ between replays."""
+        text = ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
+        self.observe(Output(stream, text))
+
+    def write_log_record(self, text: str) -> None:
+        """Write a record of the program's logger to the trace."""
+        self.write_trace_line("log", text)
+        if self.on_log_record is not None and self.alive:
+            self.on_log_record(text)
+
+    def label_next_transport_write(self, transport: Any, text: str) -> None:
+        """Describe the transport's next write in the trace, unless it has a description already."""
+        wrapper = transport.get_extra_info("socket")
+        if wrapper is not None and (sock := self.net.sockets.get(wrapper.fileno())):
+            sock.label = sock.label or text
+
+    # -- errors and crashes ---------------------------------------------------------------
+
+    def fail_run(self, error: BaseException) -> None:
+        """End the run with ``error`` after this step."""
+        if self.alive and self._failure is None:
+            self._failure = error
+            self.loop.call_soon(self._raise_halt)
+
+    def _raise_halt(self) -> NoReturn:
+        raise Halt
+
+    def report_unhandled_error(self, error: BaseException, *, fatal: bool) -> None:
+        """Report an exception that no task or callback has handled."""
+        if fatal and self.process.unhandled == "fail":
+            error.add_note("No task handled this. To continue, set the parameter `unhandled: log`.")
+            self.fail_run(error)
+        else:
+            self.write_trace_line("log", f"ERROR asyncio: unhandled {describe_exception(error)}")
+
+    def report_thread_error(self, thread: str, error: BaseException) -> None:
+        """Report the exception that has ended a thread. Faults make I/O errors routine."""
+        if self.process.unhandled == "fail" and is_programming_error(error):
+            error.add_note(f"This ended {thread}. To continue, set the parameter `unhandled: log`.")
+            self.fail_run(error)
+        elif self.alive:
+            self.write_trace_line("log", f"ERROR {thread}: unhandled {describe_exception(error)}")
+
+    def report_unmodelled_option(self, what: str) -> None:
+        """Report, once per run, an option that the simulation ignores."""
+        reported = self.machine.world.unmodelled
+        if self.alive and what not in reported:
+            reported[what] = None
+            self.write_trace_line("simulator", f"{what} is not modelled")
+
+    def raise_not_simulated(
+        self, what: str, instead: str, *, is_traceable: bool = True
+    ) -> NoReturn:
+        """Raise NotSimulatedError, and end the run even if the program catches it.
+
+        If an installed library has made the call, the message names it and its line.
+        ``is_traceable`` is false if running the program under ptrace would not help.
+        """
+        text, stack = describe_refusal(what, instead, is_traceable=is_traceable), None
+        for frame, line in traceback.walk_stack(sys._getframe(1)):
+            if frame.f_code is Host.call_in_context.__code__:
+                break
+            stack = TracebackType(stack, frame, frame.f_lasti, line)
+        if lines := library_lines(stack):
+            called, (file, line, _) = lines[0].package, lines[-1]
+            text += f". The call is in the library {lines[-1].package}, at {file}:{line}"
+            text += f", which {called} uses" if called != lines[-1].package else ""
+        self.fail_run(NotSimulatedError(text).with_traceback(stack))
+        raise NotSimulatedError(text)
+
+    @property
+    def is_crash_pending(self) -> bool:
+        """Whether a crash fault will end the current step."""
+        stepping = self.machine.node.stepping
+        return stepping is not None and bool(stepping.escapes)
+
+    def snapshot_fields_at_crash(self) -> None:
+        """Remember the process's declared fields as they are at the moment of a crash."""
+        self._fields = {name: getattr(self.process, name) for name in self.machine.node.spec.fields}
+
+    def restore_crash_snapshot(self) -> None:
+        """Undo what ``finally`` blocks have assigned since `snapshot_fields_at_crash`."""
+        for name, value in self._fields.items():
+            if getattr(self.process, name) is not value:
+                setattr(self.process, name, value)
+
+    def crash_mid_step(self, restart_us: int | None = None, *, exited: bool = False) -> NoReturn:
+        """Crash in the middle of a step. Unless a fault is the cause, restart after the delay.
+
+        With ``exited``, the process has ended by itself, which is never a power loss.
+        """
+        if self.alive:
+            if self._snapshots.recording:
+                self._record_app()
+            self.alive, self.ctx, self.threads.budget = False, None, 0
+            self.snapshot_fields_at_crash()
+            self.machine.crash_after_step(self, restart_us, exited=exited)
+        raise Halt
+
+
+def run_cleanup_in_dead_host(host: Any, action: Callable[[], object]) -> None:
+    """Run cleanup code in a dead host, silencing its complaints about unclosed resources."""
+    hook, sys.unraisablehook = sys.unraisablehook, lambda error: None
+    # Not catch_warnings, after which every warning that was shown once would be shown again.
+    filters, warnings.filters = warnings.filters, [("ignore", None, Warning, None, 0)]
+    try:
+        host.call_in_context(host.loop.run_finalizers, action)
+    finally:
+        warnings.filters = filters
+        sys.unraisablehook = hook

@@ -1,0 +1,109 @@
+"""Finds the line of a program that acted in a step, by tracing only that step of a repeated run."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager
+from types import FrameType
+from typing import Any
+
+from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
+from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
+from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports
+from splitbrain.sim.programs.host.net.packets import TcpControl
+from splitbrain.sim.programs.output import Output
+
+_EFFECTS = {
+    InstrumentedContext.send.__code__: "message",
+    InstrumentedContext.observe.__code__: "observation",
+    InstrumentedContext.reply.__code__: "outcome",
+}
+"""The methods through which a step has effects, and the arguments that hold them."""
+_MAX_SNAPSHOTS = 300  # per step
+
+
+class ActingLines:
+    """The lines that acted in the ``wanted`` steps, as ``found`` by event id.
+
+    That is the line of the step's first effect, or else the first that changed ``node.app``, given
+    ``snapshots`` to compare it. If a library sends on the program's behalf, as a server does after
+    a handler returns, or if there is no effect, it is the last line that ran.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.wanted: Collection[int] = ()
+        self.found: dict[int, SourceLine] = {}
+        self.snapshots: AppSnapshots | None = None
+        self.threads = ThreadReports()
+
+    @contextmanager
+    def tracing(self, event: int, process: Any, app: Callable[[], object]) -> Iterator[None]:
+        """Trace the step ``event`` within this context."""
+        probe, acted = getattr(process.probe, "__code__", None), False
+        assignment = _FirstAssignment(self.snapshots, app)
+
+        def on_line(frame: FrameType, kind: str, _: object) -> Callable[..., Any]:
+            if not acted:
+                assignment.watch(frame, kind)
+            if not acted and kind in ("call", "line"):
+                self.found[event] = SourceLine.of(frame, frame.f_lineno)
+            return on_line
+
+        def on_call(frame: FrameType, kind: str, _: object) -> Callable[..., Any] | None:
+            nonlocal acted
+            if frame.f_code is probe and not acted:
+                use_assignment()
+                acted = True
+            if acted:
+                return None
+            if is_user_frame(frame, process):
+                return on_line(frame, kind, None)
+            name = _EFFECTS.get(frame.f_code)
+            if name and not isinstance(frame.f_locals[name], Output | TcpControl):
+                if caller := _innermost_user_frame(frame, process):
+                    on_line(caller, "line", None)
+                acted = event in self.found
+            return None
+
+        def use_assignment() -> None:
+            if assignment.line and not acted:
+                self.found[event] = assignment.line
+
+        previous = sys.gettrace()
+        sys.settrace(on_call)
+        try:
+            yield
+        finally:
+            sys.settrace(previous)
+            use_assignment()
+
+
+class _FirstAssignment:
+    """Finds the ``line`` that first changes ``app()``, from the events of a trace function."""
+
+    def __init__(self, snapshots: AppSnapshots | None, app: Callable[[], object]) -> None:
+        self.line: SourceLine | None = None
+        self._snapshots, self._app, self._remaining = snapshots, app, _MAX_SNAPSHOTS
+        self._before: object = None
+        self._running: dict[int, int] = {}  # by id, since a frame would keep its variables alive
+
+    def watch(self, frame: FrameType, kind: str) -> None:
+        if self._snapshots is None or self.line or not self._remaining:
+            return
+        now = self._snapshots.snapshot(self._app())
+        if kind != "call" and now != self._before and id(frame) in self._running:
+            self.line = SourceLine.of(frame, self._running[id(frame)])
+        self._before, self._running[id(frame)] = now, frame.f_lineno
+        self._remaining -= 1
+
+
+def _innermost_user_frame(frame: FrameType | None, process: Any) -> FrameType | None:
+    # The frames above the step's own belong to whoever started the run, such as a test.
+    while frame is not None and frame.f_code.co_name != "run_event_step":
+        if is_user_frame(frame, process):
+            return frame
+        frame = frame.f_back
+    return None

@@ -1,0 +1,45 @@
+"""What a host needs to keep its Python code apart from other hosts and from the real machine.
+
+``python.isolation`` implements it, so that this package does not depend on that one.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Protocol
+
+from splitbrain.sim.cluster import Cluster
+
+
+class HostGlobals(Protocol):
+    """One incarnation's values of the global variables."""
+
+    originals: list[Any]
+    """The values that the host's have displaced; empty unless the host's are in place."""
+
+    def install_host_values(self) -> None:
+        """Put the host's values in place."""
+
+    def restore_originals(self) -> None:
+        """Put the originals back."""
+
+    def discard_host_values(self) -> None:
+        """Restore the originals and drop the host's values."""
+
+
+class Isolation(Protocol):
+    """The library patches and the copies of global variables in one run."""
+
+    def begin_run(self) -> None:
+        """Apply the patches."""
+
+    def end_run(self) -> None:
+        """Revert the patches, unless another run is open."""
+
+    def variables_of(self, process: Any) -> object:
+        """Return the global variables of which each incarnation of ``process`` needs a copy."""
+
+    def new_globals(self, host: Any) -> HostGlobals:
+        """Create a host's values of its machine's ``variables``."""
+
+    def report_shared_values(self, cluster: Cluster, unmodelled: dict[str, None]) -> None:
+        """Report the objects that hosts have shared because they could not be copied."""

@@ -1,0 +1,144 @@
+"""What a machine does on the network while its process is paused or has been killed.
+
+While the process runs, packets and TCP's timers are handled in its own steps, on the host's loop.
+Otherwise the cluster passes them to the `Kernel`, which runs the same network stack but none of the
+program's code.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from splitbrain.protocols.api import Context, timer
+from splitbrain.protocols.step import Event, Fire, Receive
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.host.host import Host, Wake
+from splitbrain.sim.programs.host.net.packets import Packet
+from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
+
+
+@timer
+class Continue:
+    """A pause has ended, and the process finds what its kernel has received in the meantime."""
+
+
+class Kernel:
+    """The network stack of a machine, as far as it works without the process.
+
+    Attributes:
+        powered: False from a power loss until the next boot.
+        withheld: During a kernel step, the ids of the packets that wait for the process's fsync.
+    """
+
+    def __init__(self, machine: Any) -> None:
+        self._machine = machine
+        self._node: Node = machine.node
+        self.powered = True
+        self.withheld: frozenset[int] = frozenset()
+        self._idle: Host | None = None
+        self._continue_queued = False
+
+    def _idle_host(self) -> Host:
+        """Return the host without a program that holds the connections of a killed process."""
+        if self._idle is None:
+            self._idle = Host(self._machine)
+            self._idle.alive = False
+        self._idle.clock.sync_to_simulated_time()
+        return self._idle
+
+    def _unsent_packet_ids(self) -> frozenset[int]:
+        """Identify the packets that the process has not really sent, as its fsync is unfinished.
+
+        The disk model runs a step to its end and delays its output instead. If the kernel sent that
+        output, a peer could hear of a write that a crash then undoes.
+        """
+        return frozenset(id(one.message) for one in self._node.unsent_messages())
+
+    # -- steps ----------------------------------------------------------------------------
+
+    def handles(self, event: Event) -> bool:
+        """Return whether the event is a packet or a deadline that the kernel attends to."""
+        if type(event) is Fire:
+            return type(event.timer) is Wake
+        if type(event) is Receive and isinstance(event.message, Packet):
+            return self.powered and (self._node.up or not self._other_copy_answers(event.src))
+        return False
+
+    def _other_copy_answers(self, peer: str) -> bool:
+        """Return whether a running twin hears this peer too. A reset would always preempt it."""
+        cluster, name = self._node.cluster, self._node.alias or self._node.id
+        twin = cluster.twins.copies.get(name)
+        if twin is None or not cluster.twins.reaches_both_copies(peer, name):
+            return False
+        return twin.up or cluster.nodes[name].up
+
+    def handle(self, ctx: Context, event: Event) -> None:
+        """Receive a packet or run TCP's timers, and set a timer for their next deadline."""
+        node = self._node
+        host: Host = self._machine.host or self._idle_host()
+        self.withheld = self._unsent_packet_ids()
+        host.ctx = ctx
+        try:
+            if self._machine.host is None:
+                _run_network_stack(host, event)
+            else:
+                host.call_in_context(_run_network_stack, host, event)
+        finally:
+            host.ctx, self.withheld = None, frozenset()
+        _set_wake_timer(ctx, host)
+        if host.alive and not self._continue_queued:
+            self._continue_queued = True
+            node.deliver_or_queue(Fire(Continue()), node.step_cause)
+
+    def continue_process(self, ctx: Context, host: Host) -> None:
+        """Run the first step after a pause. It makes up for any `Wake` that the kernel took."""
+        self._continue_queued = False
+        host.run_event_step(ctx, host.mark_wake_timer_unset)
+
+    # -- crashes and boots ----------------------------------------------------------------
+
+    def close_connections(self, ctx: Context, host: Host) -> None:
+        """Take over the connections of a killed process, and close them right after the crash."""
+        unsent = self._unsent_packet_ids()
+        host.clock.sync_to_simulated_time()
+        sockets = (one for one in host.net.sockets.values() if isinstance(one, TcpSocket))
+        aborted = {one.id for sock in sockets for one in sock.connections_reset_by_close()}
+        remote = [one for one in host.net.connections.values() if one.peer != host.name]
+        if remote:
+            idle = self._idle_host()
+            for connection in remote:
+                connection.move_to(idle.net)
+                connection.abandon(unsent, reset=connection.id in aborted)
+            idle.wake_us = None
+            _set_wake_timer(ctx, idle)
+
+    def on_crash(self, power_loss: bool) -> None:
+        """Note that the process is gone, and with a power loss the kernel too."""
+        self.powered, self._continue_queued = not power_loss, False
+        if power_loss:
+            self._idle = None
+
+    def boot(self, host: Host) -> None:
+        """Let a new incarnation's host finish closing the connections of the previous one."""
+        self.powered = True
+        if self._idle is not None:
+            for connection in list(self._idle_host().net.connections.values()):
+                connection.move_to(host.net)
+            self._idle = None
+
+
+def _run_network_stack(host: Host, event: Event) -> None:
+    if type(event) is Receive:
+        host.net.receive_packet(event.src, event.message)
+    else:
+        host.mark_wake_timer_unset()
+        for connection in list(host.net.connections.values()):
+            connection.run_due_timers()
+
+
+def _set_wake_timer(ctx: Context, host: Host) -> None:
+    deadlines = (due for one in host.net.connections.values() for due in one.deadlines_us())
+    due_us = min(deadlines, default=None)
+    if due_us is not None and (host.wake_us is None or due_us < host.wake_us):
+        host.wake_us = due_us
+        ctx.set_timer(Wake(), after=max(0, due_us - host.clock.now_us) + 1)

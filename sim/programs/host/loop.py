@@ -1,0 +1,307 @@
+"""CPython's selector event loop, driven by the simulator one step at a time."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import weakref
+from asyncio.selector_events import BaseSelectorEventLoop
+from collections.abc import Callable
+from contextlib import suppress
+from heapq import heapify, heappop, heappush
+from itertools import count
+from typing import Any
+
+from splitbrain._runtime.watchdog import Overrun, TimeUp
+from splitbrain.sim.programs.host.executors import Executors
+from splitbrain.sim.programs.host.net.polling import Selector
+
+BUSY_TURNS, BUSY_US = 200, 1000  # a loop that is never idle takes this long for so many turns
+_GRACE_S = 1.0
+_FOREVER_S = 1e9
+_RESOLUTION_S = 5e-7
+_MAX_UNPRUNED_TIMERS = 100  # as in CPython; pruning affects the order of equal deadlines
+_Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
+
+
+def _hash_by_creation_order(future: Any) -> int:
+    """Hash without the address, so that the sets of ``asyncio.wait`` have a reproducible order."""
+    if not future._number:
+        future._number = next(future.get_loop().numbers)
+    return int(future._number)
+
+
+class Task(asyncio.Task[Any]):
+    """A task with a reproducible hash."""
+
+    _number = 0
+    __hash__ = _hash_by_creation_order
+
+
+class Future(asyncio.Future[Any]):
+    """A future with a reproducible hash."""
+
+    _number = 0
+    __hash__ = _hash_by_creation_order
+
+
+def is_programming_error(error: BaseException) -> bool:
+    """Return whether the exception is an assertion, or a built-in one that no fault explains."""
+    if isinstance(error, AssertionError):
+        return True
+    if isinstance(error, BaseExceptionGroup):
+        return any(map(is_programming_error, error.exceptions))
+    return type(error).__module__ == "builtins" and not isinstance(error, OSError | EOFError)
+
+
+def _remove_from_weak_containers(key: object) -> None:
+    """Call the weak references' callbacks for a loop or task of a dead host, as if it were freed.
+
+    anyio keeps state in a ``WeakKeyDictionary`` whose values refer to their keys. Its own cleanup
+    never runs after a crash, so one entry would keep the whole run in memory.
+    """
+    for reference in weakref.getweakrefs(key):
+        if type(reference) is weakref.ref and reference.__callback__ is not None:
+            reference.__callback__(reference)
+
+
+class Loop(_Base):  # type: ignore[misc]
+    """An event loop that is always running and never waits."""
+
+    _debug = False
+    get_debug = bool  # returns False without a Python call; every handle asks
+
+    def __init__(self, host: Any, selector: Any = None) -> None:
+        self.host, self.numbers = host, count(1)
+        self.tasks: dict[int, Any] = {}  # strong references: the collector must not end a task
+        self.failed: list[weakref.ref[Any]] = []  # the tasks that raised in this step
+        self._watched: dict[int, Any] = {}  # earlier ones, which the program may still await
+        self._clock, self._tie_s, self._names = host.clock, 0.0, count(1)
+        super().__init__(selector or Selector(host.net))
+        self._clock_resolution, self._thread_id = _RESOLUTION_S, threading.get_ident()
+
+    def _do_nothing(self, *args: object) -> None:
+        """Do nothing: no other thread wakes this loop, and it receives no signals."""
+
+    _make_self_pipe = _write_to_self = __del__ = set_debug = _do_nothing
+    add_signal_handler = remove_signal_handler = _do_nothing
+
+    def run_until_idle(self) -> int | None:
+        """Run all ready callbacks. Return the monotonic time in µs of the next one, if any.
+
+        A turn runs the same callbacks as CPython's ``_run_once``, which takes several times as
+        long when there is only one.
+        """
+        ready, active, select = self._ready, self.host.net.active, self._selector.select
+        timers, read_clock_us = self._scheduled, self._clock.monotonic_us
+        for _ in range(BUSY_TURNS):
+            if timers:
+                if 2 * self._timer_cancelled_count > len(timers) > _MAX_UNPRUNED_TIMERS:
+                    self._prune_timers()
+                elif timers[0]._cancelled:
+                    self._pop_cancelled_timers()
+                if timers and not ready:
+                    read_clock_us()  # as CPython does for its timeout; a busy wait counts reads
+            if active:
+                self._process_events(select())
+            limit_s = read_clock_us() / 1e6 + _RESOLUTION_S
+            while timers and timers[0]._when < limit_s:
+                timers[0]._scheduled = False
+                ready.append(heappop(timers))
+            for _ in range(len(ready)):
+                if not (handle := ready.popleft())._cancelled:
+                    handle._run()
+            handle = None  # it may be the last reference to a socket
+            if idle := not ready and not (active and select()):
+                break
+        if self.failed:
+            self.watch_failed_tasks(idle=idle)
+        if not idle:
+            return int(self._clock.now_us + BUSY_US)
+        if timers and timers[0]._cancelled:
+            self._pop_cancelled_timers()
+        return self.begin_waiting()
+
+    def begin_waiting(self) -> int | None:
+        """End an idle loop's step. Return the monotonic time in µs of its next timer, if any."""
+        timers, self._tie_s = self._scheduled, 0.0
+        return int(timers[0]._when * 1e6) if timers and timers[0]._when < _FOREVER_S else None
+
+    def has_work(self) -> bool:
+        """Return whether a turn would run or free anything.
+
+        Even a cancelled timer holds context variables, and their finalizers are the program's code.
+        """
+        if self._ready or self.failed:
+            return True
+        if (timers := self._scheduled) and (
+            timers[0]._cancelled
+            or timers[0]._when < self._clock.now_us / 1e6 + _RESOLUTION_S
+            or 2 * self._timer_cancelled_count > len(timers) > _MAX_UNPRUNED_TIMERS
+        ):
+            return True
+        return bool(self.host.net.active and self._selector.select())
+
+    def _pop_cancelled_timers(self) -> None:
+        timers = self._scheduled
+        while timers and timers[0]._cancelled:
+            heappop(timers)._scheduled = False
+            self._timer_cancelled_count -= 1
+
+    def _prune_timers(self) -> None:
+        self._timer_cancelled_count, before = 0, self._scheduled[:]
+        self._scheduled[:] = [timer for timer in before if not timer._cancelled]
+        heapify(self._scheduled)  # `before` delays all finalizers until the heap is valid
+
+    def time(self) -> float:
+        return self._clock.monotonic_us() / 1e6  # type: ignore[no-any-return]
+
+    # These two skip the base class's layers of checks for debug mode, which is never on.
+
+    def call_soon(self, callback: Any, *args: Any, context: Any = None) -> Any:
+        if self._closed:
+            self._check_closed()
+        self._ready.append(handle := asyncio.Handle(callback, args, self, context))
+        return handle
+
+    def call_later(self, delay: float, callback: Any, *args: Any, context: Any = None) -> Any:
+        if self._closed:
+            self._check_closed()
+        self._tie_s += 1e-10  # a real clock advances, so equal delays expire in order
+        when = self._clock.now_us / 1e6 + delay + self._tie_s
+        timer: Any = asyncio.TimerHandle(when, callback, args, self, context)
+        timer._scheduled = True
+        heappush(self._scheduled, timer)
+        return timer
+
+    def stop(self) -> None:
+        self.host.raise_not_simulated(
+            "loop.stop()", "return from the node's function, or use a crash fault"
+        )
+
+    def create_future(self) -> Future:
+        return Future(loop=self)
+
+    def create_task(self, coro: Any, *, name: str | None = None, **options: Any) -> Any:
+        name = name or f"Task-{next(self._names)}"
+        if self._task_factory is None:
+            task = Task(coro, loop=self, name=name, **options)
+        else:
+            task = super().create_task(coro, name=name, **options)
+        self.tasks[id(task)] = task
+        task.add_done_callback(self._on_task_done)
+        return task
+
+    def run_in_executor(self, executor: Any, func: Any, *args: Any) -> Any:
+        job = self.host.get_or_create_component(Executors).submit(
+            executor or self._default_executor, func, *args
+        )
+        future = asyncio.wrap_future(job, loop=self)
+        future.add_done_callback(self.track_future_failure)
+        return future
+
+    def has_jobs(self) -> bool:
+        """Return whether any executor of the host has unfinished jobs."""
+        return bool(self.host.get_or_create_component(Executors).active)
+
+    async def _ensure_resolved(self, address: Any, *, loop: Any, **hints: int) -> Any:
+        return self.host.net.getaddrinfo(*address[:2], **hints)
+
+    # -- unhandled exceptions -------------------------------------------------------------
+
+    def _on_task_done(self, task: Any) -> None:
+        self.tasks.pop(id(task), None)
+        if task._exception is None:
+            return
+        if isinstance(task._exception, Overrun | TimeUp):
+            self.host.fail_run(task._exception)
+        else:
+            self.failed.append(weakref.ref(task))
+
+    def track_future_failure(self, future: Any) -> None:
+        """Treat the future of an executor job or of ``gather`` like a task."""
+        if future._exception is not None and is_programming_error(future._exception):
+            self.failed.append(weakref.ref(future))
+
+    def watch_failed_tasks(self, *, idle: bool) -> None:
+        """Follow the tasks that have failed since the last call."""
+        while self.failed and self.host.alive:
+            self._watch_unawaited_failure(self.failed.pop(0)(), idle)
+
+    def _watch_unawaited_failure(self, task: Any, idle: bool) -> None:
+        """Report a failed task that the program holds but does not await; asyncio never would."""
+        if task is None or not task._log_traceback:
+            return
+        if idle and isinstance(task._exception, AssertionError):  # no waiter is about to wake
+            self._report_failure(task)
+        else:
+            self._watched[id(task)] = task
+            self.call_later(_GRACE_S, self._report_failure, task)
+
+    def _report_failure(self, task: Any) -> None:
+        if task._log_traceback and self.host.alive:
+            task._log_traceback = False
+            self.host.report_unhandled_error(
+                task._exception, fatal=is_programming_error(task._exception)
+            )
+        self._watched.pop(id(task), None)
+
+    def oldest_unretrieved_error(self) -> BaseException | None:
+        """Return the oldest programming error of a task that has not been awaited."""
+        tasks = *self._watched.values(), *(reference() for reference in self.failed)
+        errors = (task._exception for task in tasks if task is not None and task._log_traceback)
+        return next(filter(is_programming_error, errors), None)
+
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        if isinstance(error := context.get("exception"), Overrun | TimeUp):
+            self.host.fail_run(error)
+        elif self.host.ctx is not None:
+            super().call_exception_handler(context)
+
+    def default_exception_handler(self, context: dict[str, Any]) -> None:
+        error = context.get("exception")
+        if error is None or isinstance(error, asyncio.CancelledError):
+            self.host.write_trace_line("log", f"ERROR asyncio: {context.get('message')}")
+        else:
+            # A handler that dies with its connection is routine, and so is an abandoned future.
+            routine = isinstance(error, ConnectionError | TimeoutError | EOFError) or (
+                type(context.get("future")) in (Future, asyncio.Future)
+                and not is_programming_error(error)
+            )
+            self.host.report_unhandled_error(error, fatal=not routine)
+
+    def run_finalizers(self, action: Callable[[], object]) -> None:
+        """Run finalizers as if in a task, and drop whatever they schedule.
+
+        Outside a task ``asyncio.timeout`` raises, so a retry loop with a bare except would spin.
+        """
+        idle = asyncio.sleep(0)
+        task = Task(idle, loop=self)
+        idle.close()
+        asyncio._enter_task(self, task)
+        try:
+            action()
+        finally:
+            self.tasks.clear()
+            self._ready.clear()
+            self._scheduled.clear()
+            asyncio._leave_task(self, task)
+            _remove_from_weak_containers(task)
+
+    def discard_tasks(self) -> None:
+        """Free the tasks of a dead host. Python runs their ``finally`` blocks; let it be now."""
+        for _ in range(3):  # cleanup code may start further tasks
+            tasks, self.tasks = self.tasks, {}
+            for task in tasks.values():
+                task._log_destroy_pending = False
+                for _ in range(8):  # each await in a cleanup block suspends the coroutine again
+                    with suppress(Exception, asyncio.CancelledError, SystemExit):
+                        task.get_coro().close()
+                        break
+                _remove_from_weak_containers(task)
+        for transport in list(self._transports.values()):  # a traceback may keep it past the run
+            transport._sock, transport._closing = None, True
+        self._watched.clear()
+        self._selector._fd_to_key.clear()
+        self._exception_handler = None
+        _remove_from_weak_containers(self)

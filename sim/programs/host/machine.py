@@ -1,0 +1,128 @@
+"""The machine that runs a program. It outlives crashes, and has one `Host` per incarnation."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import TypeVar, cast
+
+from splitbrain.protocols.api import Context, timer
+from splitbrain.protocols.step import Fire
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.host.host import Host, run_cleanup_in_dead_host
+from splitbrain.sim.programs.host.kernel import Kernel
+from splitbrain.sim.programs.host.world import World
+from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.output import Output
+
+T = TypeVar("T")
+_CRASH_WORK = 200  # a crash leaves as much garbage as this many steps
+
+
+@timer
+class Shutdown:
+    """The last step of an incarnation: the process is killed, or the machine loses power."""
+
+    power_loss: bool
+
+
+class Machine:
+    """The guest of a node that runs an asyncio program."""
+
+    def __init__(self, node: Node, world: World) -> None:
+        self.node, self.rng, self.world = node, node.rng, world
+        self.variables = self.world.isolated_globals_of(node.process)
+        self.app_usage = node.cluster.get_or_create_shared_state(AppUsage)
+        self.host: Host | None = None
+        self.kernel = node.kernel = Kernel(self)
+        self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
+        self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
+        self._parts: dict[object, object] = {}
+        self._notes: list[str] = []
+        self._exited: Host | None = None  # the incarnation that has ended by itself
+        if self.world.collector is None:
+            self.world.collector = Host(self)
+            self.world.collector.alive = False
+        if node.alias and isinstance(original := node.cluster.nodes[node.alias].guest, Machine):
+            for callback in original.on_twin:
+                callback(self)
+
+    def get_or_create_component(self, create: Callable[[Machine], T]) -> T:
+        """Return this machine's one result of ``create``."""
+        if create not in self._parts:
+            self._parts[create] = create(self)
+        return cast(T, self._parts[create])
+
+    def add_crash_note(self, text: str) -> None:
+        """Add a line to the trace of a crash. Call this from an ``on_crash`` callback."""
+        self._notes.append(text)
+
+    def crash(self) -> None:
+        """End the incarnation, in a step of its own so that the trace shows the consequences."""
+        exited = self.host is not None and self.host is self._exited
+        mode = "kill" if exited else self.node.process.crash
+        power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
+        self.kernel.on_crash(power_loss)
+        if self.host is not None:
+            self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)
+
+    def run_final_crash_step(self, ctx: Context, power_loss: bool) -> None:
+        """Run the last step. After a kill, the kernel still closes the process's connections."""
+        host = self.host
+        assert host is not None
+        if (error := self.pending_error()) is not None:
+            raise error
+        host.alive = False
+        if not power_loss:
+            self.kernel.close_connections(ctx, host)
+        for callback in self.on_crash:
+            callback(power_loss)
+        while self._notes:
+            ctx.observe(Output("simulator", self._notes.pop(0)))
+        self.close()
+        self.world.collect_garbage_if_due(_CRASH_WORK)
+
+    def crash_after_step(self, host: Host, restart_us: int | None, *, exited: bool = False) -> None:
+        """Crash the node after the current step, unless a fault has done so by then.
+
+        Args:
+            host: The incarnation to end.
+            restart_us: The delay before the node restarts, or None if it stays down.
+            exited: Whether the process has ended by itself. That is a kill, never a power loss.
+        """
+        cluster, node, cause = self.node.cluster, self.node.id, self.node.step_cause
+        if exited:
+            self._exited = host
+
+        def crash(_: None) -> None:
+            if self.host is host:
+                cluster.crash(node, why="exited" if exited else "inside a step", cause=cause)
+                if restart_us is not None:
+                    cluster.engine.call_later(restart_us, cluster.recover, node)
+
+        schedule_crash = partial(cluster.engine.call_later, 0, crash, None)
+        if exited:  # a process does not get as far as its exit before its fsync has returned
+            self.node.when_durable(schedule_crash)
+        else:
+            schedule_crash()
+
+    def pending_error(self) -> BaseException | None:
+        """Return the exception of a failed task that the program has no time left to await."""
+        if self.host is None or self.host.process.unhandled != "fail":
+            return None
+        error = self.host.loop.oldest_unretrieved_error()
+        if error is not None:
+            error.add_note(
+                "No task had handled this when the node crashed or the run ended. If one would "
+                "have, catch it inside the task, or set the parameter `unhandled: log`."
+            )
+        return error
+
+    def close(self) -> None:
+        """Free the current incarnation."""
+        host, self.host, self._exited = self.host, None, None
+        if host is not None:
+            host.alive = False
+            host.snapshot_fields_at_crash()
+            run_cleanup_in_dead_host(host, host.release_program_objects)
+            host.restore_crash_snapshot()

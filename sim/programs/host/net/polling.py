@@ -1,0 +1,277 @@
+"""Readiness of simulated sockets: for the event loop, and for programs that poll by themselves."""
+
+from __future__ import annotations
+
+import errno
+import select
+import selectors
+from collections.abc import Callable, Collection, Iterator
+from selectors import EVENT_READ, EVENT_WRITE
+from typing import Any, Self, TypeVar
+
+from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
+
+T = TypeVar("T")
+SOCKET_FDS = range(1 << 24, 1 << 30)  # above real descriptors, and below simulated files
+_BaseSelector = selectors._BaseSelectorImpl
+_SELECTORS = "SelectSelector PollSelector EpollSelector DevpollSelector KqueueSelector"
+# Linux's flags, which poll and epoll share. Other platforms lack some of them.
+_IN, _OUT, _ERR, _HUP, _NVAL, _RDHUP = 0x1, 0x4, 0x8, 0x10, 0x20, 0x2000
+_ONESHOT, _EDGE = 1 << 30, 1 << 31
+
+
+class Selector(_BaseSelector):
+    """The loop's selector. It never waits, and inspects only sockets whose state has changed."""
+
+    _fd_to_key: dict[int, selectors.SelectorKey]
+
+    def __init__(self, net: Any) -> None:
+        super().__init__()
+        self._net = net
+
+    def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
+        key = super().register(fileobj, events, data)
+        self._net.active[key.fd] = self._net.sockets[_require_open_fd(self._net.host, key.fd)]
+        return key
+
+    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
+        active, ready = self._net.active, []
+        for fd, sock in list(active.items()):
+            key = self._fd_to_key.get(fd)
+            if key and (events := key.events & sock.ready_events()):
+                ready.append((key, events))
+            else:
+                del active[fd]
+        return ready
+
+
+def _file_descriptor_of(file: Any) -> int:
+    fd = file if isinstance(file, int) else int(file.fileno())
+    if fd < 0:
+        raise ValueError(f"file descriptor cannot be a negative integer ({fd})")
+    return fd
+
+
+def _require_simulated_fd(host: Any, file: Any) -> int:
+    if (fd := _file_descriptor_of(file)) not in SOCKET_FDS:
+        host.raise_not_simulated(
+            "waiting for a pipe, a terminal or a real socket",
+            "use a socket that the node creates, such as one of socket.socketpair()",
+        )
+    return fd
+
+
+def _require_open_fd(host: Any, file: Any) -> int:
+    if (fd := _require_simulated_fd(host, file)) not in host.net.sockets:
+        raise os_error(errno.EBADF)
+    return fd
+
+
+def _poll_flags(host: Any, fd: int, mask: int) -> int:
+    """Return what Linux's ``poll`` reports for a descriptor. Errors are reported unasked."""
+    sock = host.net.sockets.get(fd)
+    if sock is None:
+        return _NVAL
+    events = sock.ready_events()
+    flags: int = (events & EVENT_READ and _IN) | (events & EVENT_WRITE and _OUT)
+    if (connection := getattr(sock, "connection", None)) is not None:
+        if connection.ended or connection.eof:
+            flags |= _RDHUP | (_HUP if connection.ended or connection.shut else 0)
+        if connection.error:
+            flags |= _ERR
+    return flags & (mask | _ERR | _HUP)
+
+
+def _wait_for_events(
+    host: Any,
+    events: Callable[[], list[T]],
+    fds: Collection[int],
+    timeout: float | None,
+    what: str,
+    *registrations: Waiters,
+) -> list[T]:
+    """Return ``events()`` as soon as there are any, or when the timeout has passed.
+
+    Another thread may add to ``fds`` in the meantime, if it then wakes ``registrations``.
+    """
+    end_us = None if timeout is None else host.clock.now_us + timeout * 1e6
+    while not (ready := events()):
+        if timeout == 0:
+            host.threads.busy_loops.count_iteration()  # time must pass if it polls in a loop
+            break
+        watched = list(fds)
+        queues = [sock.waiters for fd in watched if (sock := host.net.sockets.get(fd))]
+        if not host.threads.wait_until(
+            lambda watched=watched: events() or list(fds) != watched,
+            (*queues, *registrations),
+            None if end_us is None else (end_us - host.clock.now_us) / 1e6,
+            what,
+        ):
+            break
+    return ready
+
+
+def select_sockets(
+    host: Any, readers: Any, writers: Any, errors: Any, timeout: float | None = None
+) -> tuple[list[Any], list[Any], list[Any]]:
+    """Simulate ``select.select``. There is no urgent data, so the third list is always empty."""
+    if timeout is not None and timeout < 0:
+        raise ValueError("timeout must be non-negative")
+    watched = [
+        (file, _require_open_fd(host, file), mask)
+        for files, mask in ((readers, _IN), (writers, _OUT))
+        for file in files
+    ]
+    for file in errors:
+        _require_open_fd(host, file)
+
+    def events() -> list[tuple[Any, int]]:
+        return [(file, mask) for file, fd, mask in watched if _poll_flags(host, fd, mask) & mask]
+
+    ready = _wait_for_events(host, events, [fd for _, fd, _ in watched], timeout, "select.select()")
+    readable, writable = ([file for file, got in ready if got == mask] for mask in (_IN, _OUT))
+    return readable, writable, []
+
+
+class Poll:
+    """Simulates ``select.poll``."""
+
+    def __init__(self, host: Any) -> None:
+        self._host = host
+        self._masks: dict[int, int] = {}
+
+    def register(self, file: Any, mask: int = _IN | _OUT) -> None:
+        self._masks[_require_simulated_fd(self._host, file)] = mask
+
+    def modify(self, file: Any, mask: int) -> None:
+        if _file_descriptor_of(file) not in self._masks:
+            raise os_error(errno.ENOENT)
+        self.register(file, mask)
+
+    def unregister(self, file: Any) -> None:
+        del self._masks[_file_descriptor_of(file)]
+
+    def poll(self, timeout_ms: float | None = None) -> list[tuple[int, int]]:
+        host, masks = self._host, self._masks
+
+        def events() -> list[tuple[int, int]]:
+            return [(fd, got) for fd, mask in masks.items() if (got := _poll_flags(host, fd, mask))]
+
+        timeout = None if timeout_ms is None or timeout_ms < 0 else timeout_ms / 1000
+        return _wait_for_events(host, events, masks, timeout, "poll.poll()")
+
+
+class Epoll:
+    """Simulates ``select.epoll``."""
+
+    def __init__(self, host: Any, sizehint: int = -1, flags: int = 0) -> None:
+        self._host, self._fd, self.closed = host, host.next_fd(), False
+        self._masks: dict[int, int] = {}
+        self._reported: dict[int, int] = {}  # each socket's ``changes`` at its last event
+        self._waiters: Waiters = {}
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self.closed = True
+
+    def fileno(self) -> int:
+        if self.closed:
+            raise ValueError("I/O operation on closed epoll object")
+        return int(self._fd)
+
+    def register(self, fd: Any, eventmask: int = _IN | _OUT) -> None:
+        self.fileno()
+        if (fd := _require_open_fd(self._host, fd)) in self._masks:
+            raise os_error(errno.EEXIST)
+        self._masks[fd] = eventmask
+        wake_all(self._waiters)
+
+    def modify(self, fd: Any, eventmask: int) -> None:
+        self.unregister(fd)
+        self.register(fd, eventmask)
+
+    def unregister(self, fd: Any) -> None:
+        self.fileno()
+        if self._masks.pop(fd := _require_open_fd(self._host, fd), None) is None:
+            raise os_error(errno.ENOENT)
+        self._reported.pop(fd, None)
+
+    def poll(self, timeout: float | None = None, maxevents: int = -1) -> list[tuple[int, int]]:
+        self.fileno()
+        timeout = None if timeout is None or timeout < 0 else timeout
+        ready = _wait_for_events(
+            self._host, self._events, self._masks, timeout, "epoll.poll()", self._waiters
+        )
+        ready = ready[:maxevents] if maxevents > 0 else ready
+        for fd, _ in ready:
+            self._reported[fd] = self._host.net.sockets[fd].changes
+            self._masks[fd] = self._masks.pop(fd)  # to the back, so that maxevents starves none
+        return ready
+
+    def _events(self) -> list[tuple[int, int]]:
+        ready = []
+        for fd, mask in list(self._masks.items()):
+            sock, reported = self._host.net.sockets.get(fd), self._reported.get(fd)
+            if sock is None:
+                del self._masks[fd]
+                self._reported.pop(fd, None)
+            elif reported is not None and (
+                mask & _ONESHOT or (mask & _EDGE and reported == sock.changes)
+            ):
+                continue
+            elif flags := _poll_flags(self._host, fd, mask):
+                ready.append((fd, flags))
+        return ready
+
+
+def _waiters_of(selector: Any) -> Waiters:
+    waiters: Waiters = vars(selector).setdefault("_waiters", {})
+    return waiters
+
+
+def _register_with_selector(
+    host: Any, selector: Any, fileobj: Any, events: int, data: Any = None
+) -> selectors.SelectorKey:
+    _require_open_fd(host, selector._fileobj_lookup(fileobj))
+    wake_all(_waiters_of(selector))
+    return _BaseSelector.register(selector, fileobj, events, data)
+
+
+def _select_with_selector(
+    host: Any, selector: Any, timeout: float | None = None
+) -> list[tuple[selectors.SelectorKey, int]]:
+    keys, sockets = selector._fd_to_key, host.net.sockets
+
+    def events() -> list[tuple[selectors.SelectorKey, int]]:
+        return [
+            (key, got)
+            for fd, key in keys.items()
+            if (sock := sockets.get(fd)) and (got := key.events & sock.ready_events())
+        ]
+
+    timeout = timeout and max(timeout, 0)
+    return _wait_for_events(host, events, keys, timeout, "selector.select()", _waiters_of(selector))
+
+
+def patches() -> Iterator[Patch]:
+    """Yield the patches.
+
+    Every selector class behaves like ``EpollSelector``, and reports in the order of registration,
+    so that a run does not depend on the platform's ``DefaultSelector``.
+    """
+    yield Patch(select, "select", select_sockets)
+    yield Patch(select, "poll", Poll)
+    yield Patch(select, "epoll", Epoll)
+    for cls in filter(None, (getattr(selectors, name, None) for name in _SELECTORS.split())):
+        for name in ("__init__", "unregister", "modify", "close"):
+            method = getattr(_BaseSelector, name)
+            yield Patch(cls, name, lambda host, *a, _method=method, **k: _method(*a, **k))
+        yield Patch(cls, "register", _register_with_selector)
+        yield Patch(cls, "select", _select_with_selector)

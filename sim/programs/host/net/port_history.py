@@ -1,0 +1,49 @@
+"""Which nodes have served which ports during a run."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterator
+
+from splitbrain.sim.programs.host.net.addresses import ANY, Address
+from splitbrain.sim.programs.host.net.sockets import Socket
+
+
+class PortHistory:
+    """Outlives crashes, so that a shared ``localhost`` still leads to a node that is down."""
+
+    def __init__(self) -> None:
+        self._bindings: dict[tuple[int, int], list[tuple[str, str]]] = {}  # node and IP, by port
+        self._unserved: set[tuple[str, int, Address]] = set()
+
+    def record_binding(self, sock: Socket) -> None:
+        """Record that a socket can receive datagrams or connections."""
+        bindings = self._bindings.setdefault((sock.type, sock.port), [])
+        if (binding := (sock.net.host.name, sock.ip)) in bindings:
+            bindings.remove(binding)
+        bindings.append(binding)
+
+    def nodes_that_served(self, kind: int, address: Address) -> list[str]:
+        """Return the nodes that have bound an address, with the latest last."""
+        bindings = self._bindings.get((kind, address[1]), ())
+        return [node for node, ip in bindings if ip in (address[0], ANY)]
+
+    def record_unserved(self, node: str, kind: int, address: Address) -> None:
+        """Record that a node has sent to an address of its own at which nothing was bound."""
+        self._unserved.add((node, kind, address))
+
+    def describe_misdirected_traffic(self, ips: dict[str, str]) -> Iterator[str]:
+        """Describe the traffic that nodes sent to themselves but evidently meant for a peer."""
+        for node, kind, (ip, port) in sorted(self._unserved):  # the same text for most seeds
+            if node in self.nodes_that_served(kind, (ip, port)):
+                continue
+            for peer, bound_ip in sorted(self._bindings.get((kind, port), ())):
+                # Each node finds another address under gethostname(), where a laptop has one.
+                same = bound_ip in (ip, ANY) or (ip, bound_ip) == (ips[node], ips[peer])
+                if peer != node and same:
+                    verb = "connected" if kind == socket.SOCK_STREAM else "sent"
+                    yield (
+                        f"{node} {verb} to {ip}:{port}, which is {node} itself, but only {peer} "
+                        "has bound that port. To let the nodes reach each other like processes on "
+                        "one machine, set the parameter `localhost: cluster`"
+                    )

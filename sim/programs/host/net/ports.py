@@ -1,0 +1,115 @@
+"""Linux's rules for which sockets may bind an address, and for which of them receives a packet."""
+
+from __future__ import annotations
+
+import errno
+import socket
+from typing import Any
+
+from splitbrain.sim.programs.host.net.addresses import ANY, BROADCASTS, Address
+from splitbrain.sim.programs.host.net.sockets import Socket
+from splitbrain.sim.programs.host.running import os_error
+
+_EPHEMERAL = range(32768, 61000)
+_REUSEADDR = socket.SOL_SOCKET, socket.SO_REUSEADDR
+_REUSEPORT = socket.SOL_SOCKET, getattr(socket, "SO_REUSEPORT", -1)
+_V6ONLY = socket.IPPROTO_IPV6, socket.IPV6_V6ONLY
+
+
+def _conflicts(new: Socket, ip: str, old: Socket) -> bool:
+    """Return whether ``old`` keeps ``new`` from using the same port at ``ip``."""
+    if ip != old.ip and ANY not in (ip, old.ip):
+        return False
+    if old.net is not new.net and old.type == socket.SOCK_STREAM and old.peer is not None:
+        return False  # or, in a few seeds, a client's ephemeral port would stop a server's boot
+    if new.family != old.family and (new.options.get(_V6ONLY) or old.options.get(_V6ONLY)):
+        return False
+    if new.options.get(_REUSEPORT) and old.options.get(_REUSEPORT):
+        return False
+    return old.listening or not (new.options.get(_REUSEADDR) and old.options.get(_REUSEADDR))
+
+
+def select_receivers(sockets: list[Any], sender: Address, ip: str) -> list[Any]:
+    """Return those of a port's sockets that get a datagram or a SYN from ``sender`` to ``ip``."""
+    eligible = [
+        sock
+        for sock in sockets
+        if sock.ip in (ip, ANY)
+        and (sock.listening if sock.type == socket.SOCK_STREAM else sock.accepts_sender(sender))
+    ]
+    if len(eligible) <= 1 or ip in BROADCASTS:
+        return eligible
+
+    def specificity(sock: Socket) -> tuple[bool, bool, bool]:
+        return not sock.options.get(_V6ONLY), sock.peer is not None, sock.ip != ANY
+
+    highest = max(map(specificity, eligible))
+    best = [sock for sock in eligible if specificity(sock) == highest]
+    # SO_REUSEPORT spreads the senders by a hash. With SO_REUSEADDR, the latest socket wins.
+    return [best[sender[1] % len(best) if best[-1].options.get(_REUSEPORT) else -1]]
+
+
+class Ports:
+    """The bound sockets of one incarnation."""
+
+    def __init__(self, net: Any) -> None:
+        self._net = net
+        self._descriptors: dict[tuple[int, int], list[list[int]]] = {}  # by socket type and port
+        self._cursor: int = net.host.rng.randrange(len(_EPHEMERAL))
+
+    def __len__(self) -> int:
+        return len(self._descriptors)
+
+    def sockets_at(self, kind: int, port: int) -> list[Socket]:
+        """Return this host's sockets on a port, in the order in which they were bound."""
+        sockets = map(self._net.socket_with, self._descriptors.get((kind, port), ()))
+        return [sock for sock in sockets if sock is not None]
+
+    def sockets_on_machine_at(self, kind: int, port: int) -> list[Socket]:
+        """Return the sockets on a port of all hosts that share this one's ``localhost``."""
+        nets = self._net.world.nets_on_machine_of(self._net)
+        return [sock for net in nets for sock in net.bound.sockets_at(kind, port)]
+
+    def add(self, sock: Socket, ip: str, port: int) -> None:
+        """Bind a socket to a port, or to any free one for 0."""
+        self._cursor += 1
+        if port:
+            self._check_available(sock, ip, port)
+        sock.ip, sock.port = ip, port or self._find_free_port(sock.type)
+        self._descriptors.setdefault((sock.type, sock.port), []).append(sock.descriptors)
+        if sock.type == socket.SOCK_DGRAM:
+            self._net.world.port_history.record_binding(sock)
+
+    def start_listening(self, sock: Socket) -> None:
+        """Let a bound socket listen. Of those that share a port by SO_REUSEADDR, only one may."""
+        self._check_available(sock, sock.ip, sock.port)
+        if sock.options.get(_V6ONLY):  # most servers open an IPv4 socket beside it, in this step
+            self._net.host.loop.call_soon(self._report_unless_ipv4_listens, sock.port)
+        sock.listening = True
+        self._net.world.port_history.record_binding(sock)
+
+    def _report_unless_ipv4_listens(self, port: int) -> None:
+        listeners = [one for one in self.sockets_at(socket.SOCK_STREAM, port) if one.listening]
+        if listeners and all(one.options.get(_V6ONLY) for one in listeners):
+            self._net.host.report_unmodelled_option("the refusal of IPv4 clients by IPV6_V6ONLY")
+
+    def remove(self, sock: Socket) -> None:
+        """Unbind a socket whose last descriptor has been closed."""
+        key = sock.type, sock.port
+        if remaining := [one for one in self._descriptors.get(key, ()) if one]:
+            self._descriptors[key] = remaining
+        else:
+            self._descriptors.pop(key, None)
+
+    def _check_available(self, sock: Socket, ip: str, port: int) -> None:
+        for other in self.sockets_on_machine_at(sock.type, port):
+            if other.descriptors is not sock.descriptors and _conflicts(sock, ip, other):
+                raise os_error(errno.EADDRINUSE)
+
+    def _find_free_port(self, kind: int) -> int:
+        for _ in _EPHEMERAL:
+            port = _EPHEMERAL[self._cursor % len(_EPHEMERAL)]
+            if not self.sockets_on_machine_at(kind, port):
+                return port
+            self._cursor += 1
+        raise os_error(errno.EADDRINUSE)

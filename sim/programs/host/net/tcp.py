@@ -1,0 +1,334 @@
+"""One endpoint of a TCP connection: ordering, retransmission, flow control and resets.
+
+Timeouts are Linux's defaults. There is no congestion control, and sequence numbers count segments.
+
+A trace shows each write as its own segment, so writes coalesce at the receiver: a segment of the
+kind "more" is followed by another at once, and the reader is not woken until that has arrived too.
+"""
+
+from __future__ import annotations
+
+import errno
+from asyncio import TimerHandle
+from collections import deque
+from collections.abc import Callable, Collection
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from splitbrain.sim.programs.host.net.packets import Packet, Tcp, TcpControl, attach_body
+
+BUFFER_BYTES = 256 * 1024
+_FIRST_BYTES, _SEGMENT_BYTES = 1460, 16 * 1024
+_RTO_S, _SYN_RTO_S, _MAX_RTO_S, _ACK_DELAY_S, _ORPHAN_S = 0.2, 1.0, 120.0, 0.04, 60.0
+_RETRIES, _SYN_RETRIES = 15, 6
+_COALESCE_PROBABILITY = 0.5
+UNNUMBERED = -1
+TCP_USER_TIMEOUT = 18  # Linux's number for the option, which the socket module lacks elsewhere
+
+
+class HandshakeBytes(bytes):
+    """TLS records whose size varies with OpenSSL's version and randomness, so it has no effect."""
+
+
+class Connection:
+    """An endpoint. Its ``id`` is unique in the run and does the job of the initial sequence number:
+    a segment of an earlier connection is never accepted.
+
+    A segment's body is (kind, sender's id, receiver's id, sender's port, seq, ack, data, ``ips``).
+    """
+
+    def __init__(
+        self,
+        net: Any,
+        port: int,
+        peer: str,
+        peer_port: int,
+        peer_id: int = 0,
+        *,
+        ips: tuple[str, str],
+    ) -> None:
+        self.net, self.port, self.peer, self.peer_port = net, port, peer, peer_port
+        self.id: int = next(net.host.machine.world.connection_ids)
+        self.peer_id = peer_id
+        self.ips = ips  # of this endpoint and of the peer
+        self.changed: Callable[[], None] | None = None
+        self.received = bytearray()
+        self.error = self.unacked_bytes = 0
+        self.established = self.eof = self.shut = self.orphan = self.ended = False
+        self._expected = self._acked = 1 if peer_id else 0
+        self._next = self._backoff = self._silences = self._probes = 0
+        self._unacked: deque[tuple[int, int, Packet]] = deque()  # seq, size, segment
+        self._early: dict[int, tuple[str, bytes]] = {}
+        self._timers: dict[str, tuple[TimerHandle, Callable[[], None]]] = {}
+        self.has_received_tls = False  # from a host's `ssl`, whose records differ between replays
+        self._heard_us = self._written_us = 0
+        self._wakeup_deferred = False
+        self.user_timeout_s = 0.0
+        net.connections[self.id] = self
+        self._send_reliably("syn-ack" if peer_id else "syn")
+
+    @property
+    def delivered_segments(self) -> int:
+        """The number of segments that have been accepted in order."""
+        return self._expected
+
+    def write(self, data: bytes, text: str, *, split: bool) -> None:
+        """Send data. Splitting and coalescing expose readers that take a read for a message."""
+        if self._is_frozen():
+            return
+        self._maybe_coalesce_with_previous_write()
+        if len(data) <= _FIRST_BYTES or not split:
+            self._send_reliably("data", data, text)
+            return
+        self._send_reliably("data", data[:_FIRST_BYTES], text)
+        for at in range(_FIRST_BYTES, len(data), _SEGMENT_BYTES):
+            self._send_reliably("data", data[at : at + _SEGMENT_BYTES], "(continued)")
+
+    def _maybe_coalesce_with_previous_write(self) -> None:
+        host = self.net.host
+        gap_us, self._written_us = host.clock.now_us - self._written_us, host.clock.now_us
+        # A reader wakes up as late as a timer does, so it may miss a gap of that length.
+        if self._unacked and gap_us <= host.process.lateness_us:
+            previous = self._unacked[-1][2]
+            if host.rng.random() < _COALESCE_PROBABILITY:
+                attach_body(previous, ("more", *previous.body[1:]))
+
+    def _is_frozen(self) -> bool:
+        """Return whether the caller is a ``finally`` block of a process that has crashed."""
+        return self.net.host.ctx is None
+
+    def read(self, size: int) -> bytes:
+        """Take received data, which may reopen the window."""
+        data = bytes(self.received[:size])
+        del self.received[:size]
+        if self._early and self._deliver_in_order_segments():
+            self._send_segment("ack")
+        return data
+
+    def shutdown(self) -> None:
+        """Close the sending direction."""
+        if not self.shut and not self.ended and not self._is_frozen():
+            self.shut = True
+            self._send_reliably("fin")
+
+    def close(self) -> None:
+        """Close gracefully, or reset the connection if data is unread (RFC 2525, §2.17)."""
+        if self._is_frozen():
+            return
+        self.orphan, self.changed = True, None
+        if self.received or not self.established:
+            self.reset()
+        elif not self.ended:
+            self.shutdown()
+            self._finish_close_when_acked()
+
+    def reset(self) -> None:
+        """Abort the connection."""
+        if not self.ended and not self._is_frozen():
+            if self.peer_id:
+                self._send_segment("rst")
+            self._terminate(errno.ECONNRESET)
+
+    def abandon(self, unsent: Collection[int], *, reset: bool) -> None:
+        """Schedule the close that follows a kill, without the segments whose ids are ``unsent``."""
+        while self._unacked and id(self._unacked[-1][2]) in unsent:
+            self._next, size, _ = self._unacked.pop()
+            self.unacked_bytes -= size
+            self.shut = False  # nothing follows a FIN, so this was it or there was none
+        self.changed = None
+        self._start_timer("close", 0, self.reset if reset else self.close)
+
+    def move_to(self, net: Any) -> None:
+        """Move to the network stack of another host of this machine, with the running timers."""
+        shift_us = net.host.clock.now_us - self.net.host.clock.now_us
+        del self.net.connections[self.id]
+        if self.net.accepted.pop(self.peer_id, None):
+            net.accepted[self.peer_id] = self
+        self.net, net.connections[self.id] = net, self
+        self._heard_us += shift_us
+        for timer, (handle, callback) in list(self._timers.items()):
+            left_us = int(handle.when() * 1e6) + shift_us - net.host.clock.now_us
+            self._start_timer(timer, max(0, left_us) / 1e6, callback)
+
+    def start_keepalive(self, idle_s: int, interval_s: int, count: int) -> None:
+        """Probe the peer after ``idle_s`` of silence, and give up after ``count`` probes."""
+        now_us = self.net.host.clock.now_us
+        wait_s = idle_s - (now_us - (self._heard_us or now_us)) / 1e6
+        if self.ended:
+            return
+        if wait_s <= 0:
+            silent_s, limit_s = idle_s - wait_s, self.user_timeout_s
+            if (self._probes and silent_s >= limit_s) if limit_s else self._probes >= count:
+                self._terminate(errno.ETIMEDOUT)
+                return
+            self._probes, wait_s = self._probes + 1, interval_s
+            self._send_segment("keepalive")
+        self._start_timer("keepalive", wait_s, self.start_keepalive, idle_s, interval_s, count)
+
+    def receive_segment(self, kind: str, seq: int, ack: int, data: bytes) -> None:
+        """Process a segment from the peer."""
+        if kind == "rst":
+            self._terminate(errno.ECONNRESET if self.established else errno.ECONNREFUSED)
+            return
+        if self.orphan and data and seq >= self._expected:
+            self.reset()
+            return
+        self.established, self._probes, self._heard_us = True, 0, self.net.host.clock.now_us
+        self._on_ack(ack)
+        is_next = seq == self._expected
+        if seq != UNNUMBERED:
+            self._buffer_and_ack_segment(kind, seq, data)
+        elif kind == "zero-window":  # a slow reader is alive, however long it takes
+            self._silences = 0
+        elif kind == "keepalive":
+            self._send_segment("ack")
+        self._wakeup_deferred = kind == "more" and is_next and self._expected == seq + 1
+        if self._wakeup_deferred:
+            if "ack" not in self._timers:  # which ends the wait if the next segment is lost
+                self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
+        elif self.changed is not None:
+            self.changed()
+        elif self.orphan:
+            self._finish_close_when_acked()
+
+    def deadlines_us(self) -> list[int]:
+        """Return the monotonic times at which the running timers expire."""
+        return [int(handle.when() * 1e6) for handle, _ in self._timers.values()]
+
+    def run_due_timers(self) -> None:
+        """Run the expired timers, in place of a loop that is paused or has no process."""
+        for timer in list(self._timers):
+            entry = self._timers.get(timer)  # an earlier callback may have stopped it
+            if entry and int(entry[0].when() * 1e6) <= self.net.host.clock.now_us:
+                self._on_timer(timer)
+
+    def stop_timer(self, timer: str) -> None:
+        """Cancel the timer of this name, if it is running."""
+        if entry := self._timers.pop(timer, None):
+            entry[0].cancel()
+
+    def _start_timer(
+        self, timer: str, delay_s: float, callback: Callable[..., None], *args: int
+    ) -> None:
+        self.stop_timer(timer)
+        handle = self.net.host.loop.call_later(delay_s, self._on_timer, timer)
+        self._timers[timer] = handle, partial(callback, *args)
+
+    def _on_timer(self, timer: str) -> None:
+        callback = self._timers[timer][1]
+        self.stop_timer(timer)
+        callback()
+
+    def _buffer_and_ack_segment(self, kind: str, seq: int, data: bytes) -> None:
+        duplicate = seq < self._expected
+        if type(data) is HandshakeBytes:
+            self.has_received_tls, is_large = True, False
+        else:
+            is_large = len(data) > _FIRST_BYTES
+        if seq == self._expected and not self._early and len(self.received) < BUFFER_BYTES:
+            self._deliver(kind, data)
+        elif not duplicate:
+            self._early[seq] = kind, data
+            self._deliver_in_order_segments()
+        if self._expected in self._early:
+            self._send_segment("zero-window")
+        elif duplicate or not data or is_large or self._expected > self._acked + 16:
+            self._send_segment("ack")
+        elif "ack" not in self._timers:
+            self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
+
+    def _deliver_in_order_segments(self) -> bool:
+        """Accept segments in order. Those that do not fit stay unacknowledged: back-pressure."""
+        before = self._expected
+        while self._expected in self._early and len(self.received) < BUFFER_BYTES:
+            self._deliver(*self._early.pop(self._expected))
+        return self._expected > before
+
+    def _deliver(self, kind: str, data: bytes) -> None:
+        self._expected += 1
+        self.received += data
+        self.eof = kind == "fin"
+
+    def _on_ack(self, ack: int) -> None:
+        unacked = self._unacked
+        if unacked and unacked[0][0] < ack:
+            slow_timer = self._backoff or unacked[0][0] == 0
+            while unacked and unacked[0][0] < ack:
+                self.unacked_bytes -= unacked.popleft()[1]
+            if slow_timer:
+                self._backoff = self._silences = 0
+                self.stop_timer("user")
+                self._start_retransmit_timer()
+
+    def _send_delayed_ack(self) -> None:
+        if self._acked != self._expected:
+            self._send_segment("ack")
+        if self._wakeup_deferred and self.changed is not None:
+            self._wakeup_deferred = False
+            self.changed()
+
+    def _send_segment(
+        self, kind: str, seq: int = UNNUMBERED, data: bytes = b"", text: str = ""
+    ) -> Packet:
+        self._acked = self._expected
+        segment = Tcp(self.peer_port, seq, text) if data else TcpControl(self.peer_port, kind)
+        body = kind, self.id, self.peer_id, self.port, seq, self._acked, data, self.ips
+        attach_body(segment, body)
+        self.net.send(self.peer, segment)
+        return segment
+
+    def _send_reliably(self, kind: str, data: bytes = b"", text: str = "") -> None:
+        self._unacked.append(
+            (self._next, len(data), self._send_segment(kind, self._next, data, text))
+        )
+        self._next += 1
+        self.unacked_bytes += len(data)
+        if "rto" not in self._timers:
+            self._start_retransmit_timer()
+
+    def _start_retransmit_timer(self) -> None:
+        if self._unacked:
+            delay_s = (_RTO_S if self.established else _SYN_RTO_S) * 2 ** min(self._backoff, 10)
+            self._start_timer(
+                "rto", min(delay_s, _MAX_RTO_S), self._retransmit, self._unacked[0][0]
+            )
+        else:
+            self.stop_timer("rto")
+
+    def _retransmit(self, oldest: int) -> None:
+        withheld = self.net.host.machine.kernel.withheld
+        segments = [segment for _, _, segment in self._unacked if id(segment) not in withheld]
+        if segments and self._unacked[0][0] == oldest:
+            self._backoff += 1
+            self._silences += 1
+            if self._backoff == 1 and self.established and self.user_timeout_s:
+                left_s = self.user_timeout_s - _RTO_S
+                self._start_timer("user", left_s, self._terminate, errno.ETIMEDOUT)
+            if self._silences > (_RETRIES if self.established else _SYN_RETRIES):
+                self._terminate(errno.ETIMEDOUT)
+                return
+            for segment in segments:
+                # A copy, so that a segment waits for an fsync only if it has never been sent.
+                again: Packet = replace(segment)  # type: ignore[type-var]
+                attach_body(again, segment.body)
+                self.net.send(self.peer, again)
+        self._start_retransmit_timer()
+
+    def _finish_close_when_acked(self) -> None:
+        if self.eof and not self._unacked:
+            self._terminate(0)
+        elif not self._unacked:
+            self._start_timer("orphan", _ORPHAN_S, self._terminate, 0)
+
+    def _terminate(self, error: int) -> None:
+        self.ended = True
+        self.error = errno.EPIPE if self.eof and error == errno.ECONNRESET else error
+        self._unacked.clear()
+        self._early.clear()
+        del self.net.connections[self.id]
+        self.net.accepted.pop(self.peer_id, None)
+        for timer in list(self._timers):
+            self.stop_timer(timer)
+        if self.changed is not None:
+            self.changed()

@@ -1,0 +1,133 @@
+"""``threading.Lock`` and ``threading.RLock`` for simulated threads.
+
+A library may keep a lock beyond the host that created it. Each host therefore has its own state of
+a lock, as each process would, and outside the hosts it is a real one. Probes and invariants use the
+real one too, so that a getter can take the lock even while a suspended thread holds it.
+"""
+
+from __future__ import annotations
+
+import _thread
+from typing import Any, Self
+
+from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.threads.deadlock import wait_for_owner
+from splitbrain.sim.programs.host.threads.scheduler import Fiber, Waiters, wake_all
+
+
+class Lock:
+    """A lock that any waiting thread may get next, as in CPython."""
+
+    _create_real: Any = staticmethod(_thread.allocate_lock)
+    _host_token: object = None
+    _depth = 0
+    owner: Fiber | None = None
+    is_scoped = is_mutex = False  # see `wait_for_owner`
+
+    def __init__(self, real: Any = None) -> None:
+        self._real = real or self._create_real()
+        self._waiters: Waiters = {}
+
+    def __repr__(self) -> str:
+        return f"<{'locked' if self.locked() else 'unlocked'} {type(self).__name__}>"
+
+    def __reduce_ex__(self, protocol: object) -> Any:
+        return self._real.__reduce_ex__(protocol)  # raises, as for a real lock
+
+    def _in_running_host(self) -> Self | None:
+        """Return the object that has the running host's state of this lock."""
+        if (host := running.host) is None or (threads := host.threads).is_observing:
+            return None
+        if self._host_token is None:
+            self._host_token = threads.token
+        if self._host_token is threads.token:
+            return self
+        if self not in threads.shared_locks:
+            threads.shared_locks[self] = type(self)(self._real)
+        return threads.shared_locks[self]  # type: ignore[no-any-return]
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        if (lock := self._in_running_host()) is None:
+            return bool(self._real.acquire(blocking, timeout))
+        if timeout != -1 and not blocking:
+            raise ValueError("can't specify a timeout for a non-blocking call")
+        if timeout != -1 and timeout < 0:
+            raise ValueError("timeout value must be a non-negative number")
+        return lock._take(None if blocking and timeout < 0 else max(timeout, 0), scoped=False)
+
+    def __enter__(self) -> bool:
+        if (lock := self._in_running_host()) is None:
+            return bool(self._real.acquire())
+        return lock._take(None, scoped=True)
+
+    def release(self) -> None:
+        if (lock := self._in_running_host()) is None:
+            self._real.release()
+        elif running.host.alive:  # a thread that is being unwound may not hold it any more
+            lock._give_up()
+
+    def __exit__(self, *exception: object) -> None:
+        self.release()
+
+    def locked(self) -> bool:
+        return (self._in_running_host() or self)._depth > 0
+
+    def _at_fork_reinit(self) -> None:
+        self._real._at_fork_reinit()
+
+    def _take(self, timeout: float | None, *, scoped: bool) -> bool:
+        host = running.host
+        if self._depth and host.alive:
+            is_free = lambda: not self._depth  # noqa: E731
+            if not wait_for_owner(self, is_free, self._waiters, timeout, "waiting for a lock"):
+                return False
+        self._depth, self.owner, self.is_scoped = 1, host.threads.current, scoped
+        return True
+
+    def _give_up(self) -> None:
+        if not self._depth:
+            raise RuntimeError("release unlocked lock")
+        self.is_mutex = self.owner is running.host.threads.current
+        self._depth, self.owner = 0, None
+        wake_all(self._waiters)
+
+
+class RLock(Lock):
+    """A lock that its owner may take again. It has the methods that ``Condition`` looks for."""
+
+    _create_real: Any = staticmethod(_thread.RLock)
+
+    def _take(self, timeout: float | None, *, scoped: bool) -> bool:
+        if self._is_held_by_current_thread():
+            self._depth += 1
+            return True
+        return super()._take(timeout, scoped=True)
+
+    def _give_up(self) -> None:
+        if not self._is_held_by_current_thread():
+            raise RuntimeError("cannot release un-acquired lock")
+        if self._depth > 1:
+            self._depth -= 1
+        else:
+            super()._give_up()
+
+    def _is_held_by_current_thread(self) -> bool:
+        return self._depth > 0 and self.owner is running.host.threads.current
+
+    def _is_owned(self) -> bool:
+        lock = self._in_running_host()
+        return bool(self._real._is_owned()) if lock is None else lock._is_held_by_current_thread()
+
+    def _release_save(self) -> Any:
+        if (lock := self._in_running_host()) is None:
+            return self._real._release_save()
+        depth, lock._depth = lock._depth, 1
+        lock._give_up()
+        return depth
+
+    def _acquire_restore(self, saved: Any) -> None:
+        if (lock := self._in_running_host()) is None:
+            self._real._acquire_restore(saved)
+        else:
+            lock._take(None, scoped=True)
+            lock._depth = saved

@@ -1,0 +1,101 @@
+"""The state that the asyncio programs of one run share."""
+
+from __future__ import annotations
+
+import gc
+from itertools import count
+from typing import Any
+
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.host.captured_functions import why_not_redirectable
+from splitbrain.sim.programs.host.host import Host, run_cleanup_in_dead_host
+from splitbrain.sim.programs.host.isolation import Isolation
+from splitbrain.sim.programs.host.net.packets import Udp
+from splitbrain.sim.programs.host.net.port_history import PortHistory
+from splitbrain.sim.programs.host.net.stack import Net
+from splitbrain.sim.programs.lifecycle import AppUsage
+
+_STEPS_PER_COLLECTION = 4000
+
+
+class World:
+    """Assigns addresses, holds the patches in place and schedules garbage collection."""
+
+    def __init__(self, cluster: Cluster, isolation: Isolation) -> None:
+        self.cluster, self.isolation = cluster, isolation
+        self.host_numbers, self.connection_ids = count(), count(1)
+        self.unmodelled: dict[str, None] = {}
+        self.collector: Host | None = None  # a dead host, in which finalizers have no effect
+        self.port_history = PortHistory()
+        # Any one kind of node turns it on for all, so that clients can use the servers' addresses.
+        self.shares_localhost = any(
+            cluster.nodes[name].process.localhost == "cluster" for name in self.program_node_ids()
+        )
+        self.resolved_names: dict[str, str] = {}
+        self._ips: dict[str, str] = {}
+        self._names: dict[str, str] = {}
+        self._work_left = _STEPS_PER_COLLECTION
+        if why := why_not_redirectable():
+            cluster.warnings.append(
+                "a clock or random function that was captured at import, as in "
+                f"default_factory=time.time, may stay real on this interpreter, because {why}; "
+                "use a standard build of CPython"
+            )
+        cluster.cleanup.callback(self._close)
+        self.isolation.begin_run()
+
+    def ip_of(self, name: str) -> str | None:
+        """Return a node's address. They count up from 10.0.0.1, in the order of the nodes."""
+        if name not in self._ips and name in self.cluster.nodes:
+            for node in self.cluster.nodes:
+                high, low = divmod(len(self._ips), 250)
+                ip = self._ips.setdefault(node, f"10.{high >> 8}.{high & 255}.{low + 1}")
+                self._names[ip] = node
+        return self._ips.get(name)
+
+    def program_node_at_ip(self, ip: str) -> str | None:
+        """Return the node with this address, if it runs an asyncio program."""
+        node = self.cluster.nodes.get(self._names.get(ip, ""))
+        return node.id if node is not None and Udp in node.spec.handlers else None
+
+    def program_node_ids(self) -> list[str]:
+        """Return the nodes that run an asyncio program."""
+        return [name for name, node in self.cluster.nodes.items() if Udp in node.spec.handlers]
+
+    def nets_on_machine_of(self, net: Net) -> list[Net]:
+        """Return the network stacks that share ``localhost`` with this one, which is among them."""
+        if not self.shares_localhost:
+            return [net]
+        nets = [net]
+        for name in self.program_node_ids():
+            machine: Any = self.cluster.nodes[name].guest
+            if name != net.host.name and machine and machine.host and machine.host.alive:
+                nets.append(machine.host.net)
+        return nets
+
+    def isolated_globals_of(self, process: Any) -> object:
+        """Return the global variables of which each incarnation of ``process`` needs a copy."""
+        return self.isolation.variables_of(process)
+
+    def collect_garbage_if_due(self, steps: int) -> None:
+        """Collect garbage at reproducible points, since programs see it through weak references."""
+        self._work_left -= steps
+        if self._work_left <= 0:
+            # A collection traverses the history, so a fixed interval would take quadratic time.
+            self._work_left = max(_STEPS_PER_COLLECTION, len(self.cluster.history))
+            run_cleanup_in_dead_host(self.collector, gc.collect)
+
+    def _close(self) -> None:
+        try:
+            if self.collector is not None:
+                run_cleanup_in_dead_host(self.collector, gc.collect)
+                run_cleanup_in_dead_host(self.collector, self.collector.release_program_objects)
+            self.isolation.report_shared_values(self.cluster, self.unmodelled)
+        finally:
+            self.isolation.end_run()
+        self.cluster.warnings += (f"{what} is not modelled" for what in self.unmodelled)
+        if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
+            if self.cluster.get_or_create_shared_state(AppUsage).commands:
+                self.cluster.inconclusive.setdefault("isolated-nodes", text)
+            else:  # such a program could pass in release 0.3
+                self.cluster.warnings.append(text)

@@ -1,0 +1,183 @@
+"""Connects the files of a traced node to its crashes, its disk faults and the trace.
+
+The kernel executes the program's calls on tmpfs mounts, and every change is mirrored into the
+`Volume` that in-process programs use too. At a crash the volume draws what survives, and the next
+incarnation's mounts are filled from it.
+
+Unlike `host.disk.storage`, this does not hold a step's messages until its writes are durable.
+An fsync blocks only its own thread, so that another thread can acknowledge a write too early.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+
+from splitbrain.protocols.step import durable_state
+from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.host.disk.storage import (
+    HALT_PROBABILITY,
+    change_to_observation,
+    draw_sync_latency_us,
+    escape_surrogates,
+)
+from splitbrain.sim.programs.host.disk.volume import Change, Volume
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.machine import Machine
+from splitbrain.sim.programs.host.running import outside_simulation
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
+from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, Storage
+from splitbrain.sim.programs.linux.setup import initial_storage
+from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
+from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
+from splitbrain.sim.programs.program import Unsupported
+
+_CHANGES_PER_SYNC = 10  # on a disk with a latency, this many changes take as long as an fsync
+_MAX_WARNINGS = 3  # per node
+
+
+class Files:
+    """The files of one incarnation."""
+
+    def __init__(self, host: Host, container: Container, launch: Launch) -> None:
+        self._container = container
+        storage = host.machine.get_or_create_component(NodeStorage)
+        self._mirror = storage.boot(host, container, launch)
+        FileCalls(container, storage, self._mirror)
+
+    def populate(self) -> None:
+        """Fill the mounts of the container, which has just started."""
+        self._mirror.populate(self._container.root, self._container.mounted)
+
+
+class NodeStorage(Storage):
+    """The disk of a traced node, across its incarnations."""
+
+    _host: Host
+
+    def __init__(self, machine: Machine) -> None:
+        super().__init__(Volume(real=""), Volume(real=""))
+        self._machine, self._node = machine, machine.node
+        self._initial: Storage | None = None
+        self._mirror = Mirror(self)
+        self._refused_paths: set[str] = set()
+        machine.on_crash.append(self._crash)
+        machine.on_twin.append(self._copy_files_to_twin)
+        self._node.cluster.cleanup.callback(lambda: self._mirror.close())
+        if not (startup := self._node.cluster.startup).is_complete:
+            startup.when_complete(self._write_back, first=True)
+
+    def _write_back(self, _: int) -> None:
+        """Make the files of start-up durable, as they are on a server that has been up for a while.
+
+        Otherwise a server that relies on write-back for the names of its first files, as etcd
+        does, could lose all its data at any later time.
+        """
+        with outside_simulation():
+            self._mirror.capture_mapped(None)
+        self.sync_all()
+
+    def boot(self, host: Host, container: Container, launch: Launch) -> Mirror:
+        """Begin an incarnation. The first gets the initial files, as does one after a `wipe`."""
+        self._host, disk = host, self._node.disk
+        fields = durable_state(self._node.process)
+        # These two fields never change. `wipe` and undetected `corrupt` remove them.
+        is_erased = disk is not None and not {"has_files", "file_changes"} <= disk.stored.keys()
+        if self._initial is None or is_erased:
+            self._initial = initial_storage(launch, container.hostname, container.hosts)
+            self.disk, self.memory = self._initial.disk.copy(), self._initial.memory.copy()
+            if disk is not None:
+                disk.stored.update(fields)
+        self._mirror = Mirror(self)
+        return self._mirror
+
+    # -- changes --------------------------------------------------------------------------
+
+    def apply_change(self, mount: str, change: Change) -> None:
+        if mount in IN_MEMORY or (disk := self._node.disk) is None:
+            super().apply_change(mount, change)
+        else:
+            self.disk.apply_change(change)
+            disk.write({})  # stands for the change, which a lying disk holds back
+            disk.sync(len(disk.unsynced))
+            self._mark_changes_complete()
+        self._host.observe(change_to_observation(change))
+
+    def _mark_changes_complete(self) -> None:
+        held_back = 0 if self._node.disk is None else len(self._node.disk.acknowledged)
+        self.disk.mark_changes_complete(self.disk.changes - held_back)
+
+    @contextmanager
+    def crash_point(self) -> Iterator[None]:
+        was_pending = self._host.is_crash_pending
+        if was_pending and self._machine.rng.random() < HALT_PROBABILITY:
+            self._host.crash_mid_step()
+        yield
+        if self._host.is_crash_pending and not was_pending:  # this operation triggered the crash
+            self._host.crash_mid_step()
+
+    def is_full(self) -> bool:
+        if (disk := self._node.disk) is None or not disk.full:
+            return False
+        disk.increment_fault_hit_counts("full")
+        return True
+
+    def draw_latency_ns(self, *, is_sync: bool) -> tuple[int, int]:
+        disk = self._node.disk
+        if is_sync:
+            latency_us = draw_sync_latency_us(disk)
+        else:
+            latency_us = 0 if disk is None else disk.draw_fsync_latency_us()
+        return _share_ns(latency_us, is_sync), self.fault_latency_ns(is_sync=is_sync)
+
+    def fault_latency_ns(self, *, is_sync: bool) -> int:
+        return 0 if self._node.disk is None else _share_ns(self._node.disk.extra_us, is_sync)
+
+    def report_read_only(self, path: str) -> None:
+        if path in self._refused_paths:
+            return
+        self._refused_paths.add(path)
+        places = f"{', '.join(WRITABLE[:-1])} and {WRITABLE[-1]}"
+        text = f"cannot change {escape_surrogates(path)}: a node may write only under {places}"
+        self._host.write_trace_line("simulator", text)
+        if len(self._refused_paths) <= _MAX_WARNINGS:
+            self._node.cluster.warnings.append(f"{self._node.id} {text}")
+
+    # -- crashes and twins ----------------------------------------------------------------
+
+    def _crash(self, power_loss: bool) -> None:
+        if self._initial is None:
+            return
+        try:
+            with outside_simulation(), closing(self._mirror):
+                self._mirror.finish()
+        except Unsupported as reason:
+            raise self._node.build_run_error(CannotRun, f"the command {reason}", None, "") from None
+        self._mark_changes_complete()
+        disk = self._node.disk
+        tears = disk is not None and disk.torn > 0
+        for loss in self.disk.crash(self._machine.rng, power_loss=power_loss, tears=tears):
+            self._machine.add_crash_note(escape_surrogates(loss))
+            if disk is not None and power_loss:
+                disk.increment_fault_hit_counts("torn")
+        if power_loss:
+            self.memory = self._initial.memory.copy()
+
+    def _copy_files_to_twin(self, twin: Machine) -> None:
+        """Give a twin the files that a kill would leave at this moment."""
+        with outside_simulation():
+            self._mirror.capture_mapped(None)
+        self._mark_changes_complete()
+        other = twin.get_or_create_component(NodeStorage)
+        other._initial, other.disk, other.memory = (
+            self._initial,
+            self.disk.copy(),
+            self.memory.copy(),
+        )
+        other.disk.crash(twin.rng, power_loss=False)
+
+
+def _share_ns(sync_us: int, is_sync: bool) -> int:
+    return sync_us * 1000 // (1 if is_sync else _CHANGES_PER_SYNC)

@@ -1,0 +1,124 @@
+"""Runs a traced command on a node's simulated host: in its steps, and by its clocks."""
+
+from __future__ import annotations
+
+from asyncio import TimerHandle
+from collections.abc import Callable
+from functools import partial
+
+from splitbrain._runtime.error_attribution import RunError
+from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.command.supervisor import Supervisor
+from splitbrain.sim.programs.host.clock import EPOCH_US
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.running import outside_simulation, running
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.linux.files import Files
+from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.syscalls.sockets import Sockets
+from splitbrain.sim.programs.linux.tracer.executable import Executable
+from splitbrain.sim.programs.program import Unsupported
+
+
+class Incarnation:
+    """A traced command from its boot to its crash or exit."""
+
+    _container: Container
+
+    def __init__(self, host: Host, launch: Launch, executable: Executable) -> None:
+        self._host, self._launch, self._executable = host, launch, executable
+        self._supervisor = Supervisor.of_host(host)
+        self._timer: TimerHandle | None = None
+        self._wake_ns: int | None = None
+        self._has_pending_step = False
+
+    async def run(self) -> None:
+        """Run the command. The host's crash closes this coroutine, and so kills the processes."""
+        host, world = self._host, self._host.machine.world
+        self._supervisor.stay_down_until_start(host)
+        self._supervisor.record_boot()
+        hosts = {name: world.ip_of(name) for name in world.program_node_ids()}
+        seed, preemption = host.rng.getrandbits(64), host.process.preemption
+        with outside_simulation():
+            self._container = Container(
+                self._executable, host.name, hosts, seed, self._on_line, preemption
+            )
+        try:
+            host.loop.call_soon(self._call_outside_host, self._start)
+            await host.loop.create_future()
+        finally:
+            with outside_simulation():
+                self._container.close()
+
+    def _start(self) -> None:
+        container = self._container
+        container.descriptors.on_change = self.request_step
+        Sockets(self._host, container)
+        files = Files(self._host, container, self._launch)
+        container.start()
+        files.populate()
+        for delay_us, text in self._launch.stdin:
+            if text:
+                self._host.loop.call_later(delay_us / 1e6, self._type, text)
+        self._step()
+
+    def _type(self, text: str) -> None:
+        self._container.streams.stdin += text.removesuffix("\n").encode() + b"\n"
+        self._call_outside_host(self._step)
+
+    def _on_line(self, stream: str, text: str) -> None:
+        self._host.write_trace_line(stream, text)
+        self._supervisor.record_line(text)
+
+    def request_step(self) -> None:
+        """Let the program look at its descriptors, once the host has handled the current event."""
+        if not self._has_pending_step and self._container.tracer.running is None:
+            self._has_pending_step = True
+            self._host.loop.call_soon(self._call_outside_host, self._step_if_changed)
+
+    def _step_if_changed(self) -> None:
+        if self._container.descriptors.signal_changes():  # most acknowledgements change nothing
+            self._step()
+        self._has_pending_step = False
+
+    def _on_deadline(self) -> None:
+        self._wake_ns = None
+        self._step()
+
+    def _step(self) -> None:
+        host, container = self._host, self._container
+        now_us = host.clock.now_us
+        offset_us = EPOCH_US + host.machine.node.local_time() - now_us
+        wake_ns = container.run_until_idle(now_us * 1000, offset_us * 1000)
+        if container.exit_status is not None:
+            self._supervisor.exit(host, container.exit_status)
+        if wake_ns != self._wake_ns:
+            if self._timer is not None:
+                self._timer.cancel()
+            self._wake_ns = wake_ns
+            if wake_ns is not None:
+                step = partial(self._call_outside_host, self._on_deadline)
+                self._timer = host.loop.call_at(wake_ns / 1e9 + 1e-6, step)
+
+    def _call_outside_host(self, action: Callable[[], None]) -> None:
+        """Call the tracer with the real ``os``. None of its errors is a verdict."""
+        host = self._host
+        if host.ctx is None:
+            return
+        running.host = None
+        try:
+            action()
+        except RunError as error:
+            host.fail_run(error)
+        except Unsupported as reason:
+            self._refuse(f"{self._executable.argv[0]} {reason}", None)
+        except Exception as error:
+            self._refuse(f"the tracer has failed, which is a bug in splitbrain: {error!r}", error)
+        finally:
+            running.host = host
+
+    def _refuse(self, what: str, cause: Exception | None) -> None:
+        command = self._executable.argv[0]
+        error = self._host.machine.node.build_run_error(CannotRun, what, None, command)
+        error.__cause__ = cause
+        self._host.fail_run(error)

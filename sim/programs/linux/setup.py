@@ -1,0 +1,78 @@
+"""Creates the files that a traced node starts with, from its templates and `setup` commands."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from collections import deque
+from collections.abc import Mapping
+from contextlib import closing
+from zlib import crc32
+
+from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
+from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS, Storage
+from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
+from splitbrain.sim.programs.linux.tracer.executable import PROJECT, Executable, find_executable
+from splitbrain.sim.programs.output import strip_ansi_colours
+from splitbrain.sim.programs.program import Unsupported
+
+_MAX_MINUTES = 10
+_MAX_NS = _MAX_MINUTES * 60 * 10**9
+_LAST_LINES, _MAX_CACHED = 5, 32
+_cache: dict[str, Storage] = {}
+
+
+def initial_storage(launch: Launch, hostname: str, hosts: Mapping[str, str]) -> Storage:
+    """Return a node's initial files, which are durable. Other runs share them: change only copies.
+
+    Raises:
+        Unsupported: If a `setup` command fails.
+    """
+    executables = [find_executable(launch, words) for words in launch.setup]
+    key = repr((launch.files, executables, hostname, hosts, [*map(_file_times, executables)]))
+    if key not in _cache:
+        storage = Storage.from_templates(launch.files)
+        for index, executable in enumerate(executables):
+            try:
+                _run_command(executable, hostname, hosts, index, storage)
+            except Unsupported as reason:
+                command = shlex.join(launch.setup[index])
+                raise Unsupported(f"was not started: its setup `{command}` {reason}") from None
+        if len(_cache) >= _MAX_CACHED:
+            del _cache[next(iter(_cache))]
+        _cache[key] = storage
+    return _cache[key]
+
+
+def _file_times(executable: Executable) -> list[int]:
+    """Return a value that changes when the user edits a file that the command names."""
+    words = (executable.path, *executable.argv, *executable.env.values())
+    inside_words = re.findall(rf"{PROJECT}/[^\s'\":;,)]+", " ".join(words))
+    paths = map(executable.outside_path, (*words, *inside_words))
+    return [os.stat(path).st_mtime_ns for path in paths if os.path.isfile(path)]
+
+
+def _run_command(
+    executable: Executable, hostname: str, hosts: Mapping[str, str], index: int, storage: Storage
+) -> None:
+    lines: deque[str] = deque(maxlen=_LAST_LINES)
+    seed = crc32(f"{hostname} {index}".encode())
+    container = Container(executable, hostname, hosts, seed, lambda _, line: lines.append(line))
+    with closing(Mirror(storage)) as mirror, closing(container):
+        FileCalls(container, storage, mirror)
+        container.start()
+        mirror.populate(container.root, container.mounted)
+        now_ns: int | None = 0
+        while now_ns is not None and now_ns < _MAX_NS:  # the wall clock stays before the run's
+            now_ns = container.run_until_idle(now_ns, EPOCH_NS - _MAX_NS)
+        if (status := container.exit_status) != 0:
+            what = f"exited with status {status}"
+            if status is None:
+                what = f"did not exit within {_MAX_MINUTES} simulated minutes"
+            output = " / ".join(strip_ansi_colours(line).strip()[:200] for line in lines)
+            raise Unsupported(f"{what}; its last output was: {output}" if output else what)
+        mirror.finish()
+    storage.sync_all()

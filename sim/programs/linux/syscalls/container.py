@@ -1,0 +1,264 @@
+"""A traced program with its namespaces, processes, signals and timers, but no network or disk."""
+
+from __future__ import annotations
+
+import errno
+import os
+import resource
+import select
+import signal
+import subprocess
+import sys
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from contextlib import ExitStack, suppress
+from math import inf
+from pathlib import Path
+from struct import pack
+
+from splitbrain._runtime.watchdog import progress
+from splitbrain.sim.programs.linux.syscalls import calls, processes
+from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
+from splitbrain.sim.programs.linux.syscalls.signals import Signals
+from splitbrain.sim.programs.linux.syscalls.streams import Streams
+from splitbrain.sim.programs.linux.syscalls.timers import Timers
+from splitbrain.sim.programs.linux.tracer import bindings, core_calls, namespaces
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, numbers_of
+from splitbrain.sim.programs.linux.tracer.child import ChildSetup
+from splitbrain.sim.programs.linux.tracer.core_calls import Handler, SystemCalls, Thread
+from splitbrain.sim.programs.linux.tracer.executable import Executable
+from splitbrain.sim.programs.linux.tracer.monitor import MONITOR, HangDetector
+from splitbrain.sim.programs.linux.tracer.scheduler import LAST_CALLS, Tracer
+from splitbrain.sim.programs.program import Unsupported
+
+SPIN_S = 10.0
+"""The CPU seconds that a program may use before all its threads wait again."""
+_CLONE_PARENT, _PR_SET_TSC, _PR_TSC_SIGSEGV, _SET_MODE_FILTER = 0x8000, 26, 2, 1
+_LEFT_TO_KERNEL = numbers_of("getpid clone fork vfork")  # a Maelstrom node has no pid namespace
+_SYSTEM_ADVICE = (
+    "A traced command needs Linux 5.12 or later with ptrace and unprivileged user namespaces. On "
+    "Ubuntu, run `sudo sysctl bindings.apparmor_restrict_unprivileged_userns=0`; start a Docker "
+    "container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
+)
+
+
+class Container:
+    """The processes of one incarnation. Call its methods outside the simulated host.
+
+    Args:
+        executable: What to start.
+        hostname: The name of its machine.
+        hosts: The IP address of each host name.
+        seed: Determines its randomness and the order of its threads.
+        on_line: Called with ``stdout`` or ``stderr`` and each line of output.
+        preemption: The probability that another thread runs after a system call.
+
+    Attributes:
+        handlers: The handler of each call, by its number.
+        root: The path under which we see its root directory, once it has started.
+        mounted: The real, read-only entries in its writable directories.
+        exit_status: None while it runs. As in a shell, a fatal signal gives 128 plus its number.
+    """
+
+    def __init__(
+        self,
+        executable: Executable,
+        hostname: str,
+        hosts: Mapping[str, str],
+        seed: int,
+        on_line: Callable[[str, str], None],
+        preemption: float = 0.0,
+    ) -> None:
+        self.executable, self.hostname, self.hosts = executable, hostname, hosts
+        self.root, self.mounted = "", namespaces.hidden_entries(_paths_in(executable))
+        self.exit_status: int | None = None
+        self._cleanup = ExitStack()
+        self.handlers: dict[int, Handler] = defaultdict(lambda: calls.refuse_call)
+        self._conditions: dict[int, bindings.When] = {}
+        self.descriptors = Descriptors()
+        self._cleanup.callback(self.descriptors.close)
+        self.streams = Streams(self.descriptors, on_line, self._cleanup)
+        self.tracer = tracer = Tracer(seed, self.handlers, preemption)
+        tracer.exchange, tracer.on_exec, tracer.on_exit = (
+            self._exchange,
+            self._on_exec,
+            self._on_exit,
+        )
+        tracer.after_handler, tracer.hides_rdrand = self.descriptors.after_handler, True
+        self.signals = Signals(tracer, self.descriptors)
+        self._timers = Timers(self.signals, self.descriptors)
+        self._hangs = HangDetector(tracer, SPIN_S, _spin_error)
+        self._main: SystemCalls | None = None
+        self.add_handlers(
+            {n: one for n, one in core_calls.HANDLERS.items() if n not in _LEFT_TO_KERNEL}
+        )
+        self.add_handlers({NUMBERS["socket"]: lambda *_: -errno.EAFNOSUPPORT})
+        self.add_handlers(calls.machine_handlers(hostname))
+        self.add_handlers(processes.HANDLERS, processes.CONDITIONS)
+        for part in (self.streams, self.signals, self._timers):
+            self.add_handlers(part.handlers())
+
+    def add_handlers(
+        self, handlers: Mapping[int, Handler], conditions: Mapping[int, bindings.When] | None = None
+    ) -> None:
+        """Add or replace handlers before the start. A call with a condition stops only then."""
+        self.handlers.update(handlers)
+        self._conditions.update(conditions or {})
+
+    # -- lifecycle ------------------------------------------------------------------------
+
+    def start(self) -> None:
+        """Start the program, which stops before its first instruction. Call `close` in any case.
+
+        Raises:
+            Unsupported: If it cannot be started.
+        """
+        with suppress(ValueError, OSError):  # we hold a descriptor for each of its sockets
+            hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+            resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self._cleanup.callback(self.tracer.close)
+        # The first process is still outside its pid namespace, and the second is that one's init,
+        # to which default signal actions do not apply. Neither ever runs.
+        init = self.tracer.clone_at_start(self._spawn(), _CLONE_PARENT | signal.SIGCHLD)
+        self.root = f"/proc/{init.id}/root"
+        self.descriptors.listen(init)
+        self.tracer.execute(init, NUMBERS["prctl"], _PR_SET_TSC, _PR_TSC_SIGSEGV)  # traps rdtsc
+        self._stop_before_exec_and_exit(init)
+        main = self.tracer.clone_at_start(init, signal.SIGCHLD)
+        self._main = main.process
+        self._main.group = self._main.session = self._main.inner_pid
+        with init.process.memory.borrow(pack("4Q", signal.SIG_IGN, 0, 0, 0)) as ignore:
+            # This makes the kernel reap orphans.
+            self.tracer.execute(init, NUMBERS["rt_sigaction"], signal.SIGCHLD, ignore, 0, 8)
+        self._cleanup.enter_context(MONITOR.poll_in_background(self._check_for_hang))
+
+    def _stop_before_exec_and_exit(self, init: Thread) -> None:
+        """Also trace exec and exit. The first filter must allow them, to start the program."""
+        self.add_handlers(dict.fromkeys(LAST_CALLS, _save_clock))
+        code, memory = bindings.build_filter(LAST_CALLS), init.process.memory
+        with memory.borrow(code) as at:
+            memory.write(program := at + len(code), pack("HP", len(code) // 8, at))
+            self.tracer.execute(init, NUMBERS["seccomp"], _SET_MODE_FILTER, 0, program)
+
+    def _spawn(self) -> Thread:
+        executable, (stdin, stdout, stderr) = self.executable, self.streams.standard
+        hosts = "".join(f"{ip} {name}\n" for name, ip in self.hosts.items())
+        files = {
+            "/etc/hosts": f"127.0.0.1 localhost\n{hosts}",
+            "/etc/hostname": f"{self.hostname}\n",
+        }
+        reasons, report = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        setup = ChildSetup(
+            executable,
+            files,
+            self.mounted,
+            [*self.handlers],
+            calls.ABSENT,
+            calls.ALLOWED,
+            self._conditions,
+            report,
+        )
+        try:
+            return self.tracer.start(
+                executable.argv,
+                executable=executable.path,
+                env=executable.env,
+                stdin=stdin,
+                stdout=stdout,
+                stderr=stderr,
+                close_fds=False,  # its way of closing them may need calls that the filter refuses
+                preexec_fn=setup.preexec_fn(),
+            )
+        except (subprocess.SubprocessError, OSError) as error:
+            is_reported = bool(select.select([reasons], [], [], 0)[0])
+            if is_reported or not isinstance(error, OSError):
+                reason = "ptrace, seccomp or personality is denied"
+                reason = os.fsdecode(os.read(reasons, 4096)) if is_reported else reason
+                raise Unsupported(
+                    f"cannot be started on this system ({reason}). {_SYSTEM_ADVICE}"
+                ) from None
+            raise Unsupported(
+                f"cannot be executed ({error.strerror}); check that the interpreter or dynamic "
+                f"loader that {executable.path} names exists"
+            ) from None
+        finally:
+            os.close(reasons)
+            os.close(report)
+
+    def close(self) -> None:
+        """Kill all processes. The kernel then frees their files and shared memory."""
+        self._cleanup.close()
+
+    def _on_exec(self, process: SystemCalls) -> None:
+        path = Path(f"/proc/{process.pid}/exe")
+        if (name := path.readlink().name) == "java":
+            raise Unsupported("starts a JVM, which the tracer does not support")
+        with path.open("rb") as file:
+            if file.read(5) == b"\x7fELF\x01":
+                raise Unsupported(f"starts {name}, a 32-bit executable; use a build for x86-64")
+        self._timers.forget(process, keep_itimers=True)
+
+    def _on_exit(self, process: SystemCalls, code: int) -> None:
+        self._timers.forget(process)
+        self.signals.note_possible_signals()
+        processes.wake_waiting_parents(self.tracer)
+        for other in self.tracer.processes.values():  # the kernel has released its robust mutexes
+            other.wake_waiters_of_changed_futexes()
+        # A daemon's first process exits with status 0, and leaves the work to its children.
+        if self.exit_status is None and (
+            not self.tracer.processes or (code and process is self._main)
+        ):
+            self.exit_status = code if code >= 0 else 128 - code
+            self.streams.flush_output()
+            self.tracer.threads.clear()
+
+    # -- running --------------------------------------------------------------------------
+
+    def run_until_idle(self, now_ns: int, wall_offset_ns: int) -> int | None:
+        """Run the program until all its threads wait, and return their earliest deadline.
+
+        Args:
+            now_ns: The monotonic clock, which the deadline also refers to.
+            wall_offset_ns: Unix time minus the monotonic clock.
+
+        Raises:
+            Unsupported: If it does something that is not simulated.
+        """
+        if jump_ns := wall_offset_ns - self.tracer.wall_offset_ns:
+            self._timers.follow_clock_jump(self.tracer.threads, jump_ns)
+        wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)
+        wake_ns = min(wake_ns, self._timers.next_deadline_ns())
+        return None if wake_ns == inf or self.exit_status is not None else int(wake_ns)
+
+    def _exchange(self) -> bool:
+        self._timers.expire_due(self.tracer.now)
+        has_interrupted = self.signals.interrupt_waits()
+        self.descriptors.collect_closed()
+        return self.descriptors.signal_changes() | self.streams.feed_stdin() | has_interrupted
+
+    def _check_for_hang(self) -> None:
+        if self.tracer.running is not None:
+            # The watchdog counts wall-clock time, which a loaded machine would exceed.
+            progress.has_stepped = True
+            self._hangs.check()
+
+
+def _save_clock(process: SystemCalls, *_: object) -> None:
+    """Read the clock while its address space exists, or the latest readings would be undone."""
+    process.now()
+
+
+def _spin_error() -> Unsupported:
+    return Unsupported(
+        f"used {SPIN_S:g} s of CPU without waiting. Only one of its threads runs at a time, and "
+        "another only after a system call, so a thread that spins waits forever"
+    )
+
+
+def _paths_in(executable: Executable) -> list[str]:
+    """Return the absolute paths that a command mentions, and those of its Python installation."""
+    words = [executable.path, *executable.argv, *executable.env.values()]
+    paths = [part for word in words for part in word.replace("=", ":").split(":")]
+    if executable.path == sys.executable:
+        paths += [sys.prefix, sys.base_prefix]
+    return [path for path in map(executable.outside_path, paths) if path.startswith("/")]

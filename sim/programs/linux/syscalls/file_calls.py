@@ -1,0 +1,439 @@
+"""The system calls that change files. The kernel executes them, and we record what has changed."""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import mmap
+import os
+import socket
+import stat
+from collections.abc import Callable, Sequence
+from functools import partial
+from pathlib import Path
+from struct import unpack
+
+from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, SparseFile, Symlink, Write
+from splitbrain.sim.programs.host.disk.volume import Relink, Sync
+from splitbrain.sim.programs.linux.disk.file_mirror import Mirror, Mirrored, check_space, walk
+from splitbrain.sim.programs.linux.disk.file_paths import AT_FDCWD, absolute_path
+from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, Storage
+from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.syscalls.descriptors import Transfer
+from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
+from splitbrain.sim.programs.linux.tracer.bindings import R9, When, signed
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
+from splitbrain.sim.programs.program import Unsupported
+
+_OPENAT, _FTRUNCATE = NUMBERS["openat"], NUMBERS["ftruncate"]
+_CHANGING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_DIRECT
+_AT_SYMLINK_NOFOLLOW, _MS_SYNC, _KEEP_SIZE = 0x100, 4, 1
+_RWF_DSYNC_OR_SYNC, _RWF_APPEND = 0x6, 0x10
+_UTIME_NOW, _UTIME_OMIT = (1 << 30) - 1, (1 << 30) - 2
+_FAULT_POLL_NS = 50_000_000
+
+_NAME_CHANGES: dict[str, tuple[tuple[int | None, int], ...]] = {
+    # For each name that a call changes, the positions of its directory and its path.
+    **dict.fromkeys(("mkdir", "mknod", "rmdir", "unlink"), ((None, 0),)),
+    **dict.fromkeys(("mkdirat", "mknodat", "unlinkat"), ((0, 1),)),
+    **dict.fromkeys(("link", "symlink"), ((None, 1),)),
+    **dict.fromkeys(("renameat", "renameat2"), ((0, 1), (2, 3))),
+    "rename": ((None, 0), (None, 1)),
+    "linkat": ((2, 3),),
+    "symlinkat": ((1, 2),),
+}
+_XATTR_CALLS = range(NUMBERS["setxattr"], NUMBERS["fremovexattr"] + 1)
+_REMOVALS = ("rename", "rmdir", "unlink")
+
+
+class FileCalls:
+    """Handles the file system calls of one container."""
+
+    def __init__(self, container: Container, storage: Storage, mirror: Mirror) -> None:
+        self._storage, self._mirror = storage, mirror
+        self._bind_other_address = container.handlers[NUMBERS["bind"]]
+        container.streams.write_file = self._write_at_position
+        creat_flags = os.O_CREAT | os.O_WRONLY | os.O_TRUNC
+        handlers: dict[str, Handler] = {
+            **{call: partial(self._change_names_at, call) for call in _NAME_CHANGES},
+            "open": lambda p, t, *rest: self._openat(p, t, AT_FDCWD, *rest),
+            "creat": lambda p, t, *a: self._openat(p, t, AT_FDCWD, a[0], creat_flags, a[1]),
+            "openat": self._openat,
+            "bind": self._bind,
+            "pwrite64": self._pwrite,
+            "pwritev": self._pwritev,
+            "pwritev2": self._pwritev2,
+            "truncate": self._truncate,
+            "ftruncate": self._ftruncate,
+            "fallocate": self._fallocate,
+            "mmap": self._mmap,
+            **dict.fromkeys(("fsync", "fdatasync"), self._fsync),
+            **dict.fromkeys(("sync", "syncfs"), self._sync_all),
+            "sync_file_range": lambda *_: 0,  # it makes nothing durable
+            "msync": self._msync,
+            "chmod": lambda p, t, path, *_: self._fchmodat(p, t, AT_FDCWD, path),
+            "fchmod": lambda p, t, fd, *_: self._fchmodat(p, t, fd, 0),
+            "fchmodat": self._fchmodat,
+            "utimensat": self._utimensat,
+        }
+        conditions = {
+            NUMBERS["open"]: When(1, any_bits=_CHANGING_FLAGS),
+            NUMBERS["openat"]: When(2, any_bits=_CHANGING_FLAGS),
+            NUMBERS["mmap"]: When(3, any_bits=mmap.MAP_SHARED),
+        }
+        container.add_handlers({NUMBERS[call]: one for call, one in handlers.items()}, conditions)
+        container.add_handlers(dict.fromkeys(_XATTR_CALLS, lambda *_: -errno.ENOTSUP))
+        container.add_handlers(FileStatus(storage, mirror).handlers())
+
+    # -- names ----------------------------------------------------------------------------
+
+    def _openat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        at, address, flags, mode = arguments[:4]
+        path = _read_path(process, thread, at, address)
+        if flags & os.O_CREAT and self._lacks_space_for(path):
+            return -errno.ENOSPC
+        self._mirror.forget_deleted_files(process.tracer.processes)
+        with self._storage.crash_point():
+            # Direct I/O bypasses only the page cache, and older kernels refuse it on tmpfs.
+            fd: int = process.tracer.execute(
+                thread, _OPENAT, at, address, flags & ~os.O_DIRECT, mode
+            )
+            if fd < 0:
+                return self._explain(fd, path)
+            link = f"/proc/{thread.id}/fd/{fd}"
+            status = os.stat(link)
+            is_new = self._mirror.find_status(status) is None
+            if (file := self._mirror.adopt(status, _wall_ns(process))) is None:
+                return fd
+            if is_new and status.st_nlink:
+                self._record_names(process, "create", [self._locate(os.readlink(link))])
+            elif is_new:
+                file.inode.label = f"{path}/(unnamed)"  # O_TMPFILE
+            elif isinstance(file.inode, SparseFile) and status.st_size != file.inode.size():
+                self._record_write(process, file, status.st_size, None)
+            else:
+                return fd
+        return self._take_time(process, thread, file.mount, lambda: fd)
+
+    def _change_names_at(
+        self, call: str, process: SystemCalls, thread: Thread, *arguments: int
+    ) -> Result:
+        paths = [
+            _read_path(process, thread, AT_FDCWD if at is None else arguments[at], arguments[path])
+            for at, path in _NAME_CHANGES[call]
+        ]
+        return self._change_names(process, thread, call.removesuffix("2").removesuffix("at"), paths)
+
+    def _bind(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        address = process.memory.read(arguments[1], min(arguments[2] & 0xFFFFFFFF, 128))
+        name = address[2:].partition(b"\0")[0]
+        if name and int.from_bytes(address[:2], "little") == socket.AF_UNIX:
+            path = absolute_path(thread.id, AT_FDCWD, name)
+            return self._change_names(process, thread, "bind", [path])
+        return self._bind_other_address(process, thread, *arguments)
+
+    def _change_names(
+        self, process: SystemCalls, thread: Thread, verb: str, paths: Sequence[str]
+    ) -> Result:
+        """Execute the thread's call, which creates, removes or renames these absolute paths."""
+        if verb not in _REMOVALS and self._lacks_space_for(paths[0]):
+            return -errno.ENOSPC
+        places = [self._locate(path) for path in paths]  # a rename may change where a path leads
+        with self._storage.crash_point():
+            result: int = process.tracer.execute(thread)
+            if result < 0:
+                if verb not in _REMOVALS or self._mirror.stat(paths[0], follow=False):
+                    self._explain(result, paths[-1])
+                return result
+            mount = self._record_names(process, verb, places)
+        return self._take_time(process, thread, mount, lambda: result)
+
+    def _locate(self, path: str) -> tuple[Mirrored | None, str]:
+        """Return the model of the directory that has a path's last name, and that name."""
+        folder, name = os.path.split(path.rstrip("/"))
+        return self._mirror.find_status(self._mirror.stat(folder)), name
+
+    def _record_names(
+        self, process: SystemCalls, verb: str, places: Sequence[tuple[Mirrored | None, str]]
+    ) -> str:
+        """Record what these directory entries refer to now. Return their mount."""
+        entries, paths, now_ns = [], [], _wall_ns(process)
+        for parent, name in places:
+            if parent is None or not isinstance(parent.inode, Directory):
+                raise Unsupported(f"uses {verb} on {name} through a path that is not simulated")
+            mount, inode = parent.mount, None
+            paths.append(f"{parent.inode.label}/{name}")
+            if os.path.lexists(real := self._mirror.outside_path(mount, paths[-1])):
+                found = self._mirror.adopt(os.lstat(real), now_ns)
+                assert found is not None
+                inode = found.inode
+            if isinstance(inode, Symlink):
+                inode.target = os.readlink(real)
+            if verb == "unlink" and isinstance(parent.inode.get(name), Directory):
+                verb = "rmdir"  # unlinkat does both
+            entries.append(Entry(parent.inode, name, inode))
+        if any(entry.directory.get(entry.name) is not entry.inode for entry in entries):
+            for entry, path in zip(entries, paths, strict=True):
+                entry.directory.mtime_ns = now_ns
+                for label, below in walk(entry.inode, path) if entry.inode else ():
+                    below.label = label
+            self._storage.apply_change(mount, Relink(tuple(entries), " ".join([verb, *paths])))
+        return mount
+
+    def _explain(self, error: int, path: str) -> int:
+        """Report a failure if its cause is that the path is outside the writable mounts."""
+        if error == -errno.EROFS or (error == -errno.EACCES and self._locate(path)[0] is None):
+            self._storage.report_read_only(os.path.normpath(path))
+        return error
+
+    # -- contents -------------------------------------------------------------------------
+
+    def _pwrite(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, address, size, offset, _ = arguments
+        return self._write_at_offset(Transfer(process, thread, [(address, size)]), fd, offset, 0)
+
+    def _pwritev(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, vectors, count, offset, _ = arguments
+        transfer = Transfer.of_vectors(process, thread, vectors, count)
+        return self._write_at_offset(transfer, fd, offset, 0)
+
+    def _pwritev2(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, vectors, count, offset, _ = arguments
+        transfer, flags = Transfer.of_vectors(process, thread, vectors, count), thread.registers[R9]
+        if offset != -1:
+            return self._write_at_offset(transfer, fd, offset, flags)
+        copy, file = self._find_open(process, thread, fd)
+        # For any other kind of file, libc then falls back to writev.
+        return -errno.ENOSYS if file is None else self._write(transfer, copy, file, None, flags)
+
+    def _write_at_offset(self, transfer: Transfer, fd: int, offset: int, flags: int) -> Result:
+        copy, file = self._find_open(transfer.process, transfer.thread, fd)
+        return None if file is None else self._write(transfer, copy, file, offset, flags)
+
+    def _write_at_position(
+        self, transfer: Transfer, fd: int, copy: int, status: os.stat_result
+    ) -> Result:
+        file = self._mirror.find_status(status)
+        return None if file is None else self._write(transfer, copy, file, None, 0)
+
+    def _write(
+        self, transfer: Transfer, copy: int, file: Mirrored, offset: int | None, flags: int
+    ) -> Result:
+        """Write through our copy of the descriptor, which saves a stop."""
+        process, thread, size = transfer.process, transfer.thread, transfer.size
+        mode = fcntl.fcntl(copy, fcntl.F_GETFL)
+        if not (size > 0 and mode & (os.O_WRONLY | os.O_RDWR)) or (offset or 0) < 0:
+            return None
+        if mode & os.O_APPEND or flags & _RWF_APPEND:
+            start = file.inode.size()
+        else:
+            start = os.lseek(copy, 0, os.SEEK_CUR) if offset is None else offset
+        if start + size > file.inode.size() and self._is_full(file.mount):
+            return -errno.ENOSPC
+        check_space(file.mount, copy, size)
+        data = transfer.gather(0, size)
+        with self._storage.crash_point():
+            size = os.pwrite(copy, data, start)
+            if offset is None:
+                os.lseek(copy, start + size, os.SEEK_SET)
+            self._record_write(process, file, start, data[:size])
+        if mode & os.O_DSYNC or flags & _RWF_DSYNC_OR_SYNC:  # O_SYNC includes this bit
+            return self._sync(process, thread, file, size)
+        return self._take_time(process, thread, file.mount, lambda: size)
+
+    def _record_write(
+        self, process: SystemCalls, file: Mirrored, offset: int, data: bytes | None
+    ) -> None:
+        assert isinstance(file.inode, SparseFile)
+        file.inode.mtime_ns = _wall_ns(process)
+        if data or offset != file.inode.size():
+            self._storage.apply_change(file.mount, Write(file.inode, offset, data))
+
+    def _truncate(
+        self, process: SystemCalls, thread: Thread, address: int, size: int, *_: int
+    ) -> Result:
+        path = _read_path(process, thread, AT_FDCWD, address)
+        if (file := self._mirror.find_status(self._mirror.stat(path))) is None:
+            return self._explain(process.tracer.execute(thread), path)
+        return self._resize(process, thread, file, size)
+
+    def _ftruncate(
+        self, process: SystemCalls, thread: Thread, fd: int, size: int, *_: int
+    ) -> Result:
+        file = self._find_open(process, thread, fd)[1]
+        return None if file is None else self._resize(process, thread, file, size)
+
+    def _resize(
+        self, process: SystemCalls, thread: Thread, file: Mirrored, size: int, *call: int
+    ) -> Result:
+        with self._storage.crash_point():
+            result: int = process.tracer.execute(thread, *call)
+            if result < 0:
+                return result
+            self._record_write(process, file, size, None)
+        return self._take_time(process, thread, file.mount, lambda: 0)
+
+    def _fallocate(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        fd, mode, start, size, _ = arguments
+        copy, file = self._find_open(process, thread, fd)
+        is_writable = fcntl.fcntl(copy, fcntl.F_GETFL) & (os.O_WRONLY | os.O_RDWR)
+        if file is None or not is_writable or start < 0 or size <= 0:
+            return None
+        if mode & ~_KEEP_SIZE:  # of the other modes, tmpfs supports only punching holes
+            with self._storage.crash_point(), open(f"/proc/self/fd/{copy}", "rb", 0) as reader:
+                result: int = process.tracer.execute(thread)
+                self._mirror.capture(file, reader.fileno(), start, start + size)
+            return result
+        if start + size <= file.inode.size():
+            return 0
+        if self._is_full(file.mount):
+            return -errno.ENOSPC
+        if mode & _KEEP_SIZE:
+            return 0
+        # Make a hole with ftruncate, because tmpfs would allocate the memory.
+        end = start + size
+        return self._resize(process, thread, file, end, _FTRUNCATE, fd, end)
+
+    def _find_open(
+        self, process: SystemCalls, thread: Thread, fd: int
+    ) -> tuple[int, Mirrored | None]:
+        """Return our copy of a descriptor, and its model if it is a regular file that has one."""
+        copy = process.copy_descriptor(thread, fd)
+        file = self._mirror.find_status(os.fstat(copy))
+        return copy, file if file and isinstance(file.inode, SparseFile) else None
+
+    def _mmap(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        access, flags, fd = arguments[2:]
+        if access & mmap.PROT_WRITE and not flags & mmap.MAP_ANONYMOUS:
+            copy, file = self._find_open(process, thread, fd)
+            if file is not None:
+                self._mirror.watch_mapping(file, copy)
+        return None
+
+    # -- syncing --------------------------------------------------------------------------
+
+    def _fsync(self, process: SystemCalls, thread: Thread, fd: int, *_: int) -> Result:
+        status = os.fstat(process.copy_descriptor(thread, fd))
+        if not (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
+            return None
+        if (file := self._mirror.find_status(status)) is None:
+            return 0
+        with self._storage.crash_point():
+            self._mirror.capture_mapped(file)
+        return self._sync(process, thread, file)
+
+    def _sync_all(self, process: SystemCalls, thread: Thread, *_: int) -> Result:
+        with self._storage.crash_point():
+            self._mirror.capture_mapped(None)
+        return self._sync(process, thread, None)
+
+    def _msync(
+        self, process: SystemCalls, thread: Thread, address: int, size: int, flags: int, *_: int
+    ) -> Result:
+        if not flags & _MS_SYNC or address % mmap.PAGESIZE:  # on Linux, MS_ASYNC does nothing
+            return None
+        files = []
+        with self._storage.crash_point():
+            for line in Path(f"/proc/{thread.id}/maps").read_bytes().splitlines():
+                span, access, offset, device, number = line.split()[:5]
+                low, high = (int(one, 16) for one in span.split(b"-"))
+                if access.endswith(b"s") and low < address + size and address < high:
+                    major, minor = (int(one, 16) for one in device.split(b":"))
+                    if file := self._mirror.find(os.makedev(major, minor), int(number)):
+                        shift, end = int(offset, 16) - low, min(high, address + size)
+                        self._mirror.capture_mapped(file, max(low, address) + shift, end + shift)
+                        files.append(file)
+        if len(set(files)) > 1:
+            raise Unsupported("calls msync on several files at once")
+        return self._sync(process, thread, files[0]) if files else None
+
+    def _sync(
+        self, process: SystemCalls, thread: Thread, file: Mirrored | None, result: int = 0
+    ) -> Result:
+        """Wait for the disk, and then make durable what has been changed until now."""
+        mount = "/data" if file is None else file.mount
+        change = Sync(file and file.inode, self._storage.volume_of(mount).changes)
+
+        def finish() -> int:
+            with self._storage.crash_point():
+                self._storage.apply_change(mount, change)
+            return result
+
+        return self._take_time(process, thread, mount, finish, is_sync=True)
+
+    def _take_time(
+        self,
+        process: SystemCalls,
+        thread: Thread,
+        mount: str,
+        finish: Callable[[], int],
+        *,
+        is_sync: bool = False,
+    ) -> Result:
+        """Block the thread for as long as the disk is busy with its operation."""
+        if mount in IN_MEMORY:
+            return finish()
+        total_ns, fault_ns = self._storage.draw_latency_ns(is_sync=is_sync)
+        if not total_ns:
+            return finish()
+        healthy_end_ns = process.now() + total_ns - fault_ns
+
+        def wait() -> Result:
+            # The end of a `slow` fault also ends the delay that it has caused.
+            delay_ns = min(fault_ns, self._storage.fault_latency_ns(is_sync=is_sync))
+            if (left_ns := healthy_end_ns + delay_ns - process.now()) <= 0:
+                return finish()
+            process.sleep(thread, min(left_ns, _FAULT_POLL_NS) if delay_ns else left_ns)
+            thread.is_interruptible = False
+            return wait
+
+        return wait()
+
+    def _is_full(self, mount: str) -> bool:
+        return mount not in IN_MEMORY and self._storage.is_full()
+
+    def _lacks_space_for(self, path: str) -> bool:
+        parent = None if self._mirror.stat(path, follow=False) else self._locate(path)[0]
+        return parent is not None and self._is_full(parent.mount)
+
+    # -- attributes, which are always durable ---------------------------------------------
+
+    def _fchmodat(
+        self, process: SystemCalls, thread: Thread, at: int, address: int, *_: int
+    ) -> Result:
+        result: int = process.tracer.execute(thread)
+        if result == 0:
+            status = self._stat_at(process, thread, at, address)
+            if status and (file := self._mirror.find_status(status)):
+                file.inode.mode = status.st_mode
+        return result
+
+    def _utimensat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        at, address, times, flags, _ = arguments
+        result: int = process.tracer.execute(thread)
+        if result < 0:
+            return result
+        status = self._stat_at(process, thread, at, address, not flags & _AT_SYMLINK_NOFOLLOW)
+        if file := self._mirror.find_status(status):
+            given = unpack("4q", process.memory.read(times, 32)) if times else (0, _UTIME_NOW) * 2
+            for name, (seconds, ns) in (("atime_ns", given[:2]), ("mtime_ns", given[2:])):
+                if ns != _UTIME_OMIT:
+                    time_ns = _wall_ns(process) if ns == _UTIME_NOW else seconds * 10**9 + ns
+                    setattr(file.inode, name, time_ns)
+        return 0
+
+    def _stat_at(
+        self, process: SystemCalls, thread: Thread, at: int, address: int, follow: bool = True
+    ) -> os.stat_result | None:
+        if not address:
+            return os.stat(f"/proc/{thread.id}/fd/{signed(at)}")
+        return self._mirror.stat(_read_path(process, thread, at, address), follow=follow)
+
+
+def _read_path(process: SystemCalls, thread: Thread, at: int, address: int) -> str:
+    return absolute_path(thread.id, at, process.memory.read_string(address))
+
+
+def _wall_ns(process: SystemCalls) -> int:
+    return process.now() + process.memory.wall_offset_ns

@@ -1,0 +1,305 @@
+"""The TCP and UDP sockets of a traced program. Each wraps a non-blocking socket of the host."""
+
+from __future__ import annotations
+
+import errno
+import re
+import signal
+import socket
+from abc import abstractmethod
+from collections.abc import Callable
+from functools import partial
+from select import POLLHUP, POLLIN, POLLOUT, POLLRDHUP
+from selectors import EVENT_READ, EVENT_WRITE
+from struct import pack
+from typing import Any, Generic, TypeVar
+from zlib import crc32
+
+from splitbrain.sim.programs.host.net.addresses import ANY, LOOPBACK, MAPPED_PREFIX
+from splitbrain.sim.programs.host.net.packets import summarize_payload
+from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES
+from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
+from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
+from splitbrain.sim.programs.host.running import os_error, running
+from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.syscalls.socket_calls import (
+    NOSIGNAL,
+    PEEK,
+    TRUNC,
+    WAITALL,
+    Call,
+    EmulatedSocket,
+    Steps,
+)
+from splitbrain.sim.programs.program import Unsupported
+
+T = TypeVar("T")
+S = TypeVar("S", TcpSocket, UdpSocket)
+_SOCKET, _IP, _TCP, _IPV6 = socket.SOL_SOCKET, socket.SOL_IP, socket.SOL_TCP, socket.IPPROTO_IPV6
+_MAX_DATAGRAM = 1 << 16
+_IPV6_NAMES = {bytes(16): ANY, bytes(15) + b"\1": LOOPBACK}
+_IPV6_MAPPED = bytes(10) + b"\xff\xff"
+_RESP_LENGTH = re.compile(rb"[*$]\d+\r\n")
+_TIMEOUTS = (_SOCKET, socket.SO_RCVTIMEO), (_SOCKET, socket.SO_SNDTIMEO)
+_KEEPALIVE = {
+    (_TCP, socket.TCP_KEEPIDLE): 7200,
+    (_TCP, socket.TCP_KEEPINTVL): 75,
+    (_TCP, socket.TCP_KEEPCNT): 9,
+}
+_DEFAULTS = {**_KEEPALIVE, (_TCP, socket.TCP_MAXSEG): 1460, (_IP, socket.IP_TTL): 64}
+# IP_ADD_MEMBERSHIP, IPV6_JOIN_GROUP and MCAST_JOIN_GROUP
+_MULTICAST = (_IP, 35), (_IPV6, 20), (_IP, 42), (_IPV6, 42)
+# Programs probe for these, and would rely on them: SO_ZEROCOPY, TCP_ULP, UDP_SEGMENT and UDP_GRO.
+_ABSENT = (_SOCKET, 60), (_TCP, 31), (socket.SOL_UDP, 103), (socket.SOL_UDP, 104)
+_ESTABLISHED, _SYN_SENT, _FIN_WAIT2, _CLOSED, _CLOSE_WAIT, _LISTEN = 1, 2, 5, 7, 8, 10
+
+
+def label_payload(data: bytes) -> str:
+    """Describe a payload in the trace. The checksum makes the trace's digest cover every byte."""
+    text = data
+    if _RESP_LENGTH.match(data):  # a Redis command reads as it would be typed
+        text = _RESP_LENGTH.sub(b"", data[:1000]).replace(b"\r\n", b" ")
+    if (summary := summarize_payload(text)).endswith(" bytes") and text is not data:
+        summary = summarize_payload(data)
+    return f"{summary} #{crc32(data):08x}"
+
+
+class InetSocket(EmulatedSocket, Generic[S]):
+    """What TCP and UDP sockets have in common."""
+
+    # The host has one loopback address. A socket reports it in the notation that it was last given.
+    _names_ipv6_loopback = False
+
+    def __init__(self, container: Container, sock: S, family: int) -> None:
+        protocol = socket.IPPROTO_TCP if sock.type == socket.SOCK_STREAM else socket.IPPROTO_UDP
+        super().__init__(container, family, sock.type, protocol)
+        self.sock: S = sock
+        sock.family = socket.AddressFamily(family)
+        sock.setblocking(False)
+        sock.on_change = partial(container.descriptors.mark_changed, self)
+
+    def in_host(self, method: Callable[..., T], *arguments: object) -> T:
+        """Call a method of the host's socket, which works only while its host is running."""
+        outer, running.host = running.host, self.sock.net.host
+        try:
+            return method(*arguments)
+        finally:
+            running.host = outer
+
+    def poll_events(self) -> int:
+        ready = self.sock.ready_events()
+        return (ready & EVENT_READ and POLLIN) | (ready & EVENT_WRITE and POLLOUT)
+
+    def count_arrivals(self) -> int:
+        return self.sock.changes
+
+    def close(self) -> None:
+        self.in_host(self.sock.close)
+        self.sock.on_change = None
+
+    def _decode_address(self, address: bytes, *, is_local: bool = False) -> tuple[str, int]:
+        """Parse a ``sockaddr``. Only those IPv6 addresses exist that have an IPv4 form."""
+        family = int.from_bytes(address[:2], "little")
+        if len(address) < (24 if family == socket.AF_INET6 else 16):
+            raise os_error(errno.EINVAL)
+        port, self._names_ipv6_loopback = int.from_bytes(address[2:4]), False
+        is_dual_stack_udp = self.family == socket.AF_INET6 and self.sock.type == socket.SOCK_DGRAM
+        if family == socket.AF_INET and (self.family == family or is_dual_stack_udp):
+            return socket.inet_ntoa(address[4:8]), port
+        if family != self.family:
+            raise os_error(errno.EAFNOSUPPORT)
+        if (ip := address[8:24]).startswith(_IPV6_MAPPED):
+            return socket.inet_ntoa(ip[12:]), port
+        if ip not in _IPV6_NAMES:
+            raise os_error(errno.EADDRNOTAVAIL if is_local else errno.ENETUNREACH)
+        self._names_ipv6_loopback = _IPV6_NAMES[ip] == LOOPBACK or not is_local
+        return _IPV6_NAMES[ip], port
+
+    def _encode_address(self, address: tuple[Any, ...]) -> bytes:
+        ip, port = address[0], address[1].to_bytes(2)
+        if self.family == socket.AF_INET:
+            return pack("H2s4s8x", socket.AF_INET, port, socket.inet_aton(ip))
+        if ip == "::1" and not self._names_ipv6_loopback:
+            ip = MAPPED_PREFIX + LOOPBACK
+        return pack("H2s4x16s4x", socket.AF_INET6, port, socket.inet_pton(socket.AF_INET6, ip))
+
+    def bind(self, address: bytes) -> None:
+        self.in_host(self.sock.bind, self._decode_address(address, is_local=True))
+
+    def local_address(self) -> bytes:
+        return self._encode_address(self.sock.getsockname())
+
+    def peer_address(self) -> bytes:
+        """Return the result of ``getpeername``."""
+        return self._encode_address(self.sock.getpeername())
+
+    @abstractmethod
+    def queued_bytes(self, incoming: bool) -> int:
+        """Return the result of ``FIONREAD``, or else that of ``SIOCOUTQ``."""
+
+    def get_option(self, level: int, option: int) -> bytes:
+        key = level, option
+        if key in _ABSENT:
+            raise os_error(errno.ENOPROTOOPT)
+        if key in self.options:
+            return self.options[key]
+        if key == (_SOCKET, socket.SO_ACCEPTCONN):
+            return pack("i", self.sock.listening)
+        if key == (_IP, socket.IP_OPTIONS):
+            return b""
+        value = self.in_host(self.sock.getsockopt, level, option) or _DEFAULTS.get(key, 0)
+        return pack("i", value) if isinstance(value, int) else value
+
+    def set_option(self, level: int, option: int, value: bytes) -> None:
+        key = level, option
+        if key in _MULTICAST:
+            raise Unsupported("joins a multicast group, which is not simulated")
+        if key in _ABSENT or (level == _IPV6 and self.family == socket.AF_INET):
+            raise os_error(errno.ENOPROTOOPT)
+        if key in self.options:
+            super().set_option(level, option, value)
+            if key not in _TIMEOUTS:
+                self.in_host(self.sock.setsockopt, level, option, self.options[key])
+            return
+        number = int.from_bytes(value[:4], "little", signed=True)
+        if (len(value) < 4 and level != _IP) or (key in _KEEPALIVE and number < 1):
+            raise os_error(errno.EINVAL)
+        self.in_host(self.sock.setsockopt, level, option, number)
+
+
+class StreamSocket(InetSocket[TcpSocket]):
+    """A TCP socket."""
+
+    def poll_events(self) -> int:
+        events, connection = super().poll_events(), self.sock.connection
+        # A hangup is final, so a failed attempt has none: the program may try again.
+        if connection is None or not connection.established:
+            return events
+        if connection.ended or (connection.eof and connection.shut):
+            return events | POLLRDHUP | POLLHUP
+        return events | POLLRDHUP if connection.eof or self.sock.read_shut else events
+
+    def count_arrivals(self) -> int:
+        connection = self.sock.connection
+        return super().count_arrivals() if connection is None else connection.delivered_segments
+
+    def queued_bytes(self, incoming: bool) -> int:
+        if self.sock.listening:
+            raise os_error(errno.EINVAL)
+        if (connection := self.sock.connection) is None:
+            return 0
+        return len(connection.received) if incoming else connection.unacked_bytes
+
+    def get_option(self, level: int, option: int) -> bytes:
+        if (level, option) != (_TCP, socket.TCP_INFO):
+            return super().get_option(level, option)
+        connection = self.sock.connection
+        if connection is None or connection.ended:
+            state = _LISTEN if self.sock.listening else _CLOSED
+        elif not connection.established:
+            state = _SYN_SENT
+        else:
+            state = (
+                _CLOSE_WAIT if connection.eof else _FIN_WAIT2 if connection.shut else _ESTABLISHED
+            )
+        return pack("B15xII208x", state, *[_DEFAULTS[_TCP, socket.TCP_MAXSEG]] * 2)
+
+    def connect(self, call: Call) -> Steps[int]:
+        address = self._decode_address(call.address)
+        while True:
+            try:
+                self.in_host(self.sock.connect, address)
+            except BlockingIOError as in_progress:
+                try:
+                    yield from self.wait(call, POLLOUT)
+                except BlockingIOError:
+                    raise in_progress from None
+            else:
+                return 0
+
+    def accept(self, call: Call) -> Steps[StreamSocket]:
+        """Take a connection from the backlog."""
+        while self.sock.listening and not self.sock.ready_events():
+            yield from self.wait(call, POLLIN)
+        accepted = StreamSocket(self.container, self.in_host(self.sock.accept)[0], self.family)
+        accepted.options.update(self.options)
+        accepted._names_ipv6_loopback = self._names_ipv6_loopback
+        return accepted
+
+    def send(self, call: Call) -> Steps[int]:
+        sock, transfer = self.sock, call.transfer
+        try:
+            while True:
+                while sock.connection and not sock.ready_events() & EVENT_WRITE:
+                    yield from self.wait(call, POLLOUT)
+                if call.done and sock.connection and sock.connection.ended:
+                    return call.done  # the next call reports the error
+                data = transfer.gather(call.done, BUFFER_BYTES)
+                # Answers to a Python program's TLS records differ between replays as those do.
+                sock.encrypted = bool(sock.connection and sock.connection.has_received_tls)
+                sock.label = "" if sock.encrypted else label_payload(data)
+                call.done += self.in_host(sock.send, data)
+                if call.done >= transfer.size:
+                    return call.done
+        except OSError as error:
+            if error.errno == errno.EPIPE and not call.done and not call.flags & NOSIGNAL:
+                self.container.signals.send(call.process, signal.SIGPIPE, call.thread)
+            return call.result_after(error)
+
+    def receive(self, call: Call) -> Steps[int]:
+        sock, transfer, peek = self.sock, call.transfer, call.flags & PEEK
+        try:
+            while True:
+                while sock.connection and not sock.ready_events() & EVENT_READ:
+                    yield from self.wait(call, POLLIN)
+                if call.done and not self.queued_bytes(incoming=True):
+                    return call.done  # the next call reports the end or the error
+                data = self.in_host(sock.recv, transfer.size - call.done, peek)
+                if not call.flags & TRUNC:
+                    transfer.scatter(data, call.done)
+                call.done, call.thread.empty_polls = call.done + len(data), 0
+                if not data or peek or not call.flags & WAITALL or call.done == transfer.size:
+                    return call.done
+        except OSError as error:
+            return call.result_after(error)
+
+
+class DatagramSocket(InetSocket[UdpSocket]):
+    """A UDP socket."""
+
+    _bound_ip = ANY
+
+    def poll_events(self) -> int:
+        return super().poll_events() | (POLLIN | POLLRDHUP if self.sock.read_shut else 0)
+
+    def queued_bytes(self, incoming: bool) -> int:
+        return self.sock.next_datagram_size() if incoming else 0
+
+    def bind(self, address: bytes) -> None:
+        super().bind(address)
+        self._bound_ip = self.sock.ip
+
+    def connect(self, call: Call) -> Steps[int]:
+        """Connect to the call's address. The family AF_UNSPEC disconnects."""
+        if call.address[:2] == bytes(2):
+            self.sock.peer, self.sock.ip = None, self._bound_ip
+        else:
+            self.in_host(self.sock.connect, self._decode_address(call.address))
+        yield from ()
+        return 0
+
+    def send(self, call: Call) -> Steps[int]:
+        data = call.transfer.gather(0, _MAX_DATAGRAM)
+        self.sock.label = label_payload(data)
+        yield from ()
+        if call.address:
+            return self.in_host(self.sock.sendto, data, self._decode_address(call.address))
+        return self.in_host(self.sock.send, data)
+
+    def receive(self, call: Call) -> Steps[int]:
+        while not self.sock.ready_events() & EVENT_READ:
+            yield from self.wait(call, POLLIN)
+            if self.sock.read_shut:
+                return 0
+        data, sender = self.in_host(self.sock.recvfrom, _MAX_DATAGRAM, call.flags & PEEK)
+        return call.deliver_datagram(data, self._encode_address(sender))

@@ -1,0 +1,322 @@
+"""The socket system calls of a traced program.
+
+It never gets a real network socket. TCP, UDP and netlink sockets are emulated descriptors, Unix
+sockets are real, and other families do not exist.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import socket
+import stat
+import termios
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from select import POLLIN, POLLOUT
+from struct import pack, unpack, unpack_from
+from typing import Any
+
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
+from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
+from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.linux.syscalls import socket_interfaces, socket_unix
+from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.syscalls.descriptors import Transfer
+from splitbrain.sim.programs.linux.syscalls.socket_calls import (
+    DONTWAIT,
+    TRUNC,
+    Call,
+    EmulatedSocket,
+    Steps,
+    run_steps,
+)
+from splitbrain.sim.programs.linux.syscalls.socket_inet import (
+    DatagramSocket,
+    InetSocket,
+    StreamSocket,
+)
+from splitbrain.sim.programs.linux.tracer.bindings import R9, When, signed
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
+from splitbrain.sim.programs.program import Unsupported
+
+_TYPE_BITS, _FLAG_BITS = 0xF, int(socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
+_OOB, _ERRQUEUE, _WAITFORONE, _FASTOPEN = 0x1, 0x2000, 0x10000, 0x20000000
+_MAX_ADDRESS, _MAX_OPTION, _MAX_MESSAGES = 128, 4096, 1024
+# The offsets of fields in a ``struct mmsghdr``, which begins with a ``struct msghdr``.
+_NAME_LENGTH, _CONTROL_LENGTH, _MESSAGE_LENGTH, _MMSGHDR_BYTES = 8, 40, 56, 64
+_SENDTO, _RECVFROM = NUMBERS["sendto"], NUMBERS["recvfrom"]
+
+
+class Sockets:
+    """Adds the handlers of the socket calls to a container."""
+
+    def __init__(self, host: Host, container: Container) -> None:
+        self._net, self._container, self._descriptors = host.net, container, container.descriptors
+        may_block: dict[str, Callable[..., Steps[int]]] = {
+            "connect": self._connect,
+            "accept": lambda sock, call, *rest: self._accept(sock, call, *rest[:3], 0),
+            "accept4": self._accept,
+            "sendto": self._sendto,
+            "recvfrom": self._recvfrom,
+            "sendfile": _sendfile,
+            "sendmsg": partial(self._transfer_message, POLLOUT),
+            "recvmsg": partial(self._transfer_message, POLLIN),
+            "sendmmsg": partial(self._transfer_messages, POLLOUT),
+            "recvmmsg": partial(self._transfer_messages, POLLIN),
+        }
+        never_block: dict[str, Callable[..., None]] = {
+            "bind": self._bind,
+            "listen": self._listen,
+            "shutdown": _shutdown,
+            "getsockname": _getsockname,
+            "getpeername": _getpeername,
+            "getsockopt": _getsockopt,
+            "setsockopt": _setsockopt,
+        }
+        handlers: dict[str, Handler] = {
+            **{name: partial(self._start_call, one) for name, one in may_block.items()},
+            **{name: partial(self._emulate_call, one) for name, one in never_block.items()},
+            "socket": self._socket,
+            "socketpair": _socketpair,
+            "ioctl": self._ioctl,
+        }
+        requests = termios.FIONREAD, termios.TIOCOUTQ, *socket_interfaces.IOCTLS
+        container.add_handlers(
+            {NUMBERS[name]: handler for name, handler in handlers.items()},
+            {NUMBERS["ioctl"]: When(1, values=requests)},
+        )
+
+    # -- dispatch -------------------------------------------------------------------------
+
+    def _find(self, process: SystemCalls, thread: Thread, descriptor: int) -> EmulatedSocket | None:
+        """Return the emulated socket of a descriptor, or None if the descriptor is real."""
+        found = self._descriptors.find(process, thread, descriptor)
+        if found is None or isinstance(found, EmulatedSocket):
+            return found
+        raise os_error(errno.ENOTSOCK)
+
+    def _start_call(
+        self, steps: Callable[..., Steps[int]], process: SystemCalls, thread: Thread, *rest: int
+    ) -> Result:
+        sock = self._find(process, thread, rest[0])
+        return run_steps(steps(sock, Call(Transfer(process, thread, ())), *rest))
+
+    def _emulate_call(
+        self, action: Callable[..., None], process: SystemCalls, thread: Thread, *rest: int
+    ) -> int | None:
+        if (sock := self._find(process, thread, rest[0])) is None:
+            return None
+        action(sock, process, *rest[1:])
+        return 0
+
+    # -- creating and connecting ----------------------------------------------------------
+
+    def _socket(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
+        family, flags, protocol = map(signed, arguments[:3])
+        kind, container = flags & _TYPE_BITS, self._container
+        new: EmulatedSocket
+        if family == socket.AF_UNIX:
+            return None
+        if flags & ~(_TYPE_BITS | _FLAG_BITS):
+            return -errno.EINVAL
+        if (family, protocol) == (socket.AF_NETLINK, socket.NETLINK_ROUTE):
+            new = socket_interfaces.NetlinkSocket(container, self._net.ip, kind)
+        elif family not in (socket.AF_INET, socket.AF_INET6):
+            return -errno.EAFNOSUPPORT
+        elif kind == socket.SOCK_STREAM and protocol in (0, socket.IPPROTO_TCP):
+            new = StreamSocket(container, TcpSocket(self._net), family)
+        elif kind == socket.SOCK_DGRAM and protocol in (0, socket.IPPROTO_UDP):
+            new = DatagramSocket(container, UdpSocket(self._net), family)
+        else:
+            return -errno.EPERM if kind == socket.SOCK_RAW else -errno.EPROTONOSUPPORT
+        return self._descriptors.open(process, thread, new, flags)
+
+    def _bind(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+        self._descriptors.collect_closed()  # a close does not stop, but it may have freed the port
+        sock.bind(_read_address(process, rest[0], rest[1]))
+
+    def _listen(self, sock: EmulatedSocket, *_: object) -> None:
+        self._descriptors.collect_closed()
+        inet = _require_inet(sock)
+        inet.in_host(inet.sock.listen)
+
+    def _connect(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+        call.address = _read_address(call.process, rest[1], rest[2])
+        if sock is None:
+            return socket_unix.execute_when_ready(call, self._container.root, POLLOUT)
+        return sock.connect(call)
+
+    def _accept(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+        if sock is None:
+            return (yield from socket_unix.execute_when_ready(call, self._container.root, POLLIN))
+        if not isinstance(sock, StreamSocket):
+            return -errno.EOPNOTSUPP
+        accepted = yield from sock.accept(call)
+        number = self._descriptors.open(call.process, call.thread, accepted, rest[3])
+        if number >= 0 and rest[1]:
+            _write_address(call.process, accepted.peer_address(), rest[1], rest[2])
+        return number
+
+    # -- sending and receiving ------------------------------------------------------------
+
+    def _transfer(
+        self, sock: EmulatedSocket | None, call: Call, events: int, *real_call: int
+    ) -> Steps[int]:
+        if sock is None:
+            return socket_unix.transfer_all(call, self._container.root, events, *real_call)
+        if call.flags & _OOB:
+            raise Unsupported("uses urgent data (MSG_OOB), which is not simulated")
+        if call.flags & (_ERRQUEUE if events == POLLIN else _FASTOPEN):
+            raise os_error(errno.EAGAIN if events == POLLIN else errno.EOPNOTSUPP)
+        return sock.receive(call) if events == POLLIN else sock.send(call)
+
+    def _sendto(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+        (_, buffer, size, call.flags, address), length = rest, call.thread.registers[R9]
+        call.transfer = Transfer(call.process, call.thread, [(buffer, size)])
+        call.address = _read_address(call.process, address, length)
+        return self._transfer(sock, call, POLLOUT, _SENDTO, *rest, length)
+
+    def _recvfrom(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+        (_, buffer, size, call.flags, out), length = rest, call.thread.registers[R9]
+        call.transfer = Transfer(call.process, call.thread, [(buffer, size)])
+        count = yield from self._transfer(sock, call, POLLIN, _RECVFROM, *rest, length)
+        if sock is not None and out:
+            _write_address(call.process, call.address, out, length)
+        return count
+
+    def _transfer_message(
+        self, events: int, sock: EmulatedSocket | None, call: Call, *rest: int
+    ) -> Steps[int]:
+        """Handle ``sendmsg`` or ``recvmsg``. An emulated socket has no ancillary data."""
+        (descriptor, header, flags), process = rest[:3], call.process
+        name, length, vectors, count = unpack("PiPq", process.memory.read(header, 32))
+        transfer = Transfer.of_vectors(process, call.thread, vectors, count)
+        call = Call(transfer, flags, can_restart=not call.done)
+        if events == POLLOUT:
+            call.address = _read_address(process, name, min(length, _MAX_ADDRESS))
+        number = NUMBERS["sendmsg" if events == POLLOUT else "recvmsg"]
+        size = yield from self._transfer(sock, call, events, number, descriptor, header, flags)
+        if sock is not None and events == POLLIN:
+            if name:
+                _write_address(process, call.address, name, header + _NAME_LENGTH)
+            process.memory.write(header + _CONTROL_LENGTH, pack("Qi", 0, call.is_truncated * TRUNC))
+        return size
+
+    def _transfer_messages(
+        self, events: int, sock: EmulatedSocket | None, call: Call, *rest: int
+    ) -> Steps[int]:
+        """Handle ``sendmmsg`` or ``recvmmsg``. As on Linux, a timeout does not end a wait."""
+        (descriptor, header, count, flags), process = rest[:4], call.process
+        deadline_ns = process.now() + process.read_duration(rest[4] if events == POLLIN else 0)
+        try:
+            while call.done < min(count & 0xFFFFFFFF, _MAX_MESSAGES):
+                arguments = descriptor, header, flags & ~_WAITFORONE
+                size = yield from self._transfer_message(events, sock, call, *arguments)
+                process.memory.write(header + _MESSAGE_LENGTH, pack("I", size))
+                call.done, header = call.done + 1, header + _MMSGHDR_BYTES
+                flags |= DONTWAIT if flags & _WAITFORONE else 0
+                if process.now() >= deadline_ns:
+                    break
+        except OSError as error:
+            return call.result_after(error)
+        return call.done
+
+    def _ioctl(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
+        descriptor, request, out = arguments[0], signed(arguments[1]), arguments[2]
+        sock = self._descriptors.find(process, thread, descriptor)
+        if request in socket_interfaces.IOCTLS:  # any socket will do for these
+            return socket_interfaces.answer_ioctl(self._net.ip, process.memory, request, out)
+        if sock is None:
+            return None
+        if not isinstance(sock, InetSocket):
+            return -errno.ENOTTY
+        process.memory.write(out, pack("i", sock.queued_bytes(request == termios.FIONREAD)))
+        return 0
+
+
+def _require_inet(sock: EmulatedSocket) -> InetSocket[Any]:
+    if not isinstance(sock, InetSocket):
+        raise os_error(errno.EOPNOTSUPP)
+    return sock
+
+
+@dataclass(slots=True)
+class _FileTransfer(Transfer):
+    """A transfer whose one vector is a range of a file, not of memory."""
+
+    file: int
+
+    def gather(self, start: int = 0, limit: int = 1 << 31) -> bytes:
+        return b"".join(os.pread(self.file, size, at) for at, size in self.ranges(start, limit))
+
+
+def _sendfile(sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+    (_, source, position, count, _), process = rest, call.process
+    file = process.copy_descriptor(call.thread, source)
+    if not isinstance(sock, StreamSocket) or not stat.S_ISREG((status := os.fstat(file)).st_mode):
+        return -errno.EINVAL  # which makes programs fall back on read and write
+    if position:
+        (start,) = unpack("q", process.memory.read(position, 8))
+    else:
+        start = os.lseek(file, 0, os.SEEK_CUR)
+    if (size := min(count % (1 << 64), status.st_size - start)) <= 0:
+        return 0
+    sent = yield from sock.send(Call(_FileTransfer(process, call.thread, [(start, size)], file)))
+    if position:
+        process.memory.write(position, pack("q", start + sent))
+    else:
+        os.lseek(file, sent, os.SEEK_CUR)
+    return sent
+
+
+def _socketpair(process: SystemCalls, thread: Thread, family: int, *_: int) -> int | None:
+    return None if signed(family) == socket.AF_UNIX else -errno.EOPNOTSUPP
+
+
+def _shutdown(sock: EmulatedSocket, process: SystemCalls, how: int, *_: int) -> None:
+    inet = _require_inet(sock)
+    inet.in_host(inet.sock.shutdown, signed(how))
+
+
+def _getsockname(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+    _write_address(process, sock.local_address(), rest[0], rest[1])
+
+
+def _getpeername(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+    _write_address(process, _require_inet(sock).peer_address(), rest[0], rest[1])
+
+
+def _getsockopt(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+    level, option, out, length = rest
+    value = sock.get_option(signed(level), signed(option))[: _read_length(process, length)]
+    process.memory.write(out, value)
+    process.memory.write(length, pack("i", len(value)))
+
+
+def _setsockopt(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+    level, option, value, size = rest
+    data = process.memory.read(value, min(size & 0xFFFFFFFF, _MAX_OPTION))
+    sock.set_option(signed(level), signed(option), data)
+
+
+def _read_length(process: SystemCalls, address: int) -> int:
+    length: int = unpack_from("i", process.memory.read(address, 4))[0]
+    if length < 0:
+        raise os_error(errno.EINVAL)
+    return length
+
+
+def _read_address(process: SystemCalls, address: int, length: int) -> bytes:
+    if address and not 0 <= signed(length) <= _MAX_ADDRESS:
+        raise os_error(errno.EINVAL)
+    return process.memory.read(address, signed(length)) if address else b""
+
+
+def _write_address(process: SystemCalls, address: bytes, out: int, length: int) -> None:
+    """Store as much of an address as fits, and its full length."""
+    process.memory.write(out, address[: _read_length(process, length)])
+    process.memory.write(length, pack("i", len(address)))

@@ -1,0 +1,158 @@
+"""The calls read and write on any kind of descriptor, and the program's standard streams."""
+
+from __future__ import annotations
+
+import ctypes
+import errno
+import fcntl
+import os
+import posix
+import select
+import socket
+import stat
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from functools import partial
+from math import inf
+
+from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Transfer
+from splitbrain.sim.programs.linux.tracer.bindings import libc
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.core_calls import (
+    RANDOM_DEVICES,
+    Handler,
+    Result,
+    SystemCalls,
+    Thread,
+)
+from splitbrain.sim.programs.program import random_bytes
+
+_MAX_TRANSFER, _MAX_LINE = 1 << 20, 1 << 16
+
+
+class Streams:
+    """Dispatches reads and writes by the kind of their descriptor.
+
+    Attributes:
+        write_file: Handles a write to a regular file, given the transfer, the descriptor, our copy
+            of it and its status.
+        stdin: The input that the program has yet to be given.
+        standard: The program's ends of stdin, stdout and stderr.
+    """
+
+    def __init__(
+        self, descriptors: Descriptors, on_line: Callable[[str, str], None], cleanup: ExitStack
+    ) -> None:
+        self._descriptors, self._on_line = descriptors, on_line
+        self.write_file: Callable[[Transfer, int, int, os.stat_result], Result] = lambda *_: None
+        self.stdin = bytearray()
+        pipes = [os.pipe() for _ in range(3)]
+        for end in (end for pipe in pipes for end in pipe):
+            cleanup.callback(os.close, end)
+        (stdin, self._input), (_, stdout), (_, stderr) = pipes
+        os.set_blocking(self._input, False)
+        self.standard = stdin, stdout, stderr
+        # Nothing passes through these two pipes. They only identify the streams, across dup.
+        self._outputs = {os.fstat(stdout).st_ino: "stdout", os.fstat(stderr).st_ino: "stderr"}
+        self._unfinished = dict.fromkeys(self._outputs.values(), b"")
+
+    def handlers(self) -> dict[int, Handler]:
+        """Return the handlers."""
+        return {
+            NUMBERS["read"]: partial(_with_buffer, self._read),
+            NUMBERS["readv"]: partial(_with_vectors, self._read),
+            NUMBERS["write"]: partial(_with_buffer, self._write),
+            NUMBERS["writev"]: partial(_with_vectors, self._write),
+        }
+
+    def feed_stdin(self) -> bool:
+        """Pass on as much input as the pipe takes, and return whether that was any."""
+        if self.stdin:
+            with suppress(BlockingIOError):
+                del self.stdin[: os.write(self._input, self.stdin)]
+                return True
+        return False
+
+    def flush_output(self) -> None:
+        """Report the last lines, which lack their newline."""
+        for stream, rest in self._unfinished.items():
+            if rest:
+                self._emit(stream, b"\n")
+
+    def _read(self, transfer: Transfer, descriptor: int) -> Result:
+        process, thread = transfer.process, transfer.thread
+        status = posix.fstat(copy := process.copy_descriptor(thread, descriptor))
+        if emulated := self._descriptors.find_by_status(copy, status):
+            return emulated.read(transfer)
+        if status.st_rdev in RANDOM_DEVICES:
+            return transfer.scatter(random_bytes(process.entropy, min(transfer.size, 1 << 25)))
+        if stat.S_ISREG(status.st_mode) or not transfer.size:
+            return None
+        if fcntl.fcntl(copy, fcntl.F_GETFL) & os.O_WRONLY:  # it would never become readable
+            return -errno.EBADF
+        timeout_ns = _receive_timeout_ns(copy) if stat.S_ISSOCK(status.st_mode) else inf
+        thread.wake(None)
+        return process.block_unless_readable(thread, descriptor, timeout_ns=timeout_ns)
+
+    def _write(self, transfer: Transfer, descriptor: int) -> Result:
+        status = posix.fstat(copy := transfer.process.copy_descriptor(transfer.thread, descriptor))
+        if emulated := self._descriptors.find_by_status(copy, status):
+            return emulated.write(transfer)
+        kind = stat.S_IFMT(status.st_mode)
+        if kind == stat.S_IFREG:
+            return self.write_file(transfer, descriptor, copy, status)
+        if kind == stat.S_IFIFO and status.st_ino in self._outputs:
+            self._emit(self._outputs[status.st_ino], data := transfer.gather())
+            return len(data)
+        if kind in (stat.S_IFIFO, stat.S_IFSOCK) and os.get_blocking(copy):
+            return _write_without_blocking(transfer, copy, 0)
+        return None
+
+    def _emit(self, stream: str, data: bytes) -> None:
+        *lines, rest = (self._unfinished[stream] + data).split(b"\n")
+        if len(rest) > _MAX_LINE:
+            lines, rest = [*lines, rest], b""
+        self._unfinished[stream] = rest
+        for line in lines:
+            self._on_line(stream, line.decode(errors="backslashreplace").removesuffix("\r"))
+
+
+_Transferring = Callable[[Transfer, int], Result]
+
+
+def _with_buffer(
+    call: _Transferring, process: SystemCalls, thread: Thread, descriptor: int, *rest: int
+) -> Result:
+    return call(Transfer(process, thread, [(rest[0], rest[1])]), descriptor)
+
+
+def _with_vectors(
+    call: _Transferring, process: SystemCalls, thread: Thread, descriptor: int, *rest: int
+) -> Result:
+    return call(Transfer.of_vectors(process, thread, rest[0], rest[1]), descriptor)
+
+
+def _receive_timeout_ns(copy: int) -> float:
+    value, size = (ctypes.c_long * 2)(), ctypes.c_int(16)  # a timeval
+    libc().getsockopt(copy, socket.SOL_SOCKET, socket.SO_RCVTIMEO, value, ctypes.byref(size))
+    return int(value[0] * 10**9 + value[1] * 1000) or inf
+
+
+def _write_without_blocking(transfer: Transfer, copy: int, done: int) -> Result:
+    """Continue a blocking write to a pipe or Unix socket, whose reader cannot run meanwhile."""
+    os.set_blocking(copy, False)
+    try:
+        while True:
+            done += os.write(copy, transfer.gather(done, _MAX_TRANSFER))
+            if done >= transfer.size:
+                return done
+    except BlockingIOError:
+        transfer.process.wait_for(transfer.thread, copy, select.POLLOUT)
+        transfer.thread.is_interruptible = not done  # a restart would write the first part again
+        return partial(_write_without_blocking, transfer, copy, done)
+    except OSError as error:
+        if error.errno != errno.EPIPE:
+            raise
+        return done or None  # the kernel fails at once, and raises SIGPIPE
+    finally:
+        os.set_blocking(copy, True)

@@ -1,0 +1,214 @@
+"""Timers that send a signal or make a descriptor readable: alarm, setitimer, POSIX and timerfd."""
+
+from __future__ import annotations
+
+import errno
+import os
+import select
+import signal
+from collections.abc import Callable, Iterable
+from functools import partial
+from itertools import count
+from math import inf
+from struct import pack, unpack
+
+from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Emulated, Transfer
+from splitbrain.sim.programs.linux.syscalls.signals import Signals
+from splitbrain.sim.programs.linux.tracer.bindings import read_task_status, signed
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
+from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS
+
+_NS = 10**9
+_ELAPSED_CLOCKS = (*WALL_CLOCKS, 1, 4, 6, 7)  # the others count CPU time, which stands still
+_SIGEV_NONE, _SIGEV_THREAD_ID = 1, 4
+
+
+class _Timer:
+    def __init__(self, clock: int, expire: Callable[[int], None]) -> None:
+        self.clock, self.expire = clock, expire  # called with the number of expirations
+        self.deadline_ns: float = inf
+        self.interval_ns = 0
+        self.has_wall_deadline = False
+
+
+class Timers:
+    """The timers of an incarnation."""
+
+    def __init__(self, signals: Signals, descriptors: Descriptors) -> None:
+        self._signals, self._descriptors = signals, descriptors
+        self._armed: dict[_Timer, None] = {}
+        self._of_process: dict[SystemCalls, dict[int, _Timer]] = {}  # by id; negative for itimers
+
+    def handlers(self) -> dict[int, Handler]:
+        """Return the handlers."""
+        return {
+            NUMBERS["alarm"]: self._alarm,
+            NUMBERS["setitimer"]: self._setitimer,
+            NUMBERS["getitimer"]: lambda p, t, kind, out, *_: self._setitimer(p, t, kind, 0, out),
+            NUMBERS["timer_create"]: self._timer_create,
+            NUMBERS["timer_delete"]: self._timer_delete,
+            NUMBERS["timer_getoverrun"]: lambda *_: 0,
+            NUMBERS["timer_settime"]: self._timer_settime,
+            NUMBERS["timer_gettime"]: lambda p, t, timer_id, out, *_: self._timer_settime(
+                p, t, timer_id, 0, 0, out
+            ),
+            NUMBERS["timerfd_create"]: self._timerfd_create,
+            NUMBERS["timerfd_settime"]: self._timerfd_settime,
+            NUMBERS["timerfd_gettime"]: lambda p, t, fd, out, *_: self._timerfd_settime(
+                p, t, fd, 0, 0, out
+            ),
+        }
+
+    def next_deadline_ns(self) -> float:
+        """Return the time of the next expiration, which may be inf."""
+        return min([timer.deadline_ns for timer in self._armed]) if self._armed else inf
+
+    def expire_due(self, now: Callable[[], int]) -> None:
+        """Expire the timers whose deadline the clock has reached."""
+        if not self._armed:
+            return
+        now_ns = now()
+        for timer in [one for one in self._armed if one.deadline_ns <= now_ns]:
+            times = 1 + int(now_ns - timer.deadline_ns) // (timer.interval_ns or 1 << 63)
+            self._arm(timer, timer.deadline_ns + (times * timer.interval_ns or inf))
+            timer.expire(times)
+
+    def follow_clock_jump(self, threads: Iterable[Thread], jump_ns: int) -> None:
+        """Move the deadlines of the timers and threads that wait for a time of the wall clock."""
+        waiting: list[_Timer | Thread] = [*self._armed, *threads]
+        for one in waiting:
+            if one.has_wall_deadline:
+                one.deadline_ns = max(1, one.deadline_ns - jump_ns)
+
+    def forget(self, process: SystemCalls, *, keep_itimers: bool = False) -> None:
+        """Delete the timers of a process that has ended, or has called exec."""
+        timers = self._of_process.pop(process, {})
+        for timer_id, timer in timers.items():
+            if timer_id < 0 and keep_itimers:
+                self._of_process.setdefault(process, {})[timer_id] = timer
+            else:
+                self._arm(timer, inf)
+
+    def _arm(self, timer: _Timer, deadline_ns: float) -> None:
+        timer.deadline_ns = deadline_ns
+        self._armed.pop(timer, None)
+        if deadline_ns < inf and timer.clock in _ELAPSED_CLOCKS:
+            self._armed[timer] = None
+
+    def _set(
+        self, process: SystemCalls, timer: _Timer, flags: int, new: int, old: int, unit_ns: int = 1
+    ) -> int:
+        """Write the present setting to ``old`` and read one from ``new``, unless they are null."""
+        now_ns = process.now()
+        # An invalid setting must change nothing, and ``old`` may be the same memory.
+        setting = [process.read_duration(at, unit_ns) for at in (new, new + 16)] if new else None
+        if old:
+            left_ns = 0 if timer.deadline_ns == inf else max(unit_ns, timer.deadline_ns - now_ns)
+            durations = (int(one) // unit_ns for one in (timer.interval_ns, left_ns))
+            fields = (part for one in durations for part in divmod(one, _NS // unit_ns))
+            process.memory.write(old, pack("4q", *fields))
+        if setting:
+            timer.interval_ns, value_ns = int(setting[0]), setting[1]
+            start_ns, is_absolute = now_ns, bool(flags & 1)  # TIMER_ABSTIME
+            timer.has_wall_deadline = is_absolute and timer.clock in WALL_CLOCKS
+            if is_absolute:
+                start_ns = -process.memory.wall_offset_ns * timer.has_wall_deadline
+            self._arm(timer, start_ns + (value_ns or inf))
+        return 0
+
+    def _itimer(self, process: SystemCalls, kind: int) -> _Timer:
+        clock = 1 if kind == signal.ITIMER_REAL else 2
+        new = _Timer(clock, lambda _: self._signals.send_timer_signal(process, signal.SIGALRM))
+        return self._of_process.setdefault(process, {}).setdefault(-1 - kind, new)
+
+    def _alarm(self, process: SystemCalls, thread: Thread, seconds: int, *_: int) -> int:
+        timer, now_ns = self._itimer(process, signal.ITIMER_REAL), process.now()
+        left_s = (
+            0 if timer.deadline_ns == inf else max(1, round((timer.deadline_ns - now_ns) / _NS))
+        )
+        timer.interval_ns = 0
+        self._arm(timer, now_ns + ((seconds & 0xFFFFFFFF) * _NS or inf))
+        return left_s
+
+    def _setitimer(self, process: SystemCalls, thread: Thread, kind: int, *rest: int) -> int:
+        return self._set(process, self._itimer(process, signed(kind)), 0, rest[0], rest[1], 1000)
+
+    def _timer_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
+        event, out = rest[:2]
+        value, number, how, inner_id = (
+            unpack("q3i", process.memory.read(event, 20)) if event else (0, signal.SIGALRM, 0, 0)
+        )
+
+        def expire(times: int) -> None:
+            if how == _SIGEV_THREAD_ID:
+                for one in process.threads:
+                    if read_task_status(one.id)["NSpid"].split()[-1] == str(inner_id):
+                        self._signals.send_timer_signal(process, number, value, one)
+            elif how != _SIGEV_NONE:
+                self._signals.send_timer_signal(process, number, value)
+
+        timers = self._of_process.setdefault(process, {})
+        timer_id = next(one for one in count() if one not in timers)
+        timers[timer_id] = _Timer(signed(clock), expire)
+        process.memory.write(out, pack("i", timer_id))
+        return 0
+
+    def _posix_timer(self, process: SystemCalls, timer_id: int) -> _Timer:
+        if (
+            signed(timer_id) < 0
+            or (timer := self._of_process.get(process, {}).get(signed(timer_id))) is None
+        ):
+            raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+        return timer
+
+    def _timer_delete(self, process: SystemCalls, thread: Thread, timer_id: int, *_: int) -> int:
+        self._arm(self._posix_timer(process, timer_id), inf)
+        del self._of_process[process][signed(timer_id)]
+        return 0
+
+    def _timer_settime(
+        self, process: SystemCalls, thread: Thread, timer_id: int, *rest: int
+    ) -> int:
+        return self._set(process, self._posix_timer(process, timer_id), *rest[:3])
+
+    def _timerfd_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
+        new = _TimerFd(signed(clock), self._descriptors, partial(self._arm, deadline_ns=inf))
+        return self._descriptors.open(process, thread, new, rest[0])
+
+    def _timerfd_settime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
+        if not isinstance(found := self._descriptors.find(process, thread, fd), _TimerFd):
+            return -errno.EINVAL
+        self._set(process, found.timer, *rest[:3])
+        if rest[1]:
+            found.expirations = 0
+        return 0
+
+
+class _TimerFd(Emulated):
+    def __init__(
+        self, clock: int, descriptors: Descriptors, stop: Callable[[_Timer], None]
+    ) -> None:
+        self.timer, self.expirations = _Timer(clock, self._expire), 0
+        self._descriptors, self._stop = descriptors, stop
+
+    def _expire(self, times: int) -> None:
+        self.expirations += times
+        self._descriptors.mark_changed(self)
+
+    def poll_events(self) -> int:
+        return select.POLLIN if self.expirations else 0
+
+    def read(self, transfer: Transfer) -> Result:
+        if transfer.size < 8:
+            return -errno.EINVAL
+        if self.expirations:
+            times, self.expirations = self.expirations, 0
+            return transfer.scatter(pack("Q", times))
+        if not self._descriptors.is_blocking(transfer.thread):
+            return transfer.process.sleep(transfer.thread, 0) or -errno.EAGAIN
+        self._descriptors.wait(transfer.process, transfer.thread, select.POLLIN)
+        return partial(self.read, transfer)
+
+    def close(self) -> None:
+        self._stop(self.timer)

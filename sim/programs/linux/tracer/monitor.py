@@ -1,0 +1,139 @@
+"""A thread that inspects traced programs while the tracer is blocked in ``waitpid``."""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from pathlib import Path
+
+from splitbrain.sim.programs.children import process_cpu_s
+from splitbrain.sim.programs.linux.tracer.call_names import name_of_call
+from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
+from splitbrain.sim.programs.program import Misbehaviour, Unsupported
+
+INTERVAL_S = 0.02
+_BLOCKED_S = 1.0
+_STOP_COST_S = 20e-6  # the tracer's share of a loop of system calls
+
+
+class _Monitor:
+    def __init__(self) -> None:
+        self.reset()
+
+    def reset(self) -> None:
+        self._checks: list[Callable[[], None]] = []
+        self._lock = threading.Lock()
+
+    @contextmanager
+    def poll_in_background(self, check: Callable[[], None]) -> Iterator[None]:
+        """Call ``check`` periodically. The thread ends with the last check, so forks stay safe."""
+        with self._lock:
+            if not self._checks:
+                self._stop = threading.Event()
+                self._thread = threading.Thread(
+                    target=self._run_check_loop, args=(self._stop,), daemon=True
+                )
+                self._thread.start()
+            self._checks.append(check)
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._checks.remove(check)
+                if not self._checks:
+                    self._stop.set()
+                    self._thread.join()
+
+    def _run_check_loop(self, stop: threading.Event) -> None:
+        while not stop.wait(INTERVAL_S):
+            for check in self._checks.copy():
+                check()
+
+
+MONITOR = _Monitor()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=MONITOR.reset)
+
+
+class HangDetector:
+    """Ends a step in which a thread spins, or waits in the real kernel.
+
+    Args:
+        tracer: Its processes are killed in either case.
+        spin_s: The CPU seconds that one step may take.
+        spin_error: Returns the exception for a step that takes more.
+        relieve: Drains the output pipes, waiting up to so many ms, and returns whether they had
+            data. They are otherwise drained only while all threads wait, so that the results of
+            non-blocking writes do not depend on timing.
+    """
+
+    def __init__(
+        self,
+        tracer: Tracer,
+        spin_s: float,
+        spin_error: Callable[[], Exception],
+        relieve: Callable[[int], bool] = lambda timeout_ms: False,
+    ) -> None:
+        self._tracer, self._spin_s = tracer, spin_s
+        self._spin_error, self._relieve = spin_error, relieve
+        self.lock = threading.RLock()
+        self._failure: Exception | None = None
+        self._seen_step = self._seen_stop = -1
+        self._step_start_s = self._blocked_s = 0.0
+
+    def watching(self) -> AbstractContextManager[None]:
+        """Watch the tracer within this context."""
+        return MONITOR.poll_in_background(self.check)
+
+    def run_until_idle(self, now_ns: int, wall_offset_ns: int) -> float:
+        """Run a step of the tracer. If that hangs, raise the reason rather than its effects."""
+        try:
+            wake_ns = self._tracer.run_until_idle(now_ns, wall_offset_ns)
+        except (Misbehaviour, Unsupported) as error:
+            raise self._failure or error from None
+        except OSError as error:
+            raise self._failure or Unsupported(f"cannot be traced ({error})") from None
+        finally:
+            with self.lock:
+                self._tracer.running = None
+        if self._failure is not None:
+            raise self._failure
+        return wake_ns
+
+    def check(self) -> None:
+        """Inspect the running thread. This is called in the monitor thread."""
+        with self.lock, suppress(OSError):  # the thread may just have exited
+            if (thread := self._tracer.running) is None or self._failure is not None:
+                return
+            try:
+                self._check_cpu_spin()
+                self._check_blocked_in_kernel(thread.id)
+            except (Misbehaviour, Unsupported) as failure:
+                self._failure = failure
+                self._tracer.kill()
+
+    def _check_cpu_spin(self) -> None:
+        tracer = self._tracer
+        used_s = sum(map(process_cpu_s, list(tracer.processes))) + tracer.stops * _STOP_COST_S
+        if self._seen_step != tracer.steps:
+            self._seen_step, self._step_start_s = tracer.steps, used_s
+        elif used_s - self._step_start_s > self._spin_s:
+            raise self._spin_error()
+
+    def _check_blocked_in_kernel(self, thread: int) -> None:
+        task, stop = Path(f"/proc/{thread}"), self._tracer.stops
+        if stop != self._seen_stop or b"\nState:\tS" not in (task / "status").read_bytes():
+            self._seen_stop, self._blocked_s = stop, 0.0
+        elif self._relieve(0):
+            self._blocked_s = 0.0
+            while stop == self._tracer.stops and self._relieve(2):
+                self._check_cpu_spin()
+        else:
+            self._blocked_s += INTERVAL_S
+            if self._blocked_s > _BLOCKED_S:
+                call = "?"
+                with suppress(OSError, ValueError):
+                    call = name_of_call(int((task / "syscall").read_bytes().split()[0]))
+                raise Unsupported(f"blocks in system call {call}, which is not simulated")

@@ -1,0 +1,150 @@
+"""A Maelstrom node under the tracer: one process that talks through its standard streams."""
+
+from __future__ import annotations
+
+import os
+import select
+import subprocess
+from contextlib import ExitStack, suppress
+from math import inf
+from pathlib import Path
+from struct import unpack
+
+from splitbrain._runtime.watchdog import Overrun
+from splitbrain.sim.programs.children import CHUNK, process_cpu_s
+from splitbrain.sim.programs.linux.tracer import bindings
+from splitbrain.sim.programs.linux.tracer.core_calls import ABSENT, HANDLERS, SystemCalls
+from splitbrain.sim.programs.linux.tracer.monitor import HangDetector
+from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
+from splitbrain.sim.programs.program import (
+    Instance,
+    Misbehaviour,
+    Program,
+    Unsupported,
+    reproducible_env_vars,
+)
+
+
+class TracedInstance(Instance):
+    """A child process in virtual time. Only the thread that started it may advance it."""
+
+    def __init__(self, program: Program, seed: int) -> None:
+        super().__init__(program)
+        self._tracer = tracer = Tracer(seed, HANDLERS)
+        tracer.exchange = self._exchange
+        tracer.on_exec, tracer.on_exit = _check_program, _raise_exit
+        self._hangs = HangDetector(tracer, program.spin_s, self._spin_error, self._drain_output)
+        self._cleanup = ExitStack()
+        self._pid = 0
+        self._stops_when_drained = 0
+
+    def start(self) -> None:
+        with ExitStack() as theirs:
+            pipes = [os.pipe() for _ in range(3)]
+            pipes[0] = pipes[0][::-1]
+            for our_end, their_end in pipes:
+                self._cleanup.callback(os.close, our_end)
+                theirs.callback(os.close, their_end)
+            (self._input, stdin), (output, stdout), (errors, stderr) = pipes
+            self._cleanup.callback(self._tracer.close)
+            try:
+                self._pid = self._tracer.start(
+                    self.program.argv,
+                    stdin=stdin,
+                    stdout=stdout,
+                    stderr=stderr,
+                    env=_child_environment(),
+                    preexec_fn=bindings.child_setup(HANDLERS, ABSENT),
+                ).id
+            except subprocess.SubprocessError:
+                why = "is denied ptrace, seccomp or personality by this system"
+                raise Unsupported(why) from None
+        self._outputs = {output: self.stdout, errors: self.stderr}
+        os.set_blocking(self._input, False)
+        self._poller = select.poll()
+        for descriptor in self._outputs:
+            self._poller.register(descriptor, select.POLLIN)
+        self._cleanup.enter_context(self._hangs.watching())
+
+    def cpu_time_s(self) -> float:
+        return process_cpu_s(self._pid)
+
+    def close(self) -> None:
+        self._cleanup.close()
+
+    def run_until_blocked(self, now_ns: int, wall_offset_ns: int) -> int | None:
+        try:
+            wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)
+        except Overrun:
+            raise Unsupported("exceeds the time limit of a step") from None
+        except (Misbehaviour, Unsupported):
+            with suppress(Misbehaviour):
+                self._drain_output()
+            raise
+        return None if wake_ns == inf else int(wake_ns)
+
+    def _spin_error(self) -> Exception:
+        spin = Misbehaviour.from_busy_loop(self.program.spin_s)
+        # With preemption, the other threads might keep the node working.
+        if len(self._tracer.threads) > 1 and self.program.runtime == "auto":
+            return Unsupported(f"has a thread that {spin}")
+        return spin
+
+    def _exchange(self) -> bool:
+        if self._stops_when_drained != self._tracer.stops:  # or no thread can have printed
+            if self._drain_output():
+                return True
+            self._stops_when_drained = self._tracer.stops
+        return self._feed_stdin()
+
+    def _feed_stdin(self) -> bool:
+        if not self.stdin:
+            return False
+        try:
+            del self.stdin[: os.write(self._input, self.stdin)]
+        except (BlockingIOError, BrokenPipeError):
+            return False
+        return True
+
+    def _drain_output(self, timeout_ms: int = 0) -> bool:
+        with self._hangs.lock:
+            ready = self._poller.poll(timeout_ms)
+            for descriptor, _ in ready:
+                if data := os.read(descriptor, CHUNK):
+                    self._outputs[descriptor].add(data)
+                else:
+                    self._poller.unregister(descriptor)
+            return bool(ready)
+
+
+def _raise_exit(process: SystemCalls, code: int) -> None:
+    raise Misbehaviour.from_exit_code(code)
+
+
+def _check_program(process: SystemCalls) -> None:
+    executable = Path(f"/proc/{process.pid}/exe")
+    if executable.readlink().name == "java":
+        raise Unsupported("runs on a JVM")
+    is_go = b".go.buildinfo" in _read_elf_section_names(executable)
+    if is_go and (stdin := bindings.duplicate_child_fd(process.pidfd, 0)) is not None:
+        os.set_blocking(stdin, False)  # during a blocking read, Go's sysmon polls every 20 µs
+        os.close(stdin)
+
+
+def _child_environment() -> dict[str, str]:
+    variables = {"GOMAXPROCS": "1", **reproducible_env_vars()}
+    # Go would preempt with signals, and Python's bytecode cache would make the first run special.
+    variables["GODEBUG"] = f"{variables.get('GODEBUG', '')},asyncpreemptoff=1".lstrip(",")
+    variables["PYTHONDONTWRITEBYTECODE"] = "1"
+    return variables
+
+
+def _read_elf_section_names(executable: Path) -> bytes:
+    with executable.open("rb") as file:
+        bits, table, entry_size, index = unpack("<4xB35xQ10xH2xH", file.read(64))
+        if bits != 2:  # ELFCLASS64
+            raise Unsupported("is a 32-bit executable")
+        file.seek(table + entry_size * index)
+        offset, size = unpack("<24xQQ", file.read(40).ljust(40, b"\0"))
+        file.seek(offset)
+        return file.read(min(size, CHUNK))

@@ -1,0 +1,158 @@
+"""The process-wide changes that are in force while at least one run with programs is open."""
+
+from __future__ import annotations
+
+import gc
+import sys
+import threading
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack, suppress
+from functools import cache, partial
+from importlib import import_module
+from typing import Any
+
+from splitbrain.sim.programs.host.patching import Patch, Patcher
+from splitbrain.sim.programs.host.running import outside_simulation
+from splitbrain.sim.programs.monkey_patching import refuse_monkey_patching
+from splitbrain.sim.programs.python.extensions import EXTENSIONS
+from splitbrain.sim.programs.python.patches import (
+    capture,
+    guards,
+    hashing,
+    process_settings,
+    stdlib,
+    thread_patches,
+)
+from splitbrain.sim.programs.python.patches.libraries import LIBRARY_PATCHES
+from splitbrain.sim.programs.python.preemption import make_module_preemptible
+
+_HEAP_GROWTH = 1.1
+
+
+class Environment:
+    """Counts the open runs. The first applies the patches and the last reverts them."""
+
+    def __init__(self) -> None:
+        self.patcher = Patcher()
+        self._runs = self._heap_blocks = 0
+        self._lock = threading.RLock()
+        self._undo = ExitStack()
+        self._pending: list[tuple[str, Callable[[], Iterable[Patch]]]] = []
+
+    def begin_run(self) -> None:
+        """Begin a run."""
+        with self._lock:
+            self._runs += 1
+            if self._runs == 1:
+                self._pending = [
+                    *((name, partial(_load_patches_from_module, one)) for name, one in EXTENSIONS),
+                    *LIBRARY_PATCHES,
+                ]
+                self._undo.enter_context(process_settings.preserve_settings())
+                for _ in range(2):  # the second call finishes if Ctrl-C interrupts the first
+                    self._undo.callback(self.patcher.revert)
+                self.patcher.apply(_core_patches())
+                self.patcher.apply(capture.stream_patches())
+                self.patcher.apply(process_settings.diagnostic_patches())
+                thread_patches.replace_classes(self.patcher)
+                for cls in hashing.ASYNCIO_CLASSES:
+                    hashing.install_instance_numbering(cls, self.patcher)
+                self._undo.enter_context(stdlib.patch_datetime_clock())
+                _reset_libc_rand()
+            self.patch_new_modules()
+            if self._runs == 1:
+                self._suspend_gc()  # last, because a search of the heap skips frozen objects
+
+    def end_run(self) -> None:
+        """End a run."""
+        with self._lock:
+            self._runs -= 1
+            if not self._runs:
+                self._undo.close()
+
+    def patch_new_modules(self) -> None:
+        """Extend the patches to the modules that have been imported since the last call."""
+        with self._lock:
+            for library, patches in list(self._pending):
+                if library in sys.modules:
+                    self._pending.remove((library, patches))
+                    self.patcher.apply(patches())
+            self.patcher.redirect_aliases()
+
+    def _suspend_gc(self) -> None:
+        """Disable automatic garbage collection, and freeze the objects that already exist.
+
+        Each run collects at reproducible points instead, and those collections skip frozen objects.
+        """
+        # Freezing resets the collector's counters, so it would never get to earlier runs' results.
+        blocks = sys.getallocatedblocks()  # it walks the heap
+        self._heap_blocks = self._heap_blocks or blocks
+        if blocks >= self._heap_blocks * _HEAP_GROWTH:
+            gc.collect()
+            self._heap_blocks = sys.getallocatedblocks()
+        if gc.isenabled():
+            self._undo.callback(gc.enable)
+        self._undo.callback(gc.unfreeze)
+        gc.disable()
+        gc.freeze()
+
+
+ENVIRONMENT = Environment()
+
+
+def make_user_code_preemptible(host: Any) -> None:
+    """Insert preemption points into the modules of the host's program that lack them so far."""
+    variables, world = host.machine.variables, host.machine.world
+    done: set[str] = host.machine.node.cluster.get_or_create_shared_state(_preemptible_modules)
+    with outside_simulation():
+        for name in variables.isolated_modules():
+            if name not in done and not name.startswith("splitbrain."):
+                done.add(name)
+                for function in make_module_preemptible(sys.modules[name], ENVIRONMENT.patcher):
+                    what = f"preemption in {function}, whose source is missing or has changed,"
+                    world.unmodelled[what] = None
+
+
+def _preemptible_modules(cluster: object) -> set[str]:
+    return set()
+
+
+def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
+    """Import outside the host: it happens once per process, so it must not affect the run."""
+    with outside_simulation():
+        host.globals.restore_originals()
+        try:
+            known = name in sys.modules
+            with refuse_monkey_patching(host.raise_not_simulated):
+                module = _IMPORT.original_function(name, *args)
+            if not known:
+                ENVIRONMENT.patch_new_modules()
+            host.machine.variables.add_modules(name)
+            if host.threads.preemption:
+                make_user_code_preemptible(host)
+            return module
+        finally:
+            host.globals.install_host_values()
+
+
+_IMPORT = Patch(sys.modules["importlib._bootstrap"], "_find_and_load", _import_outside_host)
+
+
+@cache
+def _core_patches() -> list[Patch]:
+    sys.addaudithook(
+        guards.refuse_unsimulated_operation
+    )  # it cannot be removed, and does nothing outside a host
+    modules = stdlib, process_settings, capture, guards, thread_patches
+    return [_IMPORT, *(patch for module in modules for patch in module.patches())]
+
+
+@cache
+def _load_patches_from_module(module: str) -> list[Patch]:
+    return list(import_module(module).patches())
+
+
+def _reset_libc_rand() -> None:
+    """Put C's ``rand`` in its initial state. Extensions such as PyMongo's take ids from it."""
+    with suppress(ImportError, OSError, TypeError, AttributeError):  # Windows, or WebAssembly
+        import_module("ctypes").CDLL(None).srand(1)

@@ -1,0 +1,22 @@
+"""The simulated libraries that are built on the asyncio host."""
+
+from __future__ import annotations
+
+EXTENSIONS: tuple[tuple[str, str], ...] = (
+    ("os", "splitbrain.sim.programs.python.files.patches"),
+    ("os", "splitbrain.sim.programs.python.patches.socket_descriptors"),
+    ("ssl", "splitbrain.sim.programs.python.patches.tls"),
+    (
+        "splitbrain.sim.programs.python.scripts.interpreter",
+        "splitbrain.sim.programs.python.scripts.patches",
+    ),
+    (
+        "multiprocessing.connection",
+        "splitbrain.sim.programs.python.patches.multiprocessing_connections",
+    ),
+    ("werkzeug.serving", "splitbrain.sim.programs.python.patches.werkzeug_server"),
+    ("uvicorn.config", "splitbrain.sim.programs.python.patches.uvicorn_server"),
+    ("hypothesis.internal.scrutineer", "splitbrain.sim.programs.python.patches.hypothesis_tracer"),
+    ("grpc", "splitbrain.sim.programs.python.grpc.patches"),
+)
+"""Pairs of a library and the module whose ``patches()`` apply once that library is imported."""

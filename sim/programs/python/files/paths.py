@@ -1,0 +1,338 @@
+"""The system calls on paths. Methods have the names and signatures of module ``os``."""
+
+from __future__ import annotations
+
+import errno
+import os
+import stat
+from typing import Any, NamedTuple, TypeVar
+
+from splitbrain.sim.programs.host.disk.inodes import (
+    DEVICES,
+    Directory,
+    Entry,
+    File,
+    Inode,
+    Symlink,
+)
+from splitbrain.sim.programs.host.disk.volume import Relink
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.running import os_error, outside_simulation
+from splitbrain.sim.programs.python.files.descriptors import Descriptors, OpenFile, Trail
+
+_MAX_SYMLINKS = 40
+_MAX_NAME_BYTES = 255
+_O_DIRECTORY, _O_NOFOLLOW = getattr(os, "O_DIRECTORY", 0), getattr(os, "O_NOFOLLOW", 0)
+
+_Kind = TypeVar("_Kind", bound=Inode)
+DirFd = int | None
+
+
+class Location(NamedTuple):
+    """A resolved path. ``name`` is empty if it ends in ``.`` or ``..``, or is the root."""
+
+    parents: Trail
+    name: str
+    inode: Inode | None
+
+    def require_inode(self) -> Inode:
+        """Return the inode, or raise FileNotFoundError."""
+        if self.inode is None:
+            raise os_error(errno.ENOENT)
+        return self.inode
+
+    def make_directory_entry(self, inode: Inode | None) -> Entry:
+        """Return the entry that puts ``inode`` here."""
+        if not self.name:
+            raise os_error(errno.EINVAL)
+        return Entry(self.parents[-1][1], self.name, inode)
+
+    def directory_chain(self) -> Trail:
+        """Return the trail into the directory that is here."""
+        inode = self.require_inode()
+        if not isinstance(inode, Directory):
+            raise os_error(errno.ENOTDIR)
+        return (*self.parents, (self.name, inode)) if self.name else self.parents
+
+
+class FileSystem:
+    """One incarnation's view of its node's files."""
+
+    def __init__(self, host: Host) -> None:
+        self._host = host
+        self.descriptors = host.get_or_create_component(Descriptors)
+        self._volume = self.descriptors.storage.volume_for_new_incarnation()
+        self._root: Trail = (("", self._volume.root),)
+        self._cwd: Trail = ()  # resolved on first use
+        self._umask = 0o022
+        with outside_simulation():
+            self._start_directory = os.getcwd()
+
+    def _resolve_path(self, path: Any, dir_fd: DirFd = None, follow: bool = True) -> Location:
+        if isinstance(path, int):
+            file = self.descriptors.get(path)
+            return Location(file.trail, "", file.inode)
+        text = os.fsdecode(path).replace(os.sep, "/")
+        if "\0" in text:
+            raise ValueError("embedded null byte")
+        if not text:
+            raise os_error(errno.ENOENT)
+        if _is_absolute(text):
+            start = self._root
+        else:
+            start = (
+                self._working_directory()
+                if dir_fd is None
+                else self._resolve_path(dir_fd).directory_chain()
+            )
+        found = self._walk_path_components(start, text, follow)
+        if text.endswith("/") and isinstance(found.inode, File):
+            raise os_error(errno.ENOTDIR)
+        return found
+
+    def _walk_path_components(self, start: Trail, text: str, follow: bool) -> Location:
+        here, names, links = Location(start, "", start[-1][1]), _reversed_path_components(text), 0
+        while names:
+            trail, name = here.directory_chain(), names.pop()
+            if len(os.fsencode(name)) > _MAX_NAME_BYTES:
+                raise os_error(errno.ENAMETOOLONG)
+            if name == "..":
+                trail = trail[:-1] or trail
+            elif name != ".":
+                inode = trail[-1][1].get(name)
+                if not (isinstance(inode, Symlink) and (names or follow)):
+                    here = Location(trail, name, inode)
+                    continue
+                if (links := links + 1) > _MAX_SYMLINKS:
+                    raise os_error(errno.ELOOP)
+                names += _reversed_path_components(inode.target)
+                trail = self._root if _is_absolute(inode.target) else trail
+            here = Location(trail, "", trail[-1][1])
+        return here
+
+    def _working_directory(self) -> Trail:
+        self._cwd = self._cwd or self._resolve_path(self._start_directory).directory_chain()
+        return self._cwd
+
+    def _format_path_for_trace(self, at: Location) -> str:
+        """Format a path for the trace, which must not depend on where the run was started."""
+        path = _join_absolute_path(at.parents, at.name)
+        start = self._start_directory
+        return "." if path == start else path.removeprefix(start + os.sep)
+
+    def _new_inode(self, kind: type[_Kind], mode: int) -> _Kind:
+        now_ns = self._host.clock.wall_us() * 1000
+        return kind(next(self._volume.inode_numbers), mode & ~self._umask, now_ns)
+
+    def _change_directory_entries(self, verb: str, *changes: tuple[Location, Inode | None]) -> None:
+        entries = tuple(at.make_directory_entry(inode) for at, inode in changes)
+        labels = [self._format_path_for_trace(at) for at, _ in changes]
+        for entry, label in zip(entries, labels, strict=True):
+            entry.directory.mtime_ns = self._host.clock.wall_us() * 1000
+            if entry.inode is not None:
+                entry.inode.label = label
+        self.descriptors.storage.apply_change(
+            self._host, Relink(entries, " ".join([verb, *labels]))
+        )
+
+    def _create_entry(self, verb: str, path: Any, dir_fd: DirFd, inode: Inode) -> None:
+        at = self._resolve_path(path, dir_fd, follow=False)
+        if at.inode is not None:
+            raise os_error(errno.EEXIST)
+        self._change_directory_entries(verb, (at, inode))
+
+    def open(self, path: Any, flags: int, mode: int = 0o777, *, dir_fd: DirFd = None) -> int:
+        exclusive = flags & os.O_CREAT and flags & os.O_EXCL
+        at = self._resolve_path(
+            os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW)
+        )
+        if at.inode is None and flags & os.O_CREAT:
+            at = at._replace(inode=self._new_inode(File, stat.S_IFREG | stat.S_IMODE(mode)))
+            self._change_directory_entries("create", (at, at.inode))
+        elif exclusive:
+            raise os_error(errno.EEXIST)
+        inode = at.require_inode()
+        inode.label = self._format_path_for_trace(at)
+        trail = at.directory_chain() if flags & _O_DIRECTORY or isinstance(inode, Directory) else ()
+        if isinstance(inode, Symlink):
+            raise os_error(errno.ELOOP)
+        if isinstance(inode, File):
+            if inode.data and flags & os.O_TRUNC:
+                self.descriptors.write_or_truncate(inode, 0, None)
+        elif trail:
+            if flags & (os.O_WRONLY | os.O_RDWR | os.O_CREAT):
+                # With O_TMPFILE, EISDIR would make tempfile avoid that flag even after the run.
+                raise os_error(errno.EOPNOTSUPP if flags & _O_DIRECTORY else errno.EISDIR)
+        elif inode.real.removeprefix("/dev/") not in DEVICES:
+            self._host.raise_not_simulated(
+                f"the device, pipe or socket {inode.label}", "use a regular file"
+            )
+        return self.descriptors.add(OpenFile(inode, flags, trail))
+
+    def stat(
+        self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True
+    ) -> os.stat_result:
+        return self._lookup_inode(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks).stat()
+
+    def lstat(self, path: Any, *, dir_fd: DirFd = None) -> os.stat_result:
+        return self.stat(path, dir_fd=dir_fd, follow_symlinks=False)
+
+    def _lookup_inode(
+        self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True
+    ) -> Inode:
+        return self._resolve_path(path, dir_fd, follow_symlinks).require_inode()
+
+    def access(self, path: Any, mode: int, *, effective_ids: bool = False, **lookup: Any) -> bool:
+        try:
+            return bool(self._lookup_inode(path, **lookup).mode & 0o111 or not mode & os.X_OK)
+        except OSError:
+            return False
+
+    def listdir(self, path: Any = None) -> list[Any]:
+        path = "." if path is None else path
+        names = self._resolve_path(path).directory_chain()[-1][1].entry_names()
+        return list(map(os.fsencode, names)) if isinstance(path, bytes) else names
+
+    def mkdir(self, path: Any, mode: int = 0o777, *, dir_fd: DirFd = None) -> None:
+        self._create_entry("mkdir", path, dir_fd, self._new_inode(Directory, stat.S_IFDIR | mode))
+
+    def rmdir(self, path: Any, *, dir_fd: DirFd = None) -> None:
+        at = self._resolve_path(path, dir_fd, follow=False)
+        _check_directory_empty(at)
+        self._change_directory_entries("rmdir", (at, None))
+
+    def unlink(self, path: Any, *, dir_fd: DirFd = None) -> None:
+        at = self._resolve_path(path, dir_fd, follow=False)
+        if isinstance(at.require_inode(), Directory):
+            raise os_error(errno.EISDIR)
+        self._change_directory_entries("unlink", (at, None))
+
+    remove = unlink
+
+    def rename(
+        self, src: Any, dst: Any, *, src_dir_fd: DirFd = None, dst_dir_fd: DirFd = None
+    ) -> None:
+        old, new = (
+            self._resolve_path(src, src_dir_fd, False),
+            self._resolve_path(dst, dst_dir_fd, False),
+        )
+        inode = old.require_inode()
+        if inode is new.inode:
+            return
+        if any(parent is inode for _, parent in new.parents):
+            raise os_error(errno.EINVAL)
+        if any(parent is new.inode for _, parent in old.parents):
+            raise os_error(errno.ENOTEMPTY)
+        if isinstance(inode, Directory) and new.inode is not None:
+            _check_directory_empty(new)
+        elif isinstance(new.inode, Directory):
+            raise os_error(errno.EISDIR)
+        self._change_directory_entries("rename", (old, None), (new, inode))
+
+    replace = rename
+
+    def link(
+        self,
+        src: Any,
+        dst: Any,
+        *,
+        src_dir_fd: DirFd = None,
+        dst_dir_fd: DirFd = None,
+        follow_symlinks: bool = False,
+    ) -> None:
+        inode = self._resolve_path(src, src_dir_fd, follow_symlinks).require_inode()
+        if (
+            isinstance(inode, Directory)
+            and self._resolve_path(dst, dst_dir_fd, False).inode is None
+        ):
+            raise os_error(errno.EPERM)
+        self._create_entry("link", dst, dst_dir_fd, inode)
+
+    def symlink(
+        self, src: Any, dst: Any, target_is_directory: bool = False, *, dir_fd: DirFd = None
+    ) -> None:
+        link = self._new_inode(Symlink, 0)
+        link.mode, link.target = stat.S_IFLNK | 0o777, os.fsdecode(src)
+        self._create_entry("symlink", dst, dir_fd, link)
+
+    def readlink(self, path: Any, *, dir_fd: DirFd = None) -> str | bytes:
+        link = self._lookup_inode(path, dir_fd=dir_fd, follow_symlinks=False)
+        if not isinstance(link, Symlink):
+            raise os_error(errno.EINVAL)
+        return os.fsencode(link.target) if isinstance(path, bytes) else link.target
+
+    def truncate(self, path: Any, length: int) -> None:
+        inode = self._lookup_inode(path)
+        if not isinstance(inode, File):
+            raise os_error(errno.EISDIR if isinstance(inode, Directory) else errno.EINVAL)
+        self.descriptors.write_or_truncate(inode, length, None)
+
+    def chmod(self, path: Any, mode: int, **lookup: Any) -> None:
+        inode = self._lookup_inode(path, **lookup)
+        inode.mode = stat.S_IFMT(inode.mode) | stat.S_IMODE(mode)
+
+    def utime(self, path: Any, times: Any = None, *, ns: Any = None, **lookup: Any) -> None:
+        inode = self._lookup_inode(path, **lookup)
+        if times is not None:
+            ns = [int(seconds * 10**9) for seconds in times]
+        inode.atime_ns, inode.mtime_ns = ns or [self._host.clock.wall_us() * 1000] * 2
+
+    def chown(self, path: Any, *ids: int, **lookup: Any) -> None:
+        """Check only that the file exists: owners and flags are not stored."""
+        self._lookup_inode(path, **lookup)
+
+    lchown = chflags = chown
+
+    def listxattr(self, path: Any = ".", *args: Any, **kwargs: Any) -> None:
+        """Fail like a file system without extended attributes."""
+        raise os_error(errno.ENOTSUP)
+
+    getxattr = setxattr = removexattr = listxattr
+
+    def mkfifo(self, path: Any, *args: Any, **kwargs: Any) -> None:
+        self._host.raise_not_simulated("a named pipe or device", "use a socket or an asyncio.Queue")
+
+    mknod = mkfifo
+
+    def statvfs(self, path: Any) -> Any:
+        """Report an empty 64 GiB disk, so that runs do not depend on the real one."""
+        self._lookup_inode(path)
+        return os.statvfs_result((4096, 4096, *[1 << 24] * 6, 0, _MAX_NAME_BYTES))
+
+    fstatvfs = statvfs
+
+    def sync(self) -> None:
+        self.descriptors.storage.sync(self._host, None)
+
+    def chdir(self, path: Any) -> None:
+        self._cwd = self._resolve_path(path).directory_chain()
+
+    fchdir = chdir
+
+    def getcwd(self) -> str:
+        return _join_absolute_path(self._working_directory())
+
+    def getcwdb(self) -> bytes:
+        return os.fsencode(self.getcwd())
+
+    def umask(self, mask: int) -> int:
+        previous, self._umask = self._umask, mask & 0o777
+        return previous
+
+
+def _is_absolute(text: str) -> bool:
+    return text.startswith("/") or os.path.isabs(text)
+
+
+def _reversed_path_components(text: str) -> list[str]:
+    return [name for name in reversed(text.replace(os.sep, "/").split("/")) if name]
+
+
+def _join_absolute_path(trail: Trail, last: str = "") -> str:
+    path = os.sep.join(filter(None, [*(name for name, _ in trail), last]))
+    return path if os.path.splitdrive(path)[0] else os.sep + path
+
+
+def _check_directory_empty(at: Location) -> None:
+    if at.directory_chain()[-1][1].entry_names():
+        raise os_error(errno.ENOTEMPTY)

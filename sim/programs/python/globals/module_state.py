@@ -1,0 +1,95 @@
+"""A host's values of the global variables, which are swapped in while the host runs."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable
+from itertools import compress, count
+from operator import call, is_not
+from typing import Any
+
+from splitbrain.sim.programs.python.globals.copying import Copier
+from splitbrain.sim.programs.python.globals.global_variables import HOOKS, GlobalVariables, Variable
+
+_PROXIES = ("http", "https", "all", "no", "ftp", "ws", "wss", "socks", "grpc", "no_grpc")
+_HIDDEN = {
+    *(f"{scheme.upper()}_PROXY" for scheme in _PROXIES),
+    *("SSLKEYLOGFILE", "NETRC", "WEB_CONCURRENCY", "FLASK_DEBUG", "PYTHONASYNCIODEBUG"),
+}
+"""Environment variables that describe the developer's machine, and that libraries read unasked."""
+
+
+def _copy_environment(data: dict[Any, Any]) -> dict[Any, Any]:
+    result = {key: value for key, value in data.items() if os.fsdecode(key).upper() not in _HIDDEN}
+    if sys.platform in ("darwin", "win32"):  # otherwise, urllib asks for the system's proxies
+        result[os.environ.encodekey("no_proxy")] = os.environ.encodevalue("*")
+    return result
+
+
+class ModuleState:
+    """Starts as a copy of the variables as they are outside the run."""
+
+    def __init__(self, host: Any, variables: GlobalVariables) -> None:
+        self._variables, self._copier = variables, Copier(host, variables)
+        self._watched_enums = 0
+        self._getters: list[Callable[[], Any]] = []  # of the variables that have been copied
+        self._values: list[Any] = []  # the host's while it is not running
+        self.originals: list[Any] = []  # of the variables that hold the host's values right now
+
+    # A program may have hundreds of variables, of which few differ from the originals. So both
+    # directions read and compare them without a loop in Python.
+
+    def install_host_values(self) -> None:
+        """Put the host's values in place."""
+        values, originals, found = self._values, self.originals, self._variables.found
+        if len(self._getters) < len(found) or self._watched_enums < len(self._variables.enums):
+            self._copy_new_variables()
+        if not originals:
+            originals[:] = map(call, self._getters)
+            for index in compress(count(), map(is_not, values, originals)):
+                found[index].set(values[index])
+            values.clear()  # a value that the program replaces must be finalized inside the host
+
+    def restore_originals(self) -> None:
+        """Put the originals back, also if this call or `install_host_values` was interrupted."""
+        values, originals, found = self._values, self.originals, self._variables.found
+        if originals:
+            values[:] = map(call, self._getters)
+            for index in compress(count(), map(is_not, values, originals)):
+                found[index].set(originals[index])
+            originals.clear()
+
+    def _copy_new_variables(self) -> None:
+        self.restore_originals()
+        getters, found, enums = self._getters, self._variables.found, self._variables.enums
+        while (index := len(getters)) < len(found):  # copying may find more variables
+            self._values[index:] = [self._copy_variable(found[index])]
+            getters.append(found[index].get)
+        while self._watched_enums < len(enums):
+            self._copier.watch(*enums[self._watched_enums])
+            self._watched_enums += 1
+
+    def discard_host_values(self) -> None:
+        """Restore the originals and drop the host's values. Call this while the host runs."""
+        self._copier.forget_copies()
+        # Empty the variables first, as Python does at exit. If the values died after the originals
+        # are back, their finalizers would change the state that the next incarnation starts from.
+        for _ in range(3):  # a finalizer may assign a variable that has been emptied
+            self._empty_variables()
+        self.restore_originals()
+        self._getters.clear()
+        self._values.clear()
+
+    def _empty_variables(self) -> None:
+        originals, found = self.originals, self._variables.found
+        for index in compress(count(), map(is_not, map(call, self._getters), originals)):
+            is_dict = issubclass(type(originals[index]), dict)
+            found[index].set({} if is_dict else None)  # a __dict__ cannot be None
+
+    def _copy_variable(self, variable: Variable) -> Any:
+        if variable.name == "os.environ":
+            return _copy_environment(variable.get())
+        if variable.name in HOOKS:  # that of pytest or IPython is not the program's to copy
+            return variable.get()
+        return self._copier.copy_variable(variable.name, variable.get())

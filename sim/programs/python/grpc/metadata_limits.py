@@ -1,0 +1,31 @@
+"""The limits that a receiver puts on the size of metadata."""
+
+from __future__ import annotations
+
+from urllib.parse import quote
+
+from splitbrain.sim.programs.python.grpc.frames import Frame
+from splitbrain.sim.programs.python.grpc.options import Options
+
+_ENTRY_BYTES = 32  # RFC 9113, §6.5.2
+_OWN_HEADER_BYTES = {"open": 387, "headers": 177, "status": 88}
+"""The size of the headers that gRPC adds, measured for a target such as 127.0.0.1:50051."""
+_UNESCAPED = "".join(map(chr, range(0x20, 0x7F))).replace("%", "")
+
+
+def check_metadata_size(frame: Frame, options: Options) -> str | None:
+    """Return the reason to reject a received frame, if there is one.
+
+    Between the soft and the hard limit, the probability of a rejection grows linearly.
+    """
+    size = _OWN_HEADER_BYTES.get(frame.kind)
+    if size is None:
+        return None
+    size += len(frame.method if frame.kind == "open" else quote(frame.details, _UNESCAPED))
+    size += sum(len(key) + len(value) + _ENTRY_BYTES for key, value in frame.metadata)
+    soft, hard = options.metadata_limits
+    if size >= hard:
+        return f"received metadata size exceeds hard limit ({size} vs. {hard})"
+    if size > soft and options.environment.rng.random() < (size - soft) / (hard - soft):
+        return f"received metadata size exceeds soft limit ({size} vs. {soft})"
+    return None

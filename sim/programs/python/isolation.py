@@ -1,0 +1,49 @@
+"""Implements a host's `Isolation` with library patches and copies of global variables."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.host.machine import Machine
+from splitbrain.sim.programs.host.world import World
+from splitbrain.sim.programs.python.environment import ENVIRONMENT
+from splitbrain.sim.programs.python.globals.global_variables import GlobalVariables
+from splitbrain.sim.programs.python.globals.module_state import ModuleState
+from splitbrain.sim.programs.python.globals.uncopied_values import UncopiedValues
+
+
+class PythonIsolation:
+    """The isolation of one run. `host.isolation.Isolation` describes the methods."""
+
+    def __init__(self) -> None:
+        self.uncopied = UncopiedValues()
+        self._variables: dict[object, GlobalVariables] = {}
+
+    def begin_run(self) -> None:
+        ENVIRONMENT.begin_run()
+
+    def end_run(self) -> None:
+        ENVIRONMENT.end_run()
+
+    def variables_of(self, process: Any) -> GlobalVariables:
+        key = type(process).__module__, process.isolate, process.share
+        if key not in self._variables:
+            self._variables[key] = GlobalVariables(*key, ENVIRONMENT.patcher)
+        return self._variables[key]
+
+    def new_globals(self, host: Any) -> ModuleState:
+        return ModuleState(host, host.machine.variables)
+
+    def report_shared_values(self, cluster: Cluster, unmodelled: dict[str, None]) -> None:
+        self.uncopied.report(cluster, unmodelled)
+
+
+def new_machine(node: Node) -> Machine:
+    """Create the machine of a node, in the world that the run's machines share."""
+    return Machine(node, node.cluster.get_or_create_shared_state(_new_world))
+
+
+def _new_world(cluster: Cluster) -> World:
+    return World(cluster, PythonIsolation())

@@ -1,0 +1,114 @@
+"""Ends the run when a program reaches for something real. This catches accidents, not attacks."""
+
+from __future__ import annotations
+
+import asyncio
+import builtins
+import os
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator
+from importlib import import_module
+from typing import Any
+
+from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.host.running import outside_simulation, running
+
+_PROCESS = "a subprocess", "remove the call, replace it with a fake, or run it as another node"
+_FORK = "forking", "use a thread, or make each process a node"
+_SIGNAL = "a signal", "use a crash or pause fault"
+_SOCKET = "a real socket", "create the socket in the node's function, and not at import"
+_FILE = "this way of changing a file", "use open(), os or pathlib"
+_SOCKET_CALLS = "bind connect sendmsg sendto getaddrinfo gethostbyaddr gethostbyname getnameinfo"
+_FILE_CALLS = (
+    "chmod chown link mkdir remove removexattr rename rmdir setxattr symlink truncate utime"
+)
+_PROCESS_CALLS = "exec posix_spawn spawn startfile system"
+_EVENTS = {
+    **{f"socket.{name}": _SOCKET for name in _SOCKET_CALLS.split()},
+    **{f"os.{name}": _FILE for name in _FILE_CALLS.split()},
+    **{f"os.{name}": _PROCESS for name in _PROCESS_CALLS.split()},
+    **dict.fromkeys(("os.kill", "os.killpg"), _SIGNAL),
+    **dict.fromkeys(("os.fork", "os.forkpty"), _FORK),
+    "open": _FILE,
+    "os.chdir": ("changing the directory", "use absolute paths"),
+    "sqlite3.connect": ("an sqlite3 database file", 'use ":memory:", or ordinary files'),
+}
+
+
+def refuse_unsimulated_operation(
+    event: str, args: tuple[Any, ...], events: Any = _EVENTS, thread: Any = running
+) -> None:
+    """Refuse the audited operations that no patch has redirected.
+
+    The defaults keep it working at interpreter shutdown, when module globals are cleared.
+    """
+    if event not in events or thread.host is None:
+        return
+    if event == "open":
+        writes = args[2] & (os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC)
+        if not writes or args[0] == os.devnull:
+            return
+    if event != "sqlite3.connect" or args[0] != ":memory:":
+        what, instead = _EVENTS[event]
+        running.host.raise_not_simulated(f"{what} ({event})", instead)
+
+
+def make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
+    """Build a patch that ends the run with "``what`` is not simulated; ``instead``"."""
+    return Patch(
+        owner, name, lambda host, /, *args, **kwargs: host.raise_not_simulated(what, instead)
+    )
+
+
+def make_passthrough_patch(owner: Any, name: str) -> Patch:
+    """Build a patch that runs the real function with all patches and guards suspended."""
+
+    def call_outside_simulation(host: Any, /, *args: Any, **kwargs: Any) -> Any:
+        with outside_simulation():
+            return patch.original_function(*args, **kwargs)
+
+    patch = Patch(owner, name, call_outside_simulation)
+    return patch
+
+
+def patches() -> Iterator[Patch]:
+    """Yield the patches."""
+    yield make_refusal_patch(subprocess.Popen, "__init__", *_PROCESS)
+    for name in ("raise_signal", "pthread_kill"):
+        yield make_refusal_patch(signal, name, *_SIGNAL)
+    for name in ("subprocess_exec", "subprocess_shell"):
+        yield make_refusal_patch(asyncio.BaseEventLoop, name, *_PROCESS)
+    second_loop = (
+        "running another event loop in an `async def` node",
+        "await the program's main coroutine, or make the node a plain `def`",
+    )
+    for owner, name in ((asyncio, "run"), (asyncio.BaseEventLoop, "_check_running")):
+        patch = make_refusal_patch(owner, name, *second_loop)
+        patch.when = lambda host, /, *args, **kwargs: host.threads.current is None
+        yield patch
+    for name in ("create_unix_connection", "create_unix_server"):
+        yield make_refusal_patch(
+            asyncio.AbstractEventLoop, name, "a Unix socket", "use TCP on localhost"
+        )
+    for name in ("connect_read_pipe", "connect_write_pipe"):
+        yield make_refusal_patch(asyncio.BaseEventLoop, name, "a pipe", "use TCP on localhost")
+    for name in ("send", "sendall", "sendfile", "recv", "recv_into", "recvfrom", "accept"):
+        yield make_refusal_patch(socket.socket, name, *_SOCKET)
+    for name in ("_exit", "abort"):
+        yield make_refusal_patch(
+            os, name, f"os.{name}()", "raise an exception, or use a crash fault"
+        )
+    yield make_refusal_patch(
+        builtins,
+        "input",
+        "input()",
+        "pass the value as a parameter, or use `protocol: command` with `stdin`",
+    )
+    # A debugger stops inside a host, and needs the real terminal, clock and sockets.
+    for name in ("__init__", "interaction"):
+        yield make_passthrough_patch(import_module("pdb").Pdb, name)
+    if pydevd := sys.modules.get("pydevd"):
+        yield make_passthrough_patch(pydevd.PyDB, "do_wait_suspend")

@@ -1,0 +1,84 @@
+"""Hashes objects by creation order instead of by address, so that their sets iterate alike."""
+
+from __future__ import annotations
+
+import asyncio
+import weakref
+from abc import ABCMeta
+from collections.abc import Callable, Iterator
+from functools import wraps
+from itertools import count
+from operator import attrgetter
+from types import FunctionType
+from typing import Any
+
+from splitbrain.sim.programs.host.patching import Patcher
+from splitbrain.sim.programs.host.running import running
+
+ASYNCIO_CLASSES = (
+    *(asyncio.StreamReader, asyncio.StreamWriter, asyncio.BaseTransport),
+    *(asyncio.Event, asyncio.Queue, asyncio.Lock),
+)
+_address_of: Callable[[object], int] = object.__hash__  # as unique as id(), which calls audit hooks
+_numbers: dict[int, tuple[int, object]] = {}  # by address, since an attribute would show in vars()
+
+
+def _reproducible_hash(instance: object) -> int:
+    if entry := _numbers.get(_address_of(instance)):
+        return entry[0]
+    return int(_original_hash_method(type(instance))(instance))
+
+
+def _original_hash_method(cls: type) -> Any:
+    for base in cls.__mro__:  # it ends with object, whose method is never replaced
+        if (method := base.__dict__.get("__hash__", _reproducible_hash)) is not _reproducible_hash:
+            break
+    return method
+
+
+def is_hashed_by_identity(cls: type) -> bool:
+    """Return whether a class has the default hash, apart from the numbering."""
+    return _original_hash_method(cls) is object.__hash__
+
+
+def _assign_number(instance: object, draw: Callable[[], int]) -> None:
+    key, cls = _address_of(instance), type(instance)
+    if key not in _numbers and cls.__weakrefoffset__ and is_hashed_by_identity(cls):
+        forget = _numbers.pop
+        _numbers[key] = draw(), weakref.ref(instance, lambda _: forget(key))
+
+
+def number_copy(instance: object, number: int) -> None:
+    """Number a host's copy of an object, for which no ``__init__`` runs."""
+    if type(instance).__hash__ is _reproducible_hash:
+        _assign_number(instance, lambda: number)
+
+
+def install_instance_numbering(
+    cls: Any, patcher: Patcher, numbers_of: Callable[[Any], Any] = attrgetter("loop.numbers")
+) -> None:
+    """Number the instances that hosts create, if the class has an __init__ and the default hash."""
+    init = vars(cls).get("__init__")
+    if cls.__hash__ is not object.__hash__ or not isinstance(init, FunctionType):
+        return
+    if vars(cls).get("_is_protocol"):  # isinstance() would require __hash__ of its implementations
+        return
+
+    @wraps(init)
+    def init_with_creation_number(self: object, /, *args: Any, **kwargs: Any) -> None:
+        if (host := running.host) is not None:
+            _assign_number(self, numbers_of(host).__next__)
+        init(self, *args, **kwargs)
+
+    patcher.override_attribute(cls, "__init__", init_with_creation_number)
+    patcher.override_attribute(cls, "__hash__", _reproducible_hash)
+
+
+def install_library_numbering(cls: Any, patcher: Patcher) -> None:
+    """Number the instances of a library's class, without affecting the order of other sets."""
+    if type(cls) in (type, ABCMeta):  # another metaclass may react to the assignments
+        install_instance_numbering(cls, patcher, lambda h: h.get_or_create_component(_new_counter))
+
+
+def _new_counter(host: object) -> Iterator[int]:
+    return count()

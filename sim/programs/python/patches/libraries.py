@@ -1,0 +1,144 @@
+"""Patches for libraries that would bypass the host: in C, in processes or in their own scheduler.
+
+Each is refused where a program first uses it, or is replaced by its simulated equivalent.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Any
+
+from splitbrain.sim.programs import monkey_patching
+from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.python.patches import capture
+from splitbrain.sim.programs.python.patches.guards import make_refusal_patch
+
+_SCHEDULER = "it has its own scheduler, so use asyncio or threads"
+_POSTGRES = "its I/O is in C, so replace the database with a fake"
+_POOL = "use concurrent.futures.ThreadPoolExecutor"
+_MEMORY = "use threads and ordinary objects, or make each process a node"
+_REFUSALS = {  # module: its entry points, what they are called, and the advice
+    "trio": ("run lowlevel.start_guest_run", "trio", _SCHEDULER),
+    "gevent": ("hub.Hub.__init__ sleep spawn joinall wait", "gevent", _SCHEDULER),
+    "eventlet.hubs": ("get_hub", "eventlet", _SCHEDULER),
+    "zmq": (
+        "Socket.bind Socket.connect Socket.send Socket.recv Poller.poll",
+        "zmq",
+        "its I/O is in C, so use sockets, asyncio's streams or gRPC",
+    ),
+    "psycopg": (
+        "connection.conninfo_attempts connection_async.conninfo_attempts_async "
+        "waiting.wait_conn waiting.wait_conn_async waiting.wait waiting.wait_async",
+        "psycopg",
+        _POSTGRES,
+    ),
+    "psycopg2": ("_connect", "psycopg2", _POSTGRES),
+    "multiprocessing.process": (
+        "BaseProcess.start",
+        "multiprocessing.Process",
+        "use threading.Thread, or make each process a node",
+    ),
+    "multiprocessing.pool": (
+        "Pool._setup_queues ThreadPool._setup_queues",
+        "multiprocessing.Pool",
+        _POOL,
+    ),
+    "multiprocessing.queues": (
+        "Queue.put Queue.get JoinableQueue.put SimpleQueue.put SimpleQueue.get",
+        "multiprocessing.Queue",
+        "use queue.Queue between threads, and sockets between nodes",
+    ),
+    "multiprocessing.managers": ("BaseManager.__init__", "multiprocessing.Manager", _MEMORY),
+    "multiprocessing.heap": ("BufferWrapper.__init__", "shared memory", _MEMORY),
+    "multiprocessing.shared_memory": ("SharedMemory.__init__", "shared memory", _MEMORY),
+    "concurrent.futures.process": (
+        "ProcessPoolExecutor.submit",
+        "ProcessPoolExecutor.submit()",
+        _POOL,
+    ),
+}
+_LOCKS = ("Lock", "RLock", "Condition", "Event", "Semaphore", "BoundedSemaphore", "Barrier")
+
+
+def _find(module: str, *path: str) -> Any:
+    """Return an attribute of a module, or None if this version (or a test's stub) lacks it."""
+    found: Any = sys.modules[module]
+    for name in path:
+        found = getattr(found, name, None)
+    return found
+
+
+def _refusal_patches(module: str, entries: str, what: str, instead: str) -> Iterator[Patch]:
+    for entry in entries.split():
+        *path, name = entry.split(".")
+        if (owner := _find(module, *path)) is not None:
+            yield make_refusal_patch(owner, name, what, instead)
+
+
+def _monkey_patch_refusals(module: str) -> Iterator[Patch]:
+    for name in monkey_patching.PATCHERS[module]:
+        what = f"{module}.{name}()"
+        yield make_refusal_patch(sys.modules[module], name, what, monkey_patching.ADVICE)
+
+
+def _multiprocessing_patches() -> Iterator[Patch]:
+    """Substitute the locks of ``threading``. A real semaphore would block the whole simulation."""
+
+    def create(name: str, host: Any, /, *args: Any, **kwargs: Any) -> Any:
+        return getattr(threading, name)(*args, **kwargs)
+
+    def create_in_context(name: str, host: Any, context: Any, /, *args: Any, **kwargs: Any) -> Any:
+        return create(name, host, *args, **kwargs)
+
+    module = sys.modules["multiprocessing"]
+    for name in _LOCKS:
+        yield Patch(module, name, partial(create, name))
+        yield Patch(module.context.BaseContext, name, partial(create_in_context, name))
+
+
+def _pipe_patches() -> Iterator[Patch]:
+    """Refuse the connections that are real pipes. The others are simulated sockets."""
+    what, instead = "a one-way multiprocessing.Pipe", "use a two-way pipe or queue.Queue"
+    for name in ("send", "recv", "recv_bytes"):
+        patch = make_refusal_patch(
+            _find("multiprocessing.connection", "Connection"), name, what, instead
+        )
+        patch.when = lambda host, end, *_, **__: end.fileno() not in host.net.sockets
+        yield patch
+
+
+def _psutil_patches() -> Iterator[Patch]:
+    what = "psutil.Process() for a node"
+    instead = "a node is no real process, so turn off process monitoring or use a fake"
+    if process := _find("psutil", "Process"):
+        patch = make_refusal_patch(process, "__init__", what, instead)
+        patch.when = lambda host, process, pid=None: pid in (None, os.getpid(), os.getppid())
+        yield patch
+
+
+def _uvloop_patches() -> Iterator[Patch]:
+    """Substitute asyncio's loop. The host ignores the event loop policy."""
+
+    def run(host: Any, main: Any, *, loop_factory: object = None, **options: Any) -> Any:
+        return asyncio.run(main, **options)
+
+    if loop := _find("uvloop", "Loop"):
+        yield Patch(sys.modules["uvloop"], "run", run)
+        yield Patch(loop, "__new__", lambda host, cls: asyncio.SelectorEventLoop())
+
+
+LIBRARY_PATCHES: list[tuple[str, Callable[[], Iterator[Patch]]]] = [
+    *((module, partial(_refusal_patches, module, *row)) for module, row in _REFUSALS.items()),
+    *((module, partial(_monkey_patch_refusals, module)) for module in monkey_patching.PATCHERS),
+    ("multiprocessing", _multiprocessing_patches),
+    ("multiprocessing.connection", _pipe_patches),
+    ("psutil", _psutil_patches),
+    ("uvloop", _uvloop_patches),
+    ("loguru._handler", capture.loguru_patches),
+]
+"""Pairs of a module and a function whose patches apply once that module is imported."""

@@ -1,0 +1,62 @@
+"""The functions of ``fcntl`` and ``os`` that read and set the flags of a socket's descriptor."""
+
+from __future__ import annotations
+
+import errno
+import os
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from importlib import import_module
+from typing import Any
+
+from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
+from splitbrain.sim.programs.host.net.sockets import Socket
+from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.host.running import os_error
+
+
+def patches() -> Iterator[Patch]:
+    """Yield the patches."""
+    yield _patch(os, "get_inheritable", Socket.get_inheritable)
+    yield _patch(os, "set_inheritable", Socket.set_inheritable)
+    yield _patch(os, "get_blocking", _is_blocking)
+    yield _patch(os, "set_blocking", _set_blocking)
+    with suppress(ImportError):
+        yield _patch(import_module("fcntl"), "fcntl", _fcntl)
+
+
+def _patch(module: Any, name: str, simulated: Callable[..., object]) -> Patch:
+    def call(host: Any, file: Any, /, *args: Any) -> object:
+        if (sock := host.net.sockets.get(_descriptor_of(file))) is None:
+            raise os_error(errno.EBADF)
+        return simulated(sock, *args)
+
+    return Patch(module, name, call, lambda _, file, *__: _descriptor_of(file) in SOCKET_FDS)
+
+
+def _descriptor_of(file: Any) -> int:
+    fd = file.fileno() if hasattr(file, "fileno") else file
+    return fd if type(fd) is int else -1
+
+
+def _is_blocking(sock: Socket) -> bool:
+    return sock.timeout is None  # CPython implements a timeout with a non-blocking descriptor
+
+
+def _set_blocking(sock: Socket, blocking: bool) -> None:
+    if bool(blocking) != _is_blocking(sock):
+        sock.setblocking(blocking)
+
+
+def _fcntl(sock: Socket, command: int, argument: Any = 0) -> int:
+    constants = sys.modules["fcntl"]
+    if command == constants.F_GETFD:
+        return int(constants.FD_CLOEXEC)
+    if command == constants.F_GETFL:
+        return os.O_RDWR | (0 if _is_blocking(sock) else os.O_NONBLOCK)
+    if command == constants.F_SETFL:
+        _set_blocking(sock, not argument & os.O_NONBLOCK)
+    elif command != constants.F_SETFD:  # it matters only to child processes
+        sock.net.host.report_unmodelled_option(f"fcntl command {command} on a socket")
+    return 0

@@ -1,0 +1,140 @@
+"""Patches that give a host its own ``threading``, ``queue`` and ``asyncio.run``."""
+
+from __future__ import annotations
+
+import _thread
+import asyncio
+import os
+import queue
+import threading
+from collections.abc import Callable, Iterator
+from concurrent import futures
+from contextvars import Context
+from typing import Any
+
+from splitbrain.sim.programs.host.executors import Executors
+from splitbrain.sim.programs.host.patching import Patch, Patcher
+from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.threads.local import Local, SharedLocal
+from splitbrain.sim.programs.host.threads.locks import Lock, RLock
+from splitbrain.sim.programs.python.patches.hashing import install_instance_numbering
+from splitbrain.sim.programs.python.patches.thread_loop import ThreadLoop
+
+_CPUS = 4  # it sizes pools, so it must not depend on the real machine
+_REAL_LOCK, _REAL_SIMPLE_QUEUE = threading.Lock, queue.SimpleQueue
+
+
+class _LockType(type):
+    def __instancecheck__(cls, instance: object) -> bool:
+        return type(instance) in (Lock, _thread.LockType)
+
+
+class _LockFactory(metaclass=_LockType):
+    """Replaces ``threading.Lock``, which is a class from Python 3.13 on."""
+
+    def __new__(cls) -> Any:
+        return _REAL_LOCK() if running.host is None else Lock()
+
+
+class _SimpleQueue(queue._PySimpleQueue):  # type: ignore[name-defined,misc]
+    """Replaces ``queue.SimpleQueue``, whose C implementation blocks the real thread."""
+
+    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+        is_real = running.host is None and cls is _SimpleQueue
+        return _REAL_SIMPLE_QUEUE() if is_real else super().__new__(cls)
+
+
+def replace_classes(patcher: Patcher) -> None:
+    """Replace the classes that are written in C, and the instances that modules already hold."""
+    for owner, name, new in (
+        (threading, "Lock", _LockFactory),
+        (threading, "local", Local),
+        (queue, "SimpleQueue", _SimpleQueue),
+    ):
+        patcher.replacements[id(getattr(owner, name))] = new
+        patcher.override_attribute(owner, name, new)
+    patcher.wrappers = {_thread.LockType: Lock, _thread.RLock: RLock, _thread._local: SharedLocal}
+    for cls in (threading.Thread, futures.Future):
+        install_instance_numbering(cls, patcher)
+    pool, next_number = futures.ThreadPoolExecutor, vars(futures.ThreadPoolExecutor)["_counter"]
+
+    def number_pool() -> int:
+        return int(next(running.host.threads.pool_numbers) if running.host else next_number())
+
+    patcher.override_attribute(pool, "_counter", staticmethod(number_pool))
+
+
+def patches() -> Iterator[Patch]:
+    """Yield the patches."""
+    yield Patch(threading, "_allocate_lock", lambda host: Lock())
+    yield Patch(threading, "RLock", lambda host: RLock())
+    yield Patch(threading.Thread, "start", _start_thread)
+    yield Patch(_thread, "start_new_thread", _start_function)
+    yield Patch(threading, "current_thread", lambda host: _current(host).thread)
+    yield Patch(threading, "main_thread", lambda host: host.threads.main.thread)
+    for name in ("get_ident", "get_native_id"):
+        yield Patch(threading, name, lambda host: _current(host).ident)
+    yield Patch(threading, "enumerate", _list_threads)
+    yield Patch(threading, "active_count", lambda host: len(_list_threads(host)))
+    yield Patch(threading, "_newname", lambda h, name: name % next(h.threads.thread_numbers))
+    for name in ("cpu_count", "process_cpu_count"):
+        yield Patch(os, name, lambda host: _CPUS)
+    for name in ("submit", "shutdown"):
+        yield Patch(futures.ThreadPoolExecutor, name, _executors_method(name))
+    yield from _event_loop_patches()
+
+
+def _executors_method(name: str) -> Callable[..., Any]:
+    return lambda h, /, *a, **k: getattr(h.get_or_create_component(Executors), name)(*a, **k)
+
+
+def _current(host: Any) -> Any:
+    return host.threads.current or host.threads.main
+
+
+def _list_threads(host: Any) -> list[threading.Thread]:
+    return [fiber.thread for fiber in {host.threads.main: None, **host.threads.fibers}]
+
+
+def _start_thread(host: Any, thread: Any) -> None:
+    if not thread._initialized:
+        raise RuntimeError("thread.__init__() not called")
+    if thread._started.is_set():
+        raise RuntimeError("threads can only be started once")
+    threads, context = host.threads, vars(thread).get("_context")  # an argument since Python 3.14
+    threads.require_greenlet("a thread")
+    fiber = threads.create_fiber(thread)
+    is_context = isinstance(context, Context)
+    threads.start(fiber, (lambda: context.run(thread.run)) if is_context else thread.run)
+    threads.hand_over(fiber)
+
+
+def _start_function(host: Any, function: Any, args: Any, kwargs: Any = None) -> int | None:
+    thread = threading.Thread(target=function, args=args, kwargs=kwargs, daemon=True)
+    thread.start()
+    return thread.ident
+
+
+def _event_loop_patches() -> Iterator[Patch]:
+    def become_thread_loop(host: Any, loop: Any, selector: object = None) -> None:
+        loop.__class__ = ThreadLoop
+        ThreadLoop.__init__(loop, host)
+
+    def get_loop(host: Any, policy: object) -> Any:
+        fiber = _current(host)
+        if fiber.event_loop is None and fiber is not host.threads.main:
+            raise RuntimeError(f"There is no current event loop in thread {fiber.thread.name!r}.")
+        fiber.event_loop = fiber.event_loop or ThreadLoop(host)
+        return fiber.event_loop
+
+    def set_loop(host: Any, policy: object, loop: Any) -> None:
+        _current(host).event_loop = loop
+
+    for name in ("SelectorEventLoop", "ProactorEventLoop"):
+        if hasattr(asyncio, name):
+            yield Patch(getattr(asyncio, name), "__init__", become_thread_loop)
+    events = vars(asyncio.events)
+    policy = events.get("_BaseDefaultEventLoopPolicy") or events["BaseDefaultEventLoopPolicy"]
+    yield Patch(policy, "get_event_loop", get_loop)
+    yield Patch(policy, "set_event_loop", set_loop)
+    yield Patch(asyncio, "set_event_loop_policy", lambda host, policy: None)  # such as uvloop's

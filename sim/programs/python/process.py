@@ -1,0 +1,218 @@
+"""The process class of an asyncio program: each of its events is a step of the host."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import sys
+from collections.abc import Callable
+from functools import partial
+from importlib.util import find_spec
+from typing import Any, Literal, TypeVar
+
+from splitbrain.protocols.api import (
+    MS,
+    Context,
+    NodeId,
+    ProtocolError,
+    durable,
+    on,
+    on_operation,
+    on_timer,
+    process,
+)
+from splitbrain.protocols.client import fail
+from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.programs.host.host import Host, Wake
+from splitbrain.sim.programs.host.kernel import Continue
+from splitbrain.sim.programs.host.machine import Machine, Shutdown
+from splitbrain.sim.programs.host.net.packets import Packet, Tcp, TcpControl, Udp
+from splitbrain.sim.programs.host.threads.scheduler import ThreadExit
+from splitbrain.sim.programs.lifecycle import AsyncioNode, get_or_create_guest
+from splitbrain.sim.programs.python.environment import make_user_code_preemptible
+from splitbrain.sim.programs.python.handle import (
+    NodeHandle,
+    RecordedCall,
+    new_pending_invocation_table,
+)
+from splitbrain.sim.programs.python.isolation import new_machine
+
+T = TypeVar("T")
+_OVERRIDABLE = ("preemption", "localhost")  # programs of release 0.3 may have such arguments
+
+
+class _HostSlot(AsyncioNode):
+    """Links a process to its host, outside the fields that are validated and traced."""
+
+    __slots__ = ("_host",)
+    __guest__ = staticmethod(new_machine)
+    _has_own_streams = False  # whether sys.stdout and sys.stderr already write to the trace
+
+    def _attach_new_host(self, machine: Machine) -> Host:
+        self._host = machine.host = Host(machine)
+        machine.kernel.boot(self._host)
+        return self._host
+
+
+@process(clock=True)
+class AsyncioProcess(_HostSlot):
+    """Runs `main` on a simulated host. docs/programs.md describes the parameters."""
+
+    me: NodeId
+    members: tuple[NodeId, ...]
+    crash: Literal["any", "kill", "power"] = "any"
+    boot_us: int = 20 * MS
+    lateness_us: int = 1 * MS
+    log: Literal["debug", "info", "warning", "error", "none"] = "info"
+    unhandled: Literal["fail", "log"] = "fail"
+    isolate: tuple[str, ...] = ()
+    share: tuple[str, ...] = ()
+    preemption: float = 0.0
+    localhost: Literal["node", "cluster"] = "node"
+    has_files: bool = durable(False)  # these two stand for the files: see host/disk/storage.py
+    file_changes: int = durable(0)
+
+    async def main(self, node: NodeHandle) -> None:
+        """Start the program. This is called at every boot.
+
+        If you override it with a plain ``def``, it runs as the node's main thread. The tasks,
+        threads and servers that it starts keep running after it returns.
+        """
+        raise ProtocolError(f"{type(self).__name__} must define `async def main(self, node)`")
+
+    def probe(self, app: Any) -> None:
+        """Copy state from ``app`` into this class's declared fields.
+
+        It is called after every step, once the program has set ``node.app``.
+        """
+
+    def _has_probe(self) -> bool:
+        return type(self).probe is not AsyncioProcess.probe
+
+    def _run_probe(self, app: Any) -> None:
+        self.probe(app)
+
+    @property
+    def app(self) -> Any:
+        """The object that the program has assigned to ``node.app``, or None."""
+        if not hasattr(self, "_host"):
+            return None
+        self._host.machine.app_usage.read.add(self._host.machine.node.id)
+        return self._host.app if self._host.alive else None
+
+    def read(self, function: Callable[[Any], T]) -> T | None:
+        """Return ``function(app)``, or None if the program has not set ``node.app``.
+
+        The function runs as if inside the node, so it sees that node's clocks and global variables.
+        """
+        if self.app is None:
+            return None
+        host: Host = self._host
+        return host.call_in_context(lambda: host.observe_app(function))
+
+    def check_parameters(self) -> None:
+        """Raise ValueError if ``isolate`` names an unknown package, or ``preemption`` is wrong."""
+        if type(self.preemption) is float and not 0 <= self.preemption <= 1:
+            raise ValueError(f"preemption {self.preemption!r}: a probability from 0 to 1")
+        for name in self.isolate:
+            top = name.partition(".")[0]
+            if top in sys.stdlib_module_names or not (top in sys.modules or find_spec(top)):
+                raise ValueError(f"isolate {name!r}: the import names of installed packages")
+
+    def on_start(self, ctx: Context) -> None:
+        """Boot a new incarnation."""
+        host = self._attach_new_host(get_or_create_guest(ctx, new_machine))
+        host.run_event_step(ctx, host.spawn_supervised_task, self._run_main_after_boot_delay(host))
+
+    async def _run_main_after_boot_delay(self, host: Host) -> None:
+        delay_us = int(host.rng.random() * self.boot_us)
+        await asyncio.sleep(delay_us / 1e6)
+        host.machine.app_usage.delayed_boots += delay_us > 0
+        host.machine.app_usage.booted.add(host.machine.node.id)
+        if host.threads.preemption:
+            make_user_code_preemptible(host)
+        await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)
+        has_work = host.net.bound or host.threads.fibers or len(host.loop.tasks) > 1
+        if not has_work:  # this was all of its behaviour
+            host.machine.app_usage.delayed_boots -= delay_us > 0
+
+    @on(Tcp, TcpControl, Udp)
+    def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:
+        host, is_control = self._host, type(packet) is TcpControl
+        host.run_event_step(ctx, host.net.receive_packet, src, packet, may_be_idle=is_control)
+
+    @on_timer(Wake)
+    def _on_wake_timer(self, ctx: Context, timer: Wake) -> None:
+        self._host.run_event_step(ctx, self._host.mark_wake_timer_unset, may_be_idle=True)
+
+    @on_timer(Continue)
+    def _on_continue_timer(self, ctx: Context, timer: Continue) -> None:
+        self._host.machine.kernel.continue_process(ctx, self._host)
+
+    @on_timer(Shutdown)
+    def _on_shutdown_timer(self, ctx: Context, timer: Shutdown) -> None:
+        self._host.machine.run_final_crash_step(ctx, timer.power_loss)
+
+    @on_operation(RecordedCall)
+    def _start_recorded_call(self, ctx: Context, number: int, call: RecordedCall) -> None:
+        future = self._host.get_or_create_component(new_pending_invocation_table).pop(
+            id(call), None
+        )
+        if future is None:
+            raise ProtocolError("only node.record() can invoke a RecordedCall, not a workload")
+        if future.cancelled():
+            ctx.reply(number, fail("cancelled"))
+        else:
+            self._host.run_event_step(ctx, _complete_from_host_loop, future, number)
+
+
+def _complete_from_host_loop(future: Any, result: object) -> None:
+    future.set_result(result)
+    future.get_loop()._write_to_self()  # it may be the loop of a thread
+
+
+async def call_hook(host: Host, hook: Callable[..., Any], *args: Any, is_main: bool = False) -> Any:
+    """Await a method of the program. If it is a plain ``def``, it runs in a thread."""
+    if inspect.iscoroutinefunction(hook) or inspect.iscoroutinefunction(inspect.unwrap(hook)):
+        return await hook(*args)
+    call, threads = partial(hook, *args), host.threads
+    try:
+        result = await (threads.run_main(call) if is_main else threads.run_in_thread("call", call))
+    except ThreadExit as exited:
+        if not is_main or exited.code not in (None, 0):
+            raise
+        return None
+    return await result if inspect.isawaitable(result) else result
+
+
+def make_process_class(function: Callable[..., Any]) -> type:
+    """Make a process class of a function. A plain ``def`` becomes the node's main thread.
+
+    Its argument ``node`` receives the `NodeHandle`, and all others become process parameters.
+
+    Raises:
+        TypeError: If an argument cannot be a parameter.
+    """
+    arguments = dict(inspect.signature(function).parameters)
+    for name, one in arguments.items():
+        if one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
+            raise TypeError(f"{function.__name__}({one}): expected arguments that have keywords")
+        if hasattr(AsyncioProcess, name) and name not in _OVERRIDABLE:
+            raise TypeError(f"{function.__name__}({name}): the host uses this name; choose another")
+
+    def blocking_main(self: AsyncioProcess, node: NodeHandle) -> Any:
+        return function(**{n: node if n == "node" else getattr(self, n) for n in arguments})
+
+    async def main(self: AsyncioProcess, node: NodeHandle) -> None:
+        await blocking_main(self, node)
+
+    inherited = ("node", *spec_of(AsyncioProcess).params)
+    own = [one for name, one in arguments.items() if name not in inherited or name in _OVERRIDABLE]
+    namespace = {
+        "__module__": function.__module__,
+        "__doc__": function.__doc__,
+        "__annotations__": {a.name: Any if a.annotation is a.empty else a.annotation for a in own},
+        "main": main if inspect.iscoroutinefunction(function) else blocking_main,
+        **{one.name: one.default for one in own if one.default is not one.empty},
+    }
+    return type(function.__name__, (AsyncioProcess,), namespace)

@@ -1,0 +1,113 @@
+"""The standard streams of a command. A debugger runs outside the host, and gets the real ones."""
+
+from __future__ import annotations
+
+import io
+import sys
+from collections import deque
+from collections.abc import Iterable
+from typing import Any
+from weakref import proxy, ref
+
+from splitbrain.sim.programs.command.supervisor import Supervisor
+from splitbrain.sim.programs.host.host import MAX_LINE, Host
+from splitbrain.sim.programs.host.running import running
+
+
+class OutputSink(io.BufferedIOBase):
+    """Writes each line to the trace. Closing it has no effect, since wrappers may share it."""
+
+    mode = "wb"
+
+    def __init__(self, host: Host, supervisor: Supervisor, stream: str) -> None:
+        # click caches every stream for the life of the real process, which must not keep the run.
+        self._host, self._supervisor, self._stream = ref(host), proxy(supervisor), stream
+        self._real, self._unfinished, self.name = getattr(sys, stream), b"", f"<{stream}>"
+
+    def writable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 1 if self._stream == "stdout" else 2
+
+    def write(self, data: Any) -> int:
+        data = bytes(data)
+        if running.host is None:
+            self._real.write(data.decode(errors="replace"))
+            self._real.flush()
+            return len(data)
+        *lines, self._unfinished = (self._unfinished + data).split(b"\n")
+        for line in lines:
+            self._emit(line)
+        if len(self._unfinished) >= MAX_LINE:
+            self.flush()
+        return len(data)
+
+    def flush(self) -> None:
+        if self._unfinished and running.host is not None and running.host is self._host():
+            line, self._unfinished = self._unfinished, b""
+            self._emit(line)
+
+    def close(self) -> None:
+        self.flush()
+
+    def _emit(self, line: bytes) -> None:
+        if (host := self._host()) is not None and host.alive:
+            text = line.decode(errors="backslashreplace").removesuffix("\r")
+            host.write_trace_line(self._stream, text)
+            self._supervisor.record_line(text)
+
+
+class InputSource(io.BufferedIOBase):
+    """Gives the parameter ``stdin``, and then blocks like a terminal at which nobody types.
+
+    Unlike a BufferedReader it has no real lock, which a second reading thread would block on.
+    """
+
+    mode, name = "rb", "<stdin>"
+
+    def __init__(
+        self, host: Host, supervisor: Supervisor, parts: Iterable[tuple[int, str]]
+    ) -> None:
+        self._host, self._supervisor, self._real = proxy(host), proxy(supervisor), sys.stdin
+        self._data, now_us = io.BytesIO(), host.machine.node.cluster.now
+        self._parts = deque(
+            (now_us + delay_us, text.removesuffix("\n").encode() + b"\n")
+            for delay_us, text in parts
+            if text
+        )
+
+    def readable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 0
+
+    def read1(self, size: int | None = -1) -> bytes:
+        if running.host is None:
+            return str(self._real.readline()).encode()
+        while not (data := self._data.read(size)) and size != 0:
+            self._wait_for_next_part()
+        return data
+
+    def _wait_for_next_part(self) -> None:
+        host, wait_s = self._host, None
+        if self._parts:
+            wait_s = (self._parts[0][0] - host.machine.node.cluster.now) / 1e6
+            if wait_s <= 0:
+                self._data = io.BytesIO(self._parts.popleft()[1])
+                return
+        self._supervisor.is_idle = not host.net.bound
+        host.threads.wait_until(bool, (), wait_s, "reading stdin")
+        self._supervisor.is_idle = False
+
+    def read(self, size: int | None = -1) -> bytes:
+        data = b""
+        while size is None or size < 0 or len(data) < size:
+            data += self.read1(-1 if size is None or size < 0 else size - len(data))
+        return data
+
+
+def text_stream(buffer: Any) -> io.TextIOWrapper:
+    """Wrap one of these streams, as ``sys.stdout`` wraps its ``buffer``."""
+    return io.TextIOWrapper(buffer, "utf-8", "backslashreplace", "\n", write_through=True)
