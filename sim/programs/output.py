@@ -1,4 +1,4 @@
-"""The output and file operations of programs, as they appear in traces."""
+"""The output and file operations of programs, and what reports know of them besides the trace."""
 
 from __future__ import annotations
 
@@ -7,6 +7,10 @@ import re
 from splitbrain.protocols.api import observation
 
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
+_ERROR = re.compile(
+    r"(?i:\b(?:error|fatal|panic|critical|exception|failed)\b(?![\"']?[=:] ?(?:0|null|none)\b))"
+    r"|\w(?:Error|Exception)\b"
+)
 
 
 @observation
@@ -23,6 +27,11 @@ class Output:
 def strip_ansi_colours(text: str) -> str:
     """Remove the ANSI colour codes that many loggers write even to a pipe."""
     return _COLOUR.sub("", text)
+
+
+def reports_error(line: str) -> bool:
+    """Guess whether a line of output reports an error. Use this only to choose what to show."""
+    return _ERROR.search(strip_ansi_colours(line)) is not None
 
 
 @observation
@@ -61,3 +70,20 @@ FILE_OPERATION_NAMES = tuple(cls.__name__ for cls in FILE_OPERATIONS)
 
 TRACE_ONLY = frozenset({Output, *FILE_OPERATIONS})
 """Observations that an untraced run does not keep: they would fill the memory of long runs."""
+
+
+class UntracedDetails:
+    """What reports show of a run's programs, but its trace omits so that stored runs still replay.
+
+    Attributes:
+        payloads: The printable part of each binary packet of a recorded run, by the time at which
+            it was sent, its sender, its receiver, its sequence number and its text in the trace.
+        reads: For each node that has lost writes, when it last read each file. For a traced
+            command, this is the time at which that incarnation began.
+        delayed_starts: The times and nodes of the crashes that only implement ``start_delay``.
+    """
+
+    def __init__(self, _cluster: object = None) -> None:
+        self.payloads: dict[tuple[int, str, str, int | None, str], str] = {}
+        self.reads: dict[str, dict[str, int]] = {}
+        self.delayed_starts: set[tuple[int, str]] = set()

@@ -241,6 +241,7 @@ class Host:
         """Send a message to a node."""
         if self.ctx is not None:
             self.threads.busy_loops.note_activity()
+            self.machine.record_payload(dst, message)
             self.ctx.send(dst, message)
 
     def observe(self, observation: object) -> None:

@@ -11,9 +11,10 @@ from splitbrain.protocols.step import Fire
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.host import Host, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.kernel import Kernel
+from splitbrain.sim.programs.host.net.packets import Tcp, Udp, printable_part
 from splitbrain.sim.programs.host.world import World
 from splitbrain.sim.programs.lifecycle import AppUsage
-from splitbrain.sim.programs.output import Output
+from splitbrain.sim.programs.output import Output, UntracedDetails
 
 T = TypeVar("T")
 _CRASH_WORK = 200  # a crash leaves as much garbage as this many steps
@@ -33,6 +34,7 @@ class Machine:
         self.node, self.rng, self.world = node, node.rng, world
         self.variables = self.world.isolated_globals_of(node.process)
         self.app_usage = node.cluster.get_or_create_shared_state(AppUsage)
+        self.details = node.cluster.get_or_create_shared_state(UntracedDetails)
         self.host: Host | None = None
         self.kernel = node.kernel = Kernel(self)
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
@@ -56,6 +58,21 @@ class Machine:
     def add_crash_note(self, text: str) -> None:
         """Add a line to the trace of a crash. Call this from an ``on_crash`` callback."""
         self._notes.append(text)
+        self.details.reads.setdefault(self.node.id, {})
+
+    def record_read(self, path: str, time_us: int) -> None:
+        """Remember that the program tried to read a file, if a crash may have damaged it."""
+        if (reads := self.details.reads.get(self.node.id)) is not None:
+            reads[path] = time_us
+
+    def record_payload(self, dst: str, packet: object) -> None:
+        """Remember the printable part of a binary packet, if the run has a trace."""
+        cluster = self.node.cluster
+        if cluster.recorder is not None and isinstance(packet, Tcp | Udp):
+            key = cluster.now, self.node.id, dst, getattr(packet, "seq", None), packet.text
+            text = printable_part(packet)
+            if text and self.details.payloads.setdefault(key, text) != text:
+                self.details.payloads[key] = ""  # the trace cannot tell the two packets apart
 
     def crash(self) -> None:
         """End the incarnation, in a step of its own so that the trace shows the consequences."""

@@ -61,11 +61,13 @@ class NodeStorage(Storage):
         super().__init__(Volume(real=""), Volume(real=""))
         self._machine, self._node = machine, machine.node
         self._initial: Storage | None = None
+        self._booted_us = 0
         self._mirror = Mirror(self)
         self._refused_paths: set[str] = set()
         machine.on_crash.append(self._crash)
         machine.on_twin.append(self._copy_files_to_twin)
         self._node.cluster.cleanup.callback(lambda: self._mirror.close())
+        self._node.cluster.cleanup.callback(self._record_reads)
         if not (startup := self._node.cluster.startup).is_complete:
             startup.when_complete(self._write_back, first=True)
 
@@ -81,7 +83,7 @@ class NodeStorage(Storage):
 
     def boot(self, host: Host, container: Container, launch: Launch) -> Mirror:
         """Begin an incarnation. The first gets the initial files, as does one after a `wipe`."""
-        self._host, disk = host, self._node.disk
+        self._host, self._booted_us, disk = host, self._node.cluster.now, self._node.disk
         fields = durable_state(self._node.process)
         # These two fields never change. `wipe` and undetected `corrupt` remove them.
         is_erased = disk is not None and not {"has_files", "file_changes"} <= disk.stored.keys()
@@ -147,9 +149,15 @@ class NodeStorage(Storage):
 
     # -- crashes and twins ----------------------------------------------------------------
 
+    def _record_reads(self) -> None:
+        with outside_simulation():
+            for path in self._mirror.files_read():
+                self._machine.record_read(escape_surrogates(path), self._booted_us)
+
     def _crash(self, power_loss: bool) -> None:
         if self._initial is None:
             return
+        self._record_reads()
         try:
             with outside_simulation(), closing(self._mirror):
                 self._mirror.finish()

@@ -59,6 +59,12 @@ class LazyEvents(Sequence[Event]):
             copy._lines[number] = encode_json({**event, "delta": delta})
         return copy
 
+    def amend(self, word: str, change: Callable[[Event], None]) -> None:
+        """Apply ``change`` to each event whose JSON text contains ``word``, in this index only."""
+        for number in self.containing(word, len(self)):
+            change(event := self[number])
+            self._lines[number] = encode_json(event)
+
     def naming(self, words: Collection[Any]) -> Iterator[Event]:
         """Yield the events whose JSON text contains any of the given strings or numbers."""
         texts = [msgspec.json.encode(word) for word in words]
@@ -68,10 +74,10 @@ class LazyEvents(Sequence[Event]):
                     yield _decode(line)
                     break
 
-    def containing(self, word: Any, last: int) -> list[int]:
-        """Return the ids, up to ``last``, of the events whose JSON text contains a value."""
+    def containing(self, word: Any, last: int, first: int = 0) -> list[int]:
+        """Return the ids, from ``first`` to ``last``, of the events whose JSON contains a value."""
         text = encode_json(word).strip(b'"')
-        return [number for number, line in enumerate(self._lines[: last + 1]) if text in line]
+        return [n for n, line in enumerate(self._lines[first : last + 1], first) if text in line]
 
     def of_kinds(self, kinds: tuple[str, ...], last: int) -> list[Event]:
         """Return the events of some kinds, up to the id ``last``. Only faults and node events."""

@@ -10,6 +10,11 @@ from splitbrain.protocols.api import message
 _HTTP = re.compile(rb"(?:[A-Z]{3,9} [!-~]+ HTTP/1\.[01]|HTTP/1\.[01] \d{3}[ -~]*)(?=\r\n)")
 _TEXT = re.compile(rb"[ -~\t\r\n]*")
 _PREVIEW = 120
+_SIZE_ONLY = re.compile(r"\d+ bytes\b")
+# Shorter runs of printable bytes are mostly numbers and checksums, unless they end the payload.
+_PRINTABLE = re.compile(rb"[ -~]{4,}|\w{2,}\Z")
+_TLS_RECORD = re.compile(rb"[\x14-\x17]\x03")
+_SCANNED_BYTES = 1024
 
 
 class Packet:
@@ -58,6 +63,14 @@ def summarize_payload(data: bytes) -> str:
         start = _text_prefix_or_size(line[0])
         return f"{start} {_text_prefix_or_size(body)}" if body else start
     return _text_prefix_or_size(data)
+
+
+def printable_part(packet: Tcp | Udp) -> str:
+    """Return the text within a packet that the trace describes only by its size, or else ""."""
+    data = packet.body[6 if isinstance(packet, Tcp) else 2]
+    if not _SIZE_ONLY.match(packet.text) or _TLS_RECORD.match(data):
+        return ""
+    return b" ".join(_PRINTABLE.findall(data, 0, _SCANNED_BYTES)).decode().strip()[:_PREVIEW]
 
 
 def _text_prefix_or_size(data: bytes) -> str:

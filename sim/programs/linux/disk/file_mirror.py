@@ -45,6 +45,7 @@ class Mirror:
         self._mapped: dict[Mirrored, int] = {}  # files with writable mappings, opened for reading
         self._root, self._next_sweep = -1, _SWEEP_INTERVAL
         self._foreign: Collection[str] = ()
+        self._initial_files: dict[str, str] = {}  # the outside path of each path at boot
         self.generated_devices: Collection[int] = ()
 
     def close(self) -> None:
@@ -110,6 +111,9 @@ class Mirror:
                     os.link(created[inode], real, follow_symlinks=False)
                 elif path != mount:
                     _create(real, inode)
+                if isinstance(inode, SparseFile):
+                    os.utime(real, (0, 0))  # the program sees the model's times
+                    self._initial_files[path] = real
                 created.setdefault(inode, real)
             for inode, real in reversed(created.items()):  # a directory may deny access
                 status = os.lstat(real)
@@ -141,6 +145,13 @@ class Mirror:
         size = len(file.inode.data)
         for offset, data in _runs(_changed_pages(file.inode, fd, start, end)):
             self._storage.apply_change(file.mount, Write(file.inode, offset, data[: size - offset]))
+
+    def files_read(self) -> Iterator[str]:
+        """Yield the files from before the boot that have been read. Reads do not stop a thread."""
+        for path, real in self._initial_files.items() if self._mounts else ():
+            with suppress(OSError):  # the program has removed it
+                if os.lstat(real).st_atime:
+                    yield path
 
     def finish(self) -> None:
         """Record the last writes to mappings, and check that the model has missed nothing.

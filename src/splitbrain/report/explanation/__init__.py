@@ -19,7 +19,8 @@ from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.locations import with_locations
-from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.model import Explanation, Step
+from splitbrain.report.explanation.payloads import add_printable_parts
 from splitbrain.report.explanation.selection import select_steps
 from splitbrain.report.explanation.state import offending_state, replay_steps
 from splitbrain.report.explanation.steps import StepWriter
@@ -37,6 +38,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Violated
 
 _MAX_OTHER_FAULTS = 3
+_LINK_LOSS = "loss"  # the reason of a drop; a fault's losses also give its index
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
@@ -70,6 +72,7 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
     events = events_with_failed_step(run)
     found = next(result for name, result in failures(run) if name == kind)
     witness = witness_of(run, kind, found, events)
+    add_printable_parts(events, witness.details)
     if rerun and _needs_clock_faults(run, kind):
         clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
         witness = replace(witness, needs_clocks=True, clocks=clocks, notes=notes)
@@ -175,16 +178,32 @@ def _with_steps(
     causes = [found.fault_behind(events[number]) for number in chosen]
     if witness.needs_clocks:
         causes += [one for one in found.faults.began if found.faults.is_clock_fault(one)]
+    notes = explanation.notes
+    if found.backlog:
+        causes += found.faults.slowdowns(found.backlog.first)
+        notes += (found.backlog.note,)
     faults = [*witness.clocks]
     faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
     others = [found.faults.describe(fault) for fault in found.faults.began if fault not in causes]
+    steps = tuple(map(StepWriter(found, changes).step, chosen))
     return msgspec.structs.replace(
         explanation,
-        steps=tuple(map(StepWriter(found, changes).step, chosen)),
+        happened=explanation.happened + _link_loss(found, steps),
+        steps=steps,
         faults=tuple(faults),
         state=offending_state(found, state),
-        notes=(*explanation.notes, *_caveats(found, chosen, faults, others)),
+        notes=(*notes, *_caveats(found, chosen, faults, others)),
     )
+
+
+def _link_loss(found: Candidates, steps: tuple[Step, ...]) -> str:
+    """Name the last message about the subject that a lossy link dropped, since no fault did."""
+    for step in reversed(steps):
+        one = found.pool.get(step.event)
+        if one and one.event.get("reason") == _LINK_LOSS and found.mentions_subject(one):
+            what = one.trigger or "a message"
+            return f", after the link lost {what} from {step.sender} to {step.nodes[0]}"
+    return ""
 
 
 def _caveats(

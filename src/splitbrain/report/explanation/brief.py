@@ -15,7 +15,7 @@ WIDTH = 100
 _MAX_FRAMES, _QUOTED, _MAX_NODE, _MAX_LABEL = 3, 3, 16, 28
 _TOKEN = re.compile(r'"[^"]*"|[(\[{]|[)\]}]|, ')
 _OBJECT = re.compile(r'"[^"]*"|\w\((?=\w+=)')
-_LISTS = ("emits ", "sends ", "returns ", "logs ", "files: ")
+_LISTS = ("emits ", "sends ", "returns ", "files: ")
 _OUTCOMES = ("raises ", "fails (", "hangs", "exits", "no effect", "crashes before ")
 
 Forms = dict[float, str]
@@ -132,6 +132,8 @@ def _effect_forms(effect: str, step: Step) -> Forms:
             7: _flat(text),
             9: text,
         }
+    if verb == "logs":
+        return {2 + n / 4: truncate(text, _MAX_LABEL + 8 * n) for n in range(9)}
     if text.startswith(_LISTS):
         return {2: truncate(_bare(text), _MAX_LABEL), 3: _bare(text), 6: _flat(text), 9: text}
     # What remains is mostly a change or loss of state, which lists the most relevant field first.

@@ -10,6 +10,7 @@ from functools import cached_property
 from statistics import median
 from typing import Any
 
+from splitbrain.report.explanation.attempts import find_backlog, follow_failed_operation
 from splitbrain.report.explanation.facts import (
     HOST_STATES,
     PACKET,
@@ -46,8 +47,11 @@ class Candidates:
         hidden: For each node that runs a program, its host's fields, which are of no interest.
         has_traced: Whether the run has traced servers, most of whose steps say nothing to a reader.
         losses: The last crashes of servers that discarded writes to the disk, in ascending order.
+        attempts: What became of an offending operation that has no result.
+        backlog: The queue in which those attempts waited, if there was one.
         pool: The candidates, by event id in ascending order.
         subject: The weight of each fact that the violation is about, up to 1.
+        values: For each of the witness's values, the facts that stand for it.
         central: Those of them that are the witness's keys and values.
     """
 
@@ -79,6 +83,8 @@ class Candidates:
         self.faults = FaultIndex(events, self.end)
         crashes = (e for e in events.of_kinds(("crash",), self.end) if e["node"] in self.servers)
         self.losses = [e["id"] for e in crashes if _discards_writes(e, events)][-_MAX_LOSSES:]
+        self.attempts = follow_failed_operation(witness, events)
+        self.backlog = find_backlog(witness, events, self.attempts)
         decoded = (events[number] for number in sorted(self._search(anchors)))
         self.has_traced = EXECUTABLES in events.header
         self.pool = {
@@ -93,7 +99,7 @@ class Candidates:
             self._by_message[_message_id(event)].append(event)
             if event["kind"] == "message" and event["cause"] in self.pool:
                 latencies.append(event["t"] - self.pool[event["cause"]].event["t"])
-        self.late_us = 5 * median(latencies or [0]) + 1000
+        self.late_us = 0 if self.backlog else 5 * median(latencies or [0]) + 1000
 
     def changes_field(self, one: EventFacts) -> bool:
         """Return whether a step changes one of the witness's fields."""
@@ -107,17 +113,31 @@ class Candidates:
         event = one.event
         if not self.has_traced or event["kind"] not in ("message", "timer") or one.cells:
             return False
+        if one.errors:
+            return False
         # If the protocol encodes the keys and values, any request may be about them.
         is_request = one.trigger == PACKET and event["src"] not in self.servers
-        return not self._mentions_subject(one) and (self._is_readable or not is_request)
+        return not self.mentions_subject(one) and (self._is_readable or not is_request)
 
-    def _mentions_subject(self, one: EventFacts) -> bool:
+    def mentions_subject(self, one: EventFacts) -> bool:
+        """Return whether an event mentions one of the violation's keys or values."""
         return not (self.central - self.servers).isdisjoint(one.facts)
+
+    def is_off_topic(self, one: EventFacts) -> bool:
+        """Return whether an event has other values in the fields that hold the subject."""
+        return self.central.isdisjoint(one.facts) and not self._subject_fields.isdisjoint(
+            one.facts.values()
+        )
+
+    @cached_property
+    def _subject_fields(self) -> set[str]:
+        pool = self.pool.values()
+        return {one.facts[fact] for one in pool for fact in self.central & one.facts.keys()} - {""}
 
     @cached_property
     def _is_readable(self) -> bool:
         packets = (one for one in self.pool.values() if one.trigger == PACKET)
-        return any(map(self._mentions_subject, packets))
+        return any(map(self.mentions_subject, packets))
 
     def subject_cells(self, one: EventFacts) -> list[Cell]:
         """Return the entries of maps and logs that a step changes and the violation is about."""
@@ -152,7 +172,9 @@ class Candidates:
     def _search(self, anchors: list[int]) -> set[int]:
         events, witness, end = self.events, self.witness, self.end
         found = {*range(max(0, end - _RECENT), end + 1), *anchors}
-        found.update(self.losses, (number - 1 for number in self.losses))
+        if self.backlog:
+            found.update((self.backlog.first["id"], self.backlog.last["id"]))
+        found.update(self.attempts, self.losses, (number - 1 for number in self.losses))
         for number in anchors:
             last = min(end, number + _AROUND_WITNESS)
             found.update(range(max(0, number - _AROUND_WITNESS), last))
@@ -177,9 +199,10 @@ class Candidates:
         shared = {fact for number in anchors for fact in self.pool[number].facts}
         nodes = {one.event["node"] for one in self.pool.values()}
         weights = dict.fromkeys(shared - nodes, INCIDENTAL)
-        for given, weight in ((self.witness.keys, 0.8), (self.witness.values, 1.0)):
-            for value in given:
-                weights.update(dict.fromkeys(_spellings(value, shared, occurrences), weight))
+        keys = [_spellings(key, shared, occurrences) for key in self.witness.keys]
+        self.values = [_spellings(value, shared, occurrences) for value in self.witness.values]
+        for given, weight in ((keys, 0.8), (self.values, 1.0)):
+            weights.update((fact, weight) for spellings in given for fact in spellings)
         size, subject = math.log(len(self.pool) + 20), {}
         for fact in weights.keys() & occurrences:
             weight = weights[fact] * min(1, 1.4 - math.log(occurrences[fact]) / size)

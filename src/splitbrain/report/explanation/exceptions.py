@@ -8,14 +8,14 @@ from typing import TYPE_CHECKING
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from splitbrain._runtime.error_attribution import RunHung
+from splitbrain._runtime.error_attribution import RunError, RunHung
 from splitbrain.report.explanation.locations import error_frames, raising_line
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.programs.lifecycle import CommandExit
-from splitbrain.sim.programs.output import Output, strip_ansi_colours
+from splitbrain.sim.programs.output import Output, reports_error, strip_ansi_colours
 from splitbrain.sim.programs.program import ProgramError
 
 if TYPE_CHECKING:
@@ -47,14 +47,7 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
             effect = f"raises {type(error.__cause__ or error).__name__}"
         location = raising_line(run) or steps[-1].location
         steps[-1] = replace(steps[-1], effects=(effect,), location=location, witness=True)
-    output = (
-        getattr(error, "output", None)
-        or [
-            f"{seen.stream}: {seen.text}"
-            for _, node, seen, _ in run.observations
-            if isinstance(seen, Output) and node == error.node
-        ][-_MAX_OUTPUT:]
-    )
+    output = _last_output(run, error)
     lines = (one_line(f"{error.node} {strip_ansi_colours(line)}") for line in output)
     quoted = "\n  ".join(["Last output:", *lines])
     notes = (*explanation.notes, quoted) if output else explanation.notes
@@ -63,3 +56,22 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
             explanation, property="every node keeps running and follows the protocol"
         )
     return replace(explanation, steps=tuple(steps), frames=error_frames(run), notes=notes)
+
+
+def _last_output(run: RunResult, error: RunError) -> list[str]:
+    """Return the failed node's last lines, after its last error if none of them reports one."""
+    restarts = (
+        t for t, node, kind in run.cluster.lifecycle if (node, kind) == (error.node, "recover")
+    )
+    since_us = max(restarts, default=0)
+    own = [
+        (time_us, seen)
+        for time_us, node, seen, _ in run.observations
+        if isinstance(seen, Output) and node == error.node
+    ]
+    lines = [*getattr(error, "output", ())]
+    lines = lines or [f"{seen.stream}: {seen.text}" for _, seen in own[-_MAX_OUTPUT:]]
+    errors = [
+        seen.text for time_us, seen in own if time_us >= since_us and reports_error(seen.text)
+    ]
+    return [errors[-1], "…", *lines] if errors and not any(map(reports_error, lines)) else lines

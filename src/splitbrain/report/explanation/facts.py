@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Hashable, Iterator
 from typing import Any
 
+from splitbrain.sim.programs.output import reports_error
 from splitbrain.sim.trace.validate import Event
 
 Fact = str | tuple[str, int]
@@ -47,10 +48,9 @@ class EventFacts:
     Attributes:
         facts: The values in its payload, changes and effects, each with the field that holds it.
         cells: The parts of the state that it changed.
+        errors: The lines of its output that report an error.
         signature: What it did, without the values. Routine events have a frequent signature.
     """
-
-    __slots__ = ("cells", "event", "facts", "logged", "observed", "sent", "signature", "trigger")
 
     def __init__(self, event: Event, hidden: Collection[str], *, has_stderr: bool = False) -> None:
         self.event = event
@@ -64,10 +64,17 @@ class EventFacts:
             for seen in emitted
             if _is_log_line(seen) and (has_stderr or seen["stream"] != "stderr")
         ]
+        self.errors = [seen for seen in self.logged if reports_error(seen["text"])]
         self.sent = [sent for one in effects if "send" in one and (sent := payload(one["value"]))]
         self.facts: dict[Fact, str] = {event["src"]: "src"} if "src" in event else {}
         self.cells: list[Cell] = []
-        for part in (value, *self.observed, *self.logged[:2], *self.sent[:1], *self.sent[1:][-1:]):
+        for part in (
+            value,
+            *self.observed,
+            *self.logged[:_MAX_ITEMS],
+            *self.sent[:1],
+            *self.sent[1:][-1:],
+        ):
             _collect(part, "", self.facts)
         for field, change in event.get("delta", {}).items():
             # A field that is set to the current time is only a timestamp.

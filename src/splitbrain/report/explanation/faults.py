@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from math import inf
 from typing import Any
 
 from splitbrain._runtime.text import join_nodes
@@ -60,6 +61,16 @@ class FaultIndex:
         elif kind in _PLAN_KEYS:
             found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None
+
+    def slowdowns(self, event: Event) -> list[Event]:
+        """Return the ``fault`` events that made the node of an event slow at that time."""
+        return [
+            fault
+            for fault in self.began
+            if fault["id"] < event["id"] and self._healed.get(fault["fault"], inf) >= event["t"]
+            if "slow" in (entry := self._entry(fault))
+            and self._may_name(entry["slow"], event["node"])
+        ]
 
     def describe(self, fault: Event) -> str:
         """Describe a ``fault`` event, adding the sides of a partition unless they are evident."""

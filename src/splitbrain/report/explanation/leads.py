@@ -7,6 +7,7 @@ from collections.abc import Hashable, Iterator
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import EventFacts
 from splitbrain.report.explanation.relevance import is_relay
+from splitbrain.sim.trace.validate import STEPS
 
 
 def answering_steps(found: Candidates) -> Iterator[int]:
@@ -38,6 +39,27 @@ def _changes_offending_state(found: Candidates, one: EventFacts) -> bool:
     return found.changes_field(one) and bool(found.subject_cells(one) or not found.witness.keys)
 
 
+def last_sightings(found: Candidates, last: int) -> list[int]:
+    """Follow a value that is missing at the event ``last`` to where it was last seen.
+
+    Returns the last steps of up to two servers that had the value, and their next crashes.
+    """
+    present = () if found.is_stalled or last not in found.pool else found.pool[last].facts
+    for spellings in (one for one in found.values if one.isdisjoint(present)):
+        latest = {
+            one.event["node"]: number
+            for number, one in found.pool.items()
+            if one.event["kind"] in STEPS and not spellings.isdisjoint(one.facts)
+            if one.event["node"] in found.servers and number < last
+        }
+        if holders := sorted(latest, key=latest.__getitem__)[-2:]:
+            crashes = (e for e in found.events.of_kinds(("crash",), last) if e["id"] in found.pool)
+            later = [e for e in crashes if e["node"] in holders and e["id"] > latest[e["node"]]]
+            firsts = {crash["node"]: crash["id"] for crash in reversed(later)}
+            return [*(latest[node] for node in holders), *firsts.values()]
+    return []
+
+
 def fault_effects(found: Candidates) -> list[int]:
     """Return the last message that each of the latest faults stopped or delayed.
 
@@ -50,7 +72,12 @@ def fault_effects(found: Candidates) -> list[int]:
         event = one.event
         is_message = event["kind"] == "message" or found.is_undelivered(event)
         to_suspect = is_general or event["node"] in found.suspects
-        if is_message and to_suspect and (fault := found.fault_behind(event)):
+        if (
+            is_message
+            and to_suspect
+            and not found.is_off_topic(one)
+            and (fault := found.fault_behind(event))
+        ):
             best[fault["id"]] = max(best.get(fault["id"], (False, 0)), (bool(one.trigger), number))
     return sorted(number for _, number in best.values())[-2:]
 
@@ -69,6 +96,10 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         if node in found.hidden:
             inputs = [n for n, one in own if one.event["kind"] == "message" and one.trigger]
             yield from (n for n in inputs[-2:] if not found.is_routine(found.pool[n]))
+    errors = (
+        n for n, one in found.pool.items() if one.errors and one.event["node"] in found.suspects
+    )
+    yield from [*errors][-1:]
     yield from _missed_chances(found)
     yield from _new_leaders(found)
     yield from _inputs_of_programs(found, answers)

@@ -12,6 +12,7 @@ from splitbrain.report.explanation.leads import (
     context,
     fault_effects,
     last_changes,
+    last_sightings,
 )
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.report.explanation.relevance import is_relay, score_events
@@ -25,15 +26,17 @@ _MAX_PARTITIONS = 2
 
 def select_steps(found: Candidates) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
+    if found.backlog:  # no single step is wrong, so the ranking would only add unrelated ones
+        return sorted({*found.attempts, found.backlog.first["id"], found.backlog.last["id"]})
     pool, answers, effects = found.pool, [*answering_steps(found)], fault_effects(found)
     senders = pool.keys() & (pool[number].event["cause"] for number in effects)
     worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
     worth |= _worth_of_losses(found, worth)
-    required = _required(found, answers)
-    if not found.is_stalled:  # nothing after the wrong result caused it
-        last = max((*found.named, *answers), default=found.end)
-        worth = {number: value for number, value in worth.items() if number <= last}
+    # Nothing after the wrong result caused it.
+    last = found.end + 1 if found.is_stalled else max((*found.named, *answers), default=found.end)
+    worth = {number: value for number, value in worth.items() if number <= last}
+    required = _required(found, answers, last)
     faults = {n: fault for n in (*worth, *required) if (fault := found.fault_behind(pool[n].event))}
     # If a run has only a few faults, as after shrinking, each one probably matters. A wrong result
     # is different: its keys and values lead to the faults that matter, so a guess is a last resort.
@@ -73,19 +76,18 @@ def select_steps(found: Candidates) -> list[int]:
     return sorted(chosen + partitions)
 
 
-def _required(found: Candidates, answers: list[int]) -> list[int]:
+def _required(found: Candidates, answers: list[int], last: int) -> list[int]:
     """Return the events that are shown whatever their worth, the most important last."""
     witnesses = [*dict.fromkeys((*found.named, *answers))]
     witnesses = witnesses[:1] + witnesses[1:][1 - MAX_STEPS :]
-    return [*(number for number in last_changes(found) if number not in witnesses), *witnesses]
+    leads = (*last_sightings(found, last), *last_changes(found), *found.attempts)
+    return [*(number for number in dict.fromkeys(leads) if number not in witnesses), *witnesses]
 
 
 def _worth(found: Candidates) -> dict[int, float]:
     """Weigh each event's relevance by how unusual and informative it is, and by its topic."""
     pool, central, start = found.pool, found.central, _start_of_story(found)
     frequency = Counter(one.signature for one in pool.values())
-    # The names of the fields that hold the violation's key or value in at least one event.
-    names = {one.facts[fact] for one in pool.values() for fact in central & one.facts.keys()} - {""}
     # A check may notice a wrong step only at a later one. The steps in between did not cause it.
     aftermath = range(found.named[-1] + 1, max(found.named)) if found.named else ()
     worth = {}
@@ -96,7 +98,7 @@ def _worth(found: Candidates) -> dict[int, float]:
         if number < start or (number in aftermath and one.event["kind"] in STEPS):
             worth[number] *= 0.3
         if central and central.isdisjoint(one.facts):
-            worth[number] *= 0.85 if names.isdisjoint(one.facts.values()) else 0.3
+            worth[number] *= 0.3 if found.is_off_topic(one) else 0.85
     return worth
 
 
@@ -130,7 +132,7 @@ def _interest(found: Candidates, one: EventFacts) -> float:
     event = one.event
     kind = event["kind"]
     if kind in DISRUPTIONS:
-        return 1
+        return (event["t"], event["node"]) not in found.witness.details.delayed_starts
     if found.is_undelivered(event):
         carries_value = any(found.subject.get(fact, 0) > 0.8 for fact in one.facts)
         return 1.6 if carries_value else 0.85 if one.trigger else 0.2
@@ -144,7 +146,9 @@ def _interest(found: Candidates, one: EventFacts) -> float:
         return 0.12 if one.trigger and event["id"] not in found.operation_ends else 0
     if kind == "start" and event["cause"] is None:
         return 0.4 if one.cells or one.observed else 0
-    if one.observed or found.subject_cells(one) or (found.changes_field(one) and not found.central):
+    if one.observed or one.errors or found.subject_cells(one):
+        return 1.2
+    if found.changes_field(one) and not found.central:
         return 1.2
     if one.cells or one.logged:
         return 0.85

@@ -32,6 +32,7 @@ _OUTAGES = {"crash": ("crashes", "recover"), "pause": ("pauses", "resume")}
 _FATES = {"duplicate": "duplicated", "corrupt": "corrupted", "hold": "held back"}
 _REMARKS = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
 _MESSAGES_OUT = re.compile(r"(\d+) messages out")  # the trace's reason for a crash inside a step
+_PATH = re.compile(r"/.*?(?=: | to /|$)")  # in a note about a crash's losses
 _PAST_END = 1000  # a crash inside the last step is recorded after the drops of that step
 
 
@@ -114,14 +115,17 @@ class StepWriter:
             yield self._list_changes(changes)
         on_files = [seen for seen in one.observed if own_type(seen) in FILE_OPERATIONS]
         emitted = [seen for seen in one.observed if seen not in on_files]
-        # A traced server's only field is its role, which sums up the lines that changed it.
         for verb, values, limit in (
             ("files:", on_files, 3 if self._found.has_traced else 10),
             ("emits", emitted, 6),
-            ("logs", [] if self._found.has_traced and changes else one.logged, 1),
         ):
             if values:
                 yield f"{verb} {self._list([('{}', value) for value in values], limit)}"
+        # A traced server's only field is its role, which sums up the lines that changed it.
+        if one.errors or (one.logged and not (self._found.has_traced and changes)):
+            line = max(one.errors or one.logged, key=lambda s: concerns(s, self._found.subject))
+            more = f" and {len(one.logged) - 1} more" if len(one.logged) > 1 else ""
+            yield f"logs {self._text(line, _PAYLOAD)}{more}"
         receivers: dict[str, tuple[Any, list[str]]] = {}
         for effect in effects:
             value = effect.get("value", {})
@@ -224,7 +228,15 @@ class StepWriter:
             yield f"unsynced writes lost: {crash['lost_writes']}"
         shutdown = self._found.pool.get(crash["id"] - 1)
         if shutdown is not None and is_shutdown(shutdown) and shutdown.observed:
-            yield self._list([("{}", seen) for seen in shutdown.observed], 2)
+            # Of many damaged files, those that the program read afterwards matter.
+            reads = self._found.witness.details.reads.get(crash["node"], {})
+            paths = {path for path, time_us in reads.items() if time_us > crash["t"]}
+            read = [seen for seen in shutdown.observed if not paths.isdisjoint(_paths_in(seen))]
+            others = [("{}", seen) for seen in shutdown.observed if seen not in read]
+            if read:
+                yield self._list([("{} (read later)", seen) for seen in read], 3)
+            if others:
+                yield self._list(others, 1 if read else 2)
 
     def _text(self, value: Any, width: int = _VALUE) -> str:
         value = without_fields(value, self._stated)
@@ -232,6 +244,10 @@ class StepWriter:
         if width == _PAYLOAD:
             self._stated += [one for one in compound_ids(value) if f"{one[0]}=" in text]
         return text
+
+
+def _paths_in(note: Any) -> list[str]:
+    return _PATH.findall(note["text"]) if own_type(note) == "Output" else []
 
 
 def _fate(event: Event) -> str:

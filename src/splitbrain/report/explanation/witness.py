@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, replace
+import re
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -26,12 +27,16 @@ from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.check.invariants import EventuallyAlways
 from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.programs.lifecycle import ProgramNode
+from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Violated
     from splitbrain.sim.history.operations import Operation
     from splitbrain.sim.trace.validate import Event
+
+_IDENTIFIER = re.compile(r"[^\W\d][\w.-]*\d\w*")
+_NUMBERS = re.compile(r"[\[{(]\d+(?:, \d+)*,?[\]})]")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -55,6 +60,8 @@ class Witness:
         notes: Further sentences for the reader.
         needs_clocks: Whether the same run does not fail with exact clocks.
         clocks: If so, the clock errors that hold from the start, as text.
+        queueing: The nodes whose steps take time, so that their messages may queue.
+        details: What the trace omits about programs.
     """
 
     check: str
@@ -73,6 +80,8 @@ class Witness:
     notes: tuple[str, ...] = ()
     needs_clocks: bool = False
     clocks: tuple[str, ...] = ()
+    queueing: tuple[str, ...] = ()
+    details: UntracedDetails = field(default_factory=UntracedDetails, compare=False)
 
 
 def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -> Witness:
@@ -83,7 +92,11 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
     failure = getattr(monitor, "failure", None)
     if failure is not None and failure.operation in shown.operations:
         found = replace(found, counterexample=narrow(shown, failure, history))
-    witness = _describe(check, kind, found, history, events, monitor)
+    witness = replace(
+        _describe(check, kind, found, history, events, monitor),
+        queueing=tuple(name for name, node in run.cluster.nodes.items() if node.service),
+        details=run.cluster.get_or_create_shared_state(UntracedDetails),
+    )
     if run.error is not None:
         return _with_failed_step(witness, run, events)
     processes = {name: node.process for name, node in run.cluster.non_byzantine_nodes.items()}
@@ -96,7 +109,8 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         breaches = monitor.breaches if isinstance(monitor, EventuallyAlways) else ()
         ends = [b.until_us for b in breaches if b.from_us == shown.time_us]
         until_us = max((run.end_us if end is None else end - 1 for end in ends), default=0)
-        witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us)
+        values = witness.values or _quoted_values(witness.happened, run.cluster.nodes)
+        witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us, values=values)
     else:
         named = [one for name, one in processes.items() if name in shown.nodes]
         witness = replace(witness, fields=_stored_names(shown.fields, named or processes.values()))
@@ -155,11 +169,18 @@ def _describe(
     )
 
 
+def _quoted_values(message: str, nodes: Collection[str]) -> tuple[Any, ...]:
+    """Return what an invariant's message seems to name, as in ``lost job-7`` or ``lost [7, 9]``."""
+    names = [name for name in _IDENTIFIER.findall(message) if name not in nodes]
+    numbers = [int(n) for some in _NUMBERS.findall(message) for n in re.findall(r"\d{1,18}", some)]
+    return _distinct(names or numbers)[:3]
+
+
 def _stored_names(roles: Iterable[str], processes: Iterable[Any]) -> tuple[str, ...]:
     """Return the state fields that play the given roles, as ``@sb.contract`` declares them."""
     names = []
     for process in {type(one): one for one in processes}.values():
-        stored = {field.partition(".")[0] for field in field_names(process)}
+        stored = {name.partition(".")[0] for name in field_names(process)}
         declared = declaration_of(type(process)).fields
         names += [name for role in roles if (name := declared.get(role, role)) in stored]
     return _distinct(names)
@@ -173,7 +194,7 @@ def _with_last_change(witness: Witness, events: LazyEvents) -> Witness:
         events,
         lambda one: (
             one["node"] in witness.nodes
-            and any(field in one.get("delta", ()) for field in witness.fields)
+            and any(name in one.get("delta", ()) for name in witness.fields)
         ),
         *witness.events,
     )

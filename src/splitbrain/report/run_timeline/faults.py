@@ -20,6 +20,7 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -52,11 +53,13 @@ class Stop:
 
 
 def find_stops(run: RunResult) -> list[Stop]:
-    """Return the nodes' stops, except those by which start-up delays a server."""
+    """Return the nodes' stops, except those that only delay a command's start."""
     stops: list[Stop] = []
     current: dict[tuple[str, str], Stop] = {}
+    delayed_starts = run.cluster.get_or_create_shared_state(UntracedDetails).delayed_starts
     for at, node, kind in run.cluster.lifecycle:
-        if kind in _VERBS and at >= run.startup_us and (node, kind) not in current:
+        has_started = at >= run.startup_us and (at, node) not in delayed_starts
+        if kind in _VERBS and has_started and (node, kind) not in current:
             current[node, kind] = Stop(node, kind, at)
             stops.append(current[node, kind])
         if kind == "crash":  # a paused node that crashes never resumes

@@ -31,7 +31,7 @@ from splitbrain.scenarios.runs.code_digest import (
     user_module_sources,
 )
 from splitbrain.scenarios.runs.user_files import watcher_for
-from splitbrain.search.campaign.coverage import Probe
+from splitbrain.search.campaign.coverage import Probe, faults_of
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.seed_rows import (
     coverage_fields,
@@ -171,18 +171,18 @@ class SeedJob:
         from splitbrain.search.confirmation import confirm_failure
 
         watch = probe.watch if self.coverage else None
-        has_asyncio = scenario.kinds.has_asyncio
-        run = run_scenario(scenario, seed, trace=False, prepare=watch, raises=not has_asyncio)
+        run = run_scenario(scenario, seed, trace=False, prepare=watch, raises=False)
         for guess in run.override_guesses:  # first issued at import, long before the report
             warn_user(guess)
-        if not has_asyncio:
+        if scenario.kinds.has_asyncio:
+            probe.release()
+            if finding := confirm_failure(run):
+                finding.warn()
+            if run.replayable and self.hashing not in (None, hash_seed.CURRENT):
+                Finding("hash-seed", "a worker's failure", scenario.name).warn()
+        if run.error is None:
             return result_fields(run)
-        probe.release()
-        if finding := confirm_failure(run):
-            finding.warn()
-        if run.replayable and self.hashing not in (None, hash_seed.CURRENT):
-            Finding("hash-seed", "a worker's failure", scenario.name).warn()
-        return result_fields(run) if run.error is None else exception_fields(run.error)
+        return {**exception_fields(run.error), "faults": faults_of(run.usage)}
 
 
 @lru_cache(maxsize=1)

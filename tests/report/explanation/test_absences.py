@@ -1,0 +1,248 @@
+"""An explanation follows what is missing: a result, a value, or the contents of a file."""
+
+import asyncio
+import os
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.run_timeline.faults import find_stops
+from splitbrain.sim.programs.output import reports_error
+from splitbrain.sim.trace.read import read_trace
+from tests.sim.programs.linux.support import why_no_containers
+
+CLIENTS = [f"c{number}" for number in range(1, 61)]
+
+
+@pytest.fixture(autouse=True)
+def trusted(monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+
+
+def requests(*faults, **changes):
+    """Offer 60 requests per second to a server, and require progress from 4 s on."""
+    scenario = {
+        "protocol": "single-copy",
+        "nodes": 1,
+        "link": {"latency": "1ms"},
+        "traffic": {
+            "clients": 60,
+            "loop": "open",
+            "rate": "60/s",
+            "mix": {"get": "100%"},
+            "client": {"timeout": "150ms", "attempts": 3},
+        },
+        "faults": [*faults],
+        "checks": [{"progress": {"bound": "1s", "from": "4s"}}],
+        "duration": "6s",
+    }
+    return sb.explain(sb.run(scenario, seed=1, **changes))
+
+
+def test_overload_shows_the_attempts_the_backlog_and_the_fault_that_began_it():
+    found = requests({"at": "1s", "for": "1s", "slow": "n1", "factor": 10}, service="10ms")
+    (failed,) = found.operations
+    attempts = [s for s in found.steps if s.nodes == (failed.client,) and s.time_us < failed.end_us]
+    assert len(attempts) == 3
+    first, last = (step for step in found.steps if step.nodes == ("n1",))
+    assert 1 * sb.SECOND < first.time_us < 2 * sb.SECOND < last.sent_us
+    assert last.time_us - last.sent_us > 450_000  # longer than the client's three timeouts
+    assert found.faults == ("from 1s to 2s n1 takes 10 times as long for every step",)
+    assert "backlog" in found.notes[0] and "repeated an earlier one" in found.notes[0]
+
+
+@pytest.mark.parametrize("service", [{}, {"service": "1ms"}])
+def test_slow_network_is_not_taken_for_a_backlog(service):
+    found = requests(
+        {"at": "1s", "link": {"from": CLIENTS, "to": "n1"}, "delay": "700ms"}, **service
+    )
+    assert "backlog" not in str(found) and "delayed by 700ms" in str(found)
+
+
+def test_operation_that_timed_out_is_followed_to_the_drop_of_its_response():
+    found = requests(
+        {"at": "3s", "link": {"from": "n1", "to": CLIENTS}, "both": False, "loss": "100%"}
+    )
+    client = found.operations[-1].client
+    assert any(step.sender == client and step.kind == "message" for step in found.steps)
+    assert any(step.nodes == (client,) and step.kind == "drop" for step in found.steps)
+
+
+async def broker(node):
+    jobs = (f"job-{number}" for number in range(1, 100))
+    node.app = {"done": set()}
+
+    async def serve(reader, writer):
+        while line := await reader.readline():
+            if line == b"take\n":
+                writer.write(f"{next(jobs)}\n".encode())
+            else:
+                node.app["done"].add(line.split()[-1].decode())
+
+    await (await asyncio.start_server(serve, port=5000)).serve_forever()
+
+
+async def worker(node, broker: str):
+    await asyncio.sleep(0.05)
+    reader, writer = await asyncio.open_connection(broker, 5000)
+    while True:
+        writer.write(b"take\n")
+        job = await reader.readline()
+        await asyncio.sleep(0.1)
+        writer.write(b"done " + job)
+
+
+def every_job_is_done(state):
+    done = state.processes[0].app["done"]
+    lost = [f"job-{number}" for number in range(1, 20) if f"job-{number}" not in done]
+    return not lost or f"lost {', '.join(lost)}"
+
+
+def test_lost_job_is_followed_to_the_worker_that_took_it_and_crashed():
+    scenario = {
+        "protocol": {"broker": f"{__name__}:broker", "worker": f"{__name__}:worker"},
+        "nodes": {"broker": 1, "worker": 2},
+        "link": {"latency": "1ms"},
+        "faults": [{"at": "320ms", "for": "100ms", "crash": "n3"}],
+        "checks": [{"finally": {"that": every_job_is_done}}],
+        "duration": "4s",
+    }
+    found = sb.explain(sb.run(scenario, seed=1))
+    job = found.happened.split()[-1]
+    taken, crash = [step for step in found.steps if step.nodes == ("n3",)][:2]
+    assert taken.action == f'receives "{job}" from n1' and crash.kind == "crash"
+
+
+async def many_files(node):
+    if Path("/data/started").exists():
+        assert Path("/data/z").read_text() == "x"
+    for name in ("started", *"abcdefgz"):
+        Path("/data", name).touch()
+    os.sync()
+    for name in "abcdefgz":
+        Path("/data", name).write_text("x")
+    await asyncio.sleep(10)
+
+
+MANY_FILES = """
+[ -f started ] && { cat z; exit 2; }
+touch started a b c d e f g z; echo up; sleep 0.1
+for name in a b c d e f g z; do printf x > $name; done
+sleep 10
+"""
+
+
+@pytest.mark.parametrize("runtime", ["function", "command"])
+def test_damaged_file_that_the_server_read_comes_first(runtime, tmp_path):
+    if runtime == "command" and (reason := why_no_containers()):
+        pytest.skip(reason)
+    (tmp_path / "server.sh").write_text(MANY_FILES)
+    command = {"command": f"sh {tmp_path}/server.sh", "ready": "up"} if runtime == "command" else {}
+    scenario = {
+        "protocol": "command" if command else f"{__name__}:many_files",
+        "nodes": 1,
+        "parameters": {"crash": "power", **command},
+        "faults": [{"at": "1s", "for": "1s", "crash": "n1"}],
+        "duration": "3s",
+    }
+    (crash,) = (
+        s
+        for s in sb.explain(sb.run(scenario, seed=1, raises=False)).steps
+        if s.effects[:1] and s.kind == "crash"
+    )
+    read, others = crash.effects
+    assert read.startswith("power loss: /data/z: ") and read.endswith("(read later)")
+    assert "/data/z" not in others and "read later" not in others
+
+
+async def binary(node):
+    if node.name == "n1":
+
+        async def answer(reader, writer):
+            assert await reader.read(100) == b""
+
+        await (await asyncio.start_server(answer, port=5000)).serve_forever()
+    await asyncio.sleep(0.1)
+    _, writer = await asyncio.open_connection("n1", 5000)
+    writer.write(b"\x00\x00\x00\x0aDROP table\xff\x07")
+    await asyncio.sleep(1)
+
+
+def test_binary_message_shows_its_printable_part_but_the_trace_does_not(tmp_path):
+    scenario = {"protocol": f"{__name__}:binary", "nodes": 2, "duration": "1s"}
+    run = sb.run(scenario, seed=1, raises=False, out=tmp_path)
+    assert 'sends "16 bytes: DROP table" to n1' in str(sb.explain(run))
+    assert 'receives "16 bytes: DROP table" from n2' in str(sb.explain(run))
+    events = read_trace(tmp_path / "trace.jsonl.gz").events
+    assert "'16 bytes'" in str(events) and "DROP" not in str(events)
+
+
+async def chatty(node):
+    print("starting")
+    print("ERROR: no such table")
+    for number in range(9):
+        print(f"closing {number}")
+    await asyncio.sleep(0.1)
+    raise RuntimeError
+
+
+def test_error_line_is_shown_in_preference_to_other_output():
+    found = sb.explain(
+        sb.run({"protocol": f"{__name__}:chatty", "nodes": 1, "duration": "1s"}, raises=False)
+    )
+    assert 'logs "ERROR: no such table" and 10 more' in str(found)
+    assert found.notes[-1].splitlines()[1].endswith("ERROR: no such table")
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("\x1b[31mFATAL\x1b[0m: no pg_control", True),
+        ("KeyError: 'a'", True),
+        ('{"level":"error","msg":"lost"}', True),
+        ('{"result":1,"error":null}', False),
+        ("done=3 failed=0", False),
+        ("terror", False),
+    ],
+)
+def test_error_lines_are_recognized(line, expected):
+    assert reports_error(line) is expected
+
+
+def never(state):
+    return "no"
+
+
+def test_start_delay_is_not_a_crash(tmp_path):
+    (tmp_path / "late.py").write_text("import time\nprint('up')\ntime.sleep(5)\n")
+    scenario = {
+        "protocol": "command",
+        "nodes": 1,
+        "parameters": {"command": f"python {tmp_path}/late.py", "start_delay": "200ms"},
+        "checks": [{"finally": {"that": never}}],
+        "duration": "1s",
+    }
+    run = sb.run(scenario, seed=1)
+    assert [kind for _, _, kind in run.cluster.lifecycle] == ["crash", "recover"]
+    assert not find_stops(run)
+    assert not any(step.kind == "crash" for step in sb.explain(run).steps)
+
+
+def test_message_that_the_link_lost_is_named_instead_of_an_unrelated_fault():
+    write = {"write": {"n2/x": 1, "n3/y": 1}}
+    calls = {"at": "100ms", "every": "200ms", "times": 20, "node": "n1", "invoke": "Transact"}
+    scenario = {
+        "protocol": "two-phase-commit",
+        "mistake": "aborts-in-doubt",
+        "parameters": {"shards": ["n2", "n3"]},
+        "nodes": 3,
+        "link": {"latency": "1ms", "loss": "2%"},
+        "workload": [{**calls, "with": write}],
+        "faults": [{"at": "50ms", "until": "150ms", "partition": {"isolate": "n2"}}],
+        "checks": ["atomic-commit"],
+        "duration": "6s",
+    }
+    found = next(filter(None, (sb.explain(sb.run(scenario, seed=seed)) for seed in range(20))))
+    assert ", after the link lost Decide from n1 to n" in found.happened
+    assert not found.faults
