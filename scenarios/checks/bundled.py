@@ -1,23 +1,26 @@
-"""The bundled checks, with their descriptions and parameters."""
+"""The bundled checks. One `Check` here registers a check for scenarios, reports and the manual."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from splitbrain.protocols.contract import declaration_of
-from splitbrain.scenarios.checks import convergence, leadership, maelstrom, training
+from splitbrain.scenarios.checks import contracts, convergence, leadership, maelstrom, training
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.commit import (
     SUCCESSES,
     check_atomic_commit,
     check_atomic_transactions,
+    parse_may_block,
 )
 from splitbrain.scenarios.checks.convergence import converged, watch_field
 from splitbrain.scenarios.checks.definition import Check, Checker, display_name, monitor_key
 from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
 from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
 from splitbrain.scenarios.checks.histories import (
+    SEQUENTIAL_MODELS,
     check_linearizability,
     consistency_checker,
     consistency_obligations,
@@ -25,6 +28,7 @@ from splitbrain.scenarios.checks.histories import (
 from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
 from splitbrain.scenarios.checks.isolation import isolation_checker
 from splitbrain.scenarios.checks.leadership import check_eventual_leader, watch_leaders
+from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_models
 from splitbrain.scenarios.checks.ordering import check_snapshots
 from splitbrain.scenarios.checks.progress import check_progress
 from splitbrain.scenarios.checks.rumors import check_delivery
@@ -46,11 +50,24 @@ from splitbrain.sim.check import (
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.transactions.checker import isolation_obligations
+from splitbrain.sim.units import parse_probability
 
 
 def _from_monitor(check: str) -> Checker:
     """Return a checker that reads its result from the check's runtime monitor."""
     return lambda run, p: run.attached[monitor_key(check, p)].result()
+
+
+def _history_check(name: str, text: str, checker: Checker | None = None) -> Check:
+    """Define the check of a consistency model. Its ``model`` is a data type, or "" to infer one."""
+    return Check(
+        name,
+        text,
+        HISTORY_PARAMETERS,
+        checker or consistency_checker(name),
+        obligations=consistency_obligations(name),
+        parsers={"model": lambda value: "" if value == "" else SEQUENTIAL_MODELS.parse(value)},
+    )
 
 
 CUSTOM_INVARIANT = "a custom invariant (that=module:function)"
@@ -70,6 +87,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"]),
             ),
             obligations=(detectors.STRONG_COMPLETENESS,),
+            contract=contracts.DETECTOR,
         ),
         Check(
             "eventual-strong-accuracy",
@@ -82,6 +100,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 ),
             ),
             obligations=(detectors.EVENTUAL_STRONG_ACCURACY,),
+            contract=contracts.DETECTOR,
         ),
         Check(
             "eventually-perfect",
@@ -95,6 +114,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 ),
             ),
             obligations=detectors.EVENTUALLY_PERFECT_OBLIGATIONS,
+            contract=contracts.DETECTOR,
         ),
         Check(
             "strong-accuracy",
@@ -105,6 +125,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 lambda r, run, p: detectors.check_strong_accuracy(r, p["bound_us"]),
             ),
             obligations=(detectors.STRONG_ACCURACY,),
+            contract=contracts.DETECTOR,
         ),
         Check(
             "timely-detection",
@@ -113,6 +134,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {**_BOUND, "trust_us": 0, "memory_us": 0, "max_mistake_us": 0, "pause_guard_us": 0},
             per_detector(detector_timing.DETECTION_TIME, check_timing),
             obligations=detector_timing.OBLIGATIONS,
+            contract=contracts.DETECTOR,
         ),
         Check(
             "delivered-to-all",
@@ -120,6 +142,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"bound_us": None},
             check_delivery,
             obligations=gossip.OBLIGATIONS,
+            contract=contracts.GOSSIP,
         ),
         Check(
             "reliable-broadcast",
@@ -128,6 +151,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"bound_us": None},
             check_reliable_broadcast,
             obligations=broadcast.RELIABLE_OBLIGATIONS,
+            contract=contracts.BROADCAST,
         ),
         Check(
             "fifo-order",
@@ -135,6 +159,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {},
             order_checker(broadcast.check_fifo_order, needs_sends=True),
             obligations=(broadcast.FIFO_ORDER,),
+            contract=contracts.BROADCAST,
         ),
         Check(
             "causal-order",
@@ -142,6 +167,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {},
             order_checker(broadcast.check_causal_order, needs_sends=True),
             obligations=(broadcast.CAUSAL_ORDER,),
+            contract=contracts.BROADCAST,
         ),
         Check(
             "total-order",
@@ -149,6 +175,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {},
             order_checker(broadcast.check_total_order),
             obligations=(broadcast.TOTAL_ORDER,),
+            contract=replace(contracts.BROADCAST, required=("Delivered",)),
         ),
         Check(
             "replicated-log",
@@ -185,43 +212,27 @@ BUNDLED_CHECKS: dict[str, Check] = {
             lambda cluster, p: invariants.Finally(cluster, invariant_of(p["that"])),
             obligations=invariants.OBLIGATIONS,
         ),
-        Check(
+        _history_check(
             "linearizable",
             "every operation appears to take effect atomically between its invocation and response",
-            HISTORY_PARAMETERS,
             check_linearizability,
-            obligations=consistency_obligations("linearizable"),
         ),
-        Check(
+        _history_check(
             "sequential",
             "all results fit one total order of operations that keeps each client's program order",
-            HISTORY_PARAMETERS,
-            consistency_checker("sequential"),
-            obligations=consistency_obligations("sequential"),
         ),
-        Check(
-            "causal",
-            "no client observes an effect without its causes (causal memory)",
-            HISTORY_PARAMETERS,
-            consistency_checker("causal"),
-            obligations=consistency_obligations("causal"),
-        ),
+        _history_check("causal", "no client observes an effect without its causes (causal memory)"),
         *(
-            Check(
-                name,
-                MODELS[name].promise,
-                HISTORY_PARAMETERS,
-                consistency_checker(name),
-                obligations=consistency_obligations(name),
-            )
+            _history_check(name, MODELS[name].promise)
             for name in ("pram", *weaker_models("pram"), "writes-follow-reads")
         ),
-        Check(
-            "eventual",
-            "all reads return the same value once a given time has passed since the last update",
-            {"model": "", "within_us": 1_000_000},
-            consistency_checker("eventual"),
-            obligations=consistency_obligations("eventual"),
+        replace(
+            _history_check(
+                "eventual",
+                "all reads return the same value once a given time has passed since the last "
+                "update",
+            ),
+            parameters={"model": "", "within_us": 1_000_000},
         ),
         Check(
             "progress",
@@ -247,6 +258,8 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"bound_us": 0, "may_block": "any-crash"},
             check_atomic_commit,
             obligations=commit.OBLIGATIONS,
+            contract=contracts.COMMIT,
+            parsers={"may_block": parse_may_block},
         ),
         Check(
             "atomic-transactions",
@@ -293,6 +306,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             ),
             lambda cluster, p: agreement.AcceptorMonitor(cluster),
             obligations=agreement.OBLIGATIONS,
+            contract=contracts.CONSENSUS,
         ),
         Check(
             "mutual-exclusion",
@@ -301,6 +315,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             lambda run, p: run.attached["mutual-exclusion"].check(run.honest(run.stream)),
             lambda cluster, p: mutual_exclusion.InsideMonitor(cluster),
             obligations=mutual_exclusion.OBLIGATIONS,
+            contract=contracts.MUTEX,
         ),
         Check(
             "snapshots",
@@ -311,6 +326,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 node.process for node in cluster.nodes.values()
             ),
             obligations=snapshots.OBLIGATIONS,
+            contract=contracts.SNAPSHOTS,
         ),
         Check(
             "clock-condition",
@@ -318,6 +334,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {},
             lambda run, p: clocks.check_clock_condition(run.honest(run.settled)),
             obligations=clocks.OBLIGATIONS,
+            contract=contracts.CLOCKS,
         ),
         Check(
             "all-reduce",
@@ -325,6 +342,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"bound_us": 0},
             training.check_all_reduce,
             obligations=all_reduce.OBLIGATIONS,
+            contract=contracts.ALL_REDUCE,
         ),
         Check(
             "training-goodput",
@@ -332,6 +350,8 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"at_least": 0.9},
             training.check_training_goodput,
             obligations=training.OBLIGATIONS,
+            contract=contracts.TRAINING,
+            parsers={"at_least": parse_probability},
         ),
         Check(
             "maelstrom",
@@ -339,6 +359,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             maelstrom.PARAMETERS,
             maelstrom.check_maelstrom,
             obligations=maelstrom.OBLIGATIONS,
+            parsers={"consistency_models": parse_consistency_models},
         ),
         Check(
             "converged",
@@ -350,3 +371,4 @@ BUNDLED_CHECKS: dict[str, Check] = {
         ),
     )
 }
+CHECK_CONTRACTS = {name: one.contract for name, one in BUNDLED_CHECKS.items() if one.contract}

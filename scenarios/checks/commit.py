@@ -16,6 +16,7 @@ from splitbrain.sim.check.commit import (
     AC3,
     AC4,
     AC5,
+    MAY_BLOCK,
     OBLIGATIONS,
     check_commit_properties,
     collect_transactions,
@@ -26,9 +27,17 @@ from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Call, Model, analyse_history
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.from_simulation import history_from_records
+from splitbrain.sim.validation import unknown_name_error
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+
+
+def parse_may_block(value: object) -> str:
+    """Validate the condition under which a transaction may stay in doubt."""
+    if value in MAY_BLOCK:
+        return str(value)
+    raise unknown_name_error(value, MAY_BLOCK, "a blocking condition")
 
 
 def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result:

@@ -8,7 +8,7 @@ finding that rests on the absence of an observation that the protocol is not kno
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from itertools import pairwise
 from math import isfinite
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -138,12 +138,12 @@ class Contract:
         return " and ".join(f"ctx.observe({self.signature(name)})" for name in names)
 
 
-_DETECTOR = Contract(
+DETECTOR = Contract(
     {name: {"detector": _TEXT.optional(), "peer": _NODE} for name in ("Suspect", "Trust")},
     absences={"strong-completeness": "Suspect", "eventual-strong-accuracy": "Trust"},
 )
-_GOSSIP = Contract({"Learned": {"rumor": _ANY}}, ("Learned",))
-_BROADCAST = Contract(
+GOSSIP = Contract({"Learned": {"rumor": _ANY}}, ("Learned",))
+BROADCAST = Contract(
     {
         "Sent": {"number": _ANY, "content": _ANY},
         "Delivered": {"sender": _NODE, "number": _ANY, "content": _ANY},
@@ -151,7 +151,7 @@ _BROADCAST = Contract(
     ("Sent", "Delivered"),
     {"no-creation": "Sent", "all-deliver": "Delivered"},
 )
-_COMMIT = Contract(
+COMMIT = Contract(
     {
         "Began": {"tx": _TX, "participants": _NODES},
         "Voted": {"tx": _TX, "yes": _ANSWER},
@@ -162,12 +162,12 @@ _COMMIT = Contract(
     ("Began", "Voted", "Decided"),
     {"AC3": "Voted", "AC5": "Decided"},
 )
-_CONSENSUS = Contract(
+CONSENSUS = Contract(
     {name: {"value": _ANY} for name in ("Proposed", "Chosen", "Decided")},
     ("Chosen|Decided",),
 )
-_MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
-_CLOCKS = Contract({"Stamped": _STAMP}, ("Stamped",))
+MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
+CLOCKS = Contract({"Stamped": _STAMP}, ("Stamped",))
 _VALUES = _Field(
     "a non-empty tuple of finite numbers",
     lambda v, _: (
@@ -176,7 +176,7 @@ _VALUES = _Field(
         and all(type(n) is int or (type(n) is float and isfinite(n)) for n in v)
     ),
 )
-_ALL_REDUCE = Contract(
+ALL_REDUCE = Contract(
     {
         "Contributed": {"collective": _ANY, "ranks": _NODES, "values": _VALUES},
         "Reduced": {"collective": _ANY, "values": _VALUES},
@@ -190,7 +190,7 @@ _SCHEDULE = _Field(
         v is None or (isinstance(v, tuple) and [*map(type, v)] == [int, int] and v[0] > 0 <= v[1])
     ),
 )
-_TRAINING = Contract(
+TRAINING = Contract(
     {
         "JobPhase": {
             "phase": _Field(f"one of {', '.join(PHASES)}", lambda v, _: v in PHASES),
@@ -203,44 +203,30 @@ _TRAINING = Contract(
     },
     ("JobPhase",),
 )
+SNAPSHOTS = Contract(
+    {"Recorded": {"snapshot": _ANY, "balance": _AMOUNT, "arrived": _AMOUNT}}, ("Recorded",)
+)
 
-CHECK_CONTRACTS: Mapping[str, Contract] = {
-    **dict.fromkeys(("strong-completeness", "strong-accuracy"), _DETECTOR),
-    **dict.fromkeys(("eventual-strong-accuracy", "eventually-perfect"), _DETECTOR),
-    "timely-detection": _DETECTOR,
-    "delivered-to-all": _GOSSIP,
-    **dict.fromkeys(("reliable-broadcast", "fifo-order", "causal-order"), _BROADCAST),
-    "total-order": replace(_BROADCAST, required=("Delivered",)),
-    "atomic-commit": _COMMIT,
-    "agreement": _CONSENSUS,
-    "mutual-exclusion": _MUTEX,
-    "snapshots": Contract(
-        {"Recorded": {"snapshot": _ANY, "balance": _AMOUNT, "arrived": _AMOUNT}}, ("Recorded",)
-    ),
-    "all-reduce": _ALL_REDUCE,
-    "training-goodput": _TRAINING,
-    "clock-condition": _CLOCKS,
-}
 METRIC_CONTRACTS: Mapping[str, Contract] = {
-    **dict.fromkeys(("qos", "qos-pairs", "qos-over-seeds", "false-suspicions"), _DETECTOR),
-    "gossip": _GOSSIP,
-    "broadcasts": _BROADCAST,
-    "in-doubt": _COMMIT,
+    **dict.fromkeys(("qos", "qos-pairs", "qos-over-seeds", "false-suspicions"), DETECTOR),
+    "gossip": GOSSIP,
+    "broadcasts": BROADCAST,
+    "in-doubt": COMMIT,
     "decisions": Contract({"Chosen": {}, "Decided": {}}, ("Chosen|Decided",)),
-    "critical-sections": _MUTEX,
-    "collectives": _ALL_REDUCE,
-    "training": _TRAINING,
-    "clocks": _CLOCKS,
+    "critical-sections": MUTEX,
+    "collectives": ALL_REDUCE,
+    "training": TRAINING,
+    "clocks": CLOCKS,
 }
 
 
-def check_under_contract(
-    run: RunResult, check: str, evaluate: Callable[[], Result | dict[str, Result]]
+def evaluate_under(
+    contract: Contract,
+    run: RunResult,
+    check: str,
+    evaluate: Callable[[], Result | dict[str, Result]],
 ) -> Result | dict[str, Result]:
     """Evaluate a check, but return Unknown if its observations are malformed or missing."""
-    contract = CHECK_CONTRACTS.get(check)
-    if contract is None:
-        return evaluate()
     if needs := _unmet_need(run, contract):
         return _lacking(check, "nothing was checked", needs)
     found = evaluate()
@@ -254,7 +240,7 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
     if isinstance(result, Unknown):
         missing = contract.missing(run)
         return _lacking(check, result.why, contract.needs(missing), result) if missing else result
-    is_violated, is_detector = isinstance(result, Violated), contract is _DETECTOR
+    is_violated, is_detector = isinstance(result, Violated), contract is DETECTOR
     kind = contract.absences.get(result.rule) if is_violated else "Suspect" * is_detector
     if not kind or _is_instrumented(run, kind):
         return result
@@ -329,6 +315,6 @@ def skipped_metrics(run: RunResult, metrics: Mapping[str, Any]) -> dict[str, str
 
 def _unmet_need(run: RunResult, contract: Contract) -> str | None:
     mismatch = contract.mismatch(run)
-    if mismatch is None and contract is _DETECTOR and not detector_names(run):
+    if mismatch is None and contract is DETECTOR and not detector_names(run):
         return DETECTOR_NEEDS
     return mismatch

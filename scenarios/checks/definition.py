@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.result import Obligation, Result
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.checks.contracts import Contract
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import Cluster
 
@@ -30,6 +31,8 @@ class Check:
         evaluate: Computes the result after the run.
         attach: If set, called before the run starts to install a runtime monitor.
         obligations: The rules that it can report. A user's function declares none in advance.
+        contract: The observations that it reads, which are validated before it is evaluated.
+        parsers: A parser for each parameter whose default's type does not say what is valid.
     """
 
     id: str
@@ -37,7 +40,10 @@ class Check:
     parameters: Mapping[str, int | float | str | None]
     evaluate: Checker
     attach: Callable[[Cluster, Parameters], Any] | None = None
-    obligations: tuple[Obligation, ...] = field(default=(), kw_only=True)
+    _: KW_ONLY
+    obligations: tuple[Obligation, ...] = ()
+    contract: Contract | None = None
+    parsers: Mapping[str, Callable[[object], object]] = field(default_factory=dict)
 
 
 def display_name(check: str, parameters: Parameters) -> str:

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.checker_inputs import declared_detectors
 from splitbrain.scenarios.checks.definition import Check
-from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS
-from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_models
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec
 from splitbrain.scenarios.process.class_loading import invariant_of
-from splitbrain.sim.check.commit import MAY_BLOCK
-from splitbrain.sim.units import parse_duration, parse_probability
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
     FieldError,
     FieldErrors,
@@ -51,7 +48,8 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
     chosen: dict[str, Any] = {}
     for key, name in known.items():
         default = check.parameters[name]
-        read = _reader(check, name, default)
+        by_type = parse_duration if name.endswith("_us") else partial(_same_type_as, default)
+        read = check.parsers.get(name, by_type)
         if name == "that":
             what = f"a function, such as {check.id}: {{{key}: mychecks:one_leader}}"
             chosen[name] = fields.read_required(key, _function, what)
@@ -64,37 +62,12 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
     return CheckSpec(check.id, chosen)
 
 
-def _reader(check: Check, name: str, default: object) -> Callable[[object], object]:
-    """Return the parser for a check parameter, chosen by its name and default value."""
-    named = {
-        "model": _model,
-        "consistency_models": parse_consistency_models,
-        "may_block": _may_block,
-    }
-    if name in named and check.id in CHECKS:  # a user's check has its own meanings for them
-        return named[name]
-    if (check.id, name) == ("training-goodput", "at_least"):
-        return parse_probability
-    return parse_duration if name.endswith("_us") else partial(_same_type_as, default)
-
-
 def _function(value: object) -> str:
     """Validate that ``value`` is a ``module:function`` path to an importable invariant."""
     if not isinstance(value, str):
         raise FieldError(value, "module:function")
     invariant_of(value)
     return value
-
-
-def _model(value: object) -> str:
-    """Validate the name of the data type to check a history against; "" means auto-detect."""
-    return "" if value == "" else SEQUENTIAL_MODELS.parse(value)
-
-
-def _may_block(value: object) -> str:
-    if value in MAY_BLOCK:
-        return str(value)
-    raise unknown_name_error(value, MAY_BLOCK, "a blocking condition")
 
 
 def _same_type_as(default: object, value: object) -> object:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -9,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.scenarios.checks.after_faults import describe_stall
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
-from splitbrain.scenarios.checks.contracts import check_under_contract
+from splitbrain.scenarios.checks.contracts import evaluate_under
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
@@ -55,6 +56,14 @@ def _parameters(spec: CheckSpec) -> Parameters:
 
 
 _STARTUP = Obligation("never-ready", "runs")
+
+
+def check_under_contract(
+    run: RunResult, check: str, evaluate: Callable[[], Result | dict[str, Result]]
+) -> Result | dict[str, Result]:
+    """Evaluate a check, under its contract if it has one."""
+    contract = CHECKS[check].contract
+    return evaluate() if contract is None else evaluate_under(contract, run, check, evaluate)
 
 
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:

@@ -71,7 +71,7 @@ def test_a_former_name_gives_the_current_object():
             name, _, keyword = old.removesuffix(")").partition("(")
             cls, _, member = name.rpartition(".")
             owner = getattr(module, cls) if cls else module
-            home, _, current = new.rpartition(":")
+            home, _, current = new.removeprefix("^").rpartition(":")
             if keyword:
                 assert new in signature(getattr(owner, member)).parameters, (path, old)
             elif member.startswith("+"):

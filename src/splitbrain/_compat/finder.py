@@ -74,7 +74,7 @@ def _moved_name(module: str, old: str) -> object:
     home, _, name = renamed_names()[module].get(old, "").rpartition(":")
     if not home:
         raise AttributeError(f"module {module!r} has no attribute {old!r}")
-    return getattr(import_module(home), name)
+    return getattr(import_module(home.removeprefix("^")), name)
 
 
 def _protect_exports(path: str, package: ModuleType) -> None:
@@ -137,8 +137,8 @@ def _bind_former_names(module: ModuleType, renamed: dict[str, str]) -> None:
     exported = vars(module).get("__all__", ())
     for old, new in members.pop("", {}).items():
         home, _, name = new.rpartition(":")
-        source = import_module(home) if home else module
-        if home and not hasattr(source, name):  # it is still importing this module
+        source = None if home.startswith("^") else import_module(home) if home else module
+        if home and not hasattr(source, name):  # a higher layer, or still importing this module
             vars(module)["__getattr__"] = partial(_moved_name, module.__name__)
             continue
         setattr(module, old, getattr(source, name))

@@ -18,7 +18,8 @@ from splitbrain.protocols.values import Log, Map
 from splitbrain.report.explanation import explain
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.run_summary import report
-from splitbrain.scenarios.checks.contracts import CHECK_CONTRACTS, METRIC_CONTRACTS
+from splitbrain.scenarios.checks.bundled import CHECK_CONTRACTS
+from splitbrain.scenarios.checks.contracts import METRIC_CONTRACTS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.sim.explore.explorer import explore

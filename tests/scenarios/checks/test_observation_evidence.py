@@ -10,7 +10,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols.commit.messages import Voted  # imported, which must not matter
 from splitbrain.protocols.contract import OBSERVATION_ROLES
-from splitbrain.scenarios.checks.contracts import CHECK_CONTRACTS
+from splitbrain.scenarios.checks.bundled import CHECK_CONTRACTS
 from splitbrain.sim.check.commit import check_commit_properties, collect_transactions
 from splitbrain.sim.check.stream import NodeEvent
 from tests.scenarios.checks.scripted import Actor, Mixed, play, value
