@@ -7,7 +7,7 @@ often masks the bugs that another would expose.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -30,40 +30,36 @@ from splitbrain.sim.faults.faults import (
     Targets,
     node_targets,
 )
+from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, Condition
 from splitbrain.sim.faults.targets import ALL
 
 _SHARE_NOISY = 0.3
 _MIN_FAULTS = 4
 _FOREVER = 2**63
-_WEIGHTS = {
-    **{"crash": 2, "restart": 2, "pause": 1, "isolate": 2, "split": 2, "one-way": 2},
-    **{"bridge": 1, "hold": 1, "delay": 1, "lost-replies": 1},
-}
 
 
 def possible_kinds(model: FaultModel, has_clients: bool) -> list[str]:
     """Return the kinds of fault that fit the assumptions and the size of the cluster."""
-    nodes, recovers = len(model.crashes), bool(model.nodes_that("recover"))
     crashes = model.assumptions.max_failures != 0
     is_limited = model.assumptions.max_failures is not None
     may_stop = any(some and (size or is_limited) for some, size in model.minorities("stop"))
-    is_possible = {
-        "crash": crashes and recovers,
-        "restart": crashes and recovers,
-        "crash-stop": crashes and may_stop,
-        "pause": model.is_asynchronous,
-        **dict.fromkeys(("isolate", "one-way"), model.allows_loss and nodes > 1),
-        **dict.fromkeys(("split", "bridge"), model.allows_loss and nodes > 2),
-        "hold": model.is_asynchronous and nodes > 1,
-        "delay": nodes > 1 and (model.is_asynchronous or model.spare_delay_us > 0),
-        "lost-replies": model.allows_loss and has_clients,
+    holds: dict[Condition, object] = {
+        "recovery": crashes and model.nodes_that("recover"),
+        "stop": crashes and may_stop,
+        "asynchrony": model.is_asynchronous,
+        "loss": model.allows_loss,
+        "lost replies": model.allows_loss and has_clients,
+        "delay": model.is_asynchronous or model.spare_delay_us > 0,
     }
-    return [kind for kind, possible in is_possible.items() if possible]
+    fitting = (kind for kind in AUTO_KINDS.values() if kind.nodes <= len(model.crashes))
+    return [kind.name for kind in fitting if holds.get(kind.needs)]
 
 
 @dataclass(slots=True)
 class FaultPlanner:
     """Draws the faults of one seed.
+
+    Each kind with a weight has a method of its name: ``_one_way`` draws a ``one-way`` fault.
 
     Attributes:
         calls_us: The times of the operations that are known in advance, in order.
@@ -88,7 +84,7 @@ class FaultPlanner:
         kinds = possible_kinds(self.model, bool(self.clients))
         if self.pilot.leader_role:
             self._leader_share = self.draw.choice((0, 0.3, 0.7, 1))
-        timed = [kind for kind in kinds for _ in range(_WEIGHTS.get(kind, 0))]
+        timed = [kind for kind in kinds for _ in range(AUTO_KINDS[kind].weight)]
         if permanent_crash:
             self._crash_for_good("stop", "recover", at_least=int(len(self._nodes) > 1))
         elif "crash-stop" in kinds and (not timed or self.draw.chance(0.7)):
@@ -121,7 +117,8 @@ class FaultPlanner:
             start_us = self._during_next_call(at_us, gap_us) if follows_calls else at_us
             until_us = min(start_us + draw.time(for_us), line.heal_us)
             if start_us < until_us:
-                self._faults += _KINDS[draw.choice(kinds)](self, start_us, until_us)
+                sampler = getattr(self, f"_{draw.choice(kinds).replace('-', '_')}")
+                self._faults += sampler(start_us, until_us)
             at_us += step_us
 
     def _during_next_call(self, at_us: int, within_us: int) -> int:
@@ -281,20 +278,6 @@ class FaultPlanner:
             self._faults.append(
                 Link(at_us=at_us, until_us=until_us, src=(ALL,), dst=(ALL,), **options)
             )
-
-
-_KINDS: dict[str, Callable[[FaultPlanner, int, int], Iterator[Fault]]] = {
-    "crash": FaultPlanner._crash,
-    "restart": FaultPlanner._restart,
-    "pause": FaultPlanner._pause,
-    "isolate": FaultPlanner._isolate,
-    "split": FaultPlanner._split,
-    "one-way": FaultPlanner._one_way,
-    "bridge": FaultPlanner._bridge,
-    "hold": FaultPlanner._hold,
-    "delay": FaultPlanner._delay,
-    "lost-replies": FaultPlanner._lost_replies,
-}
 
 
 def _overlaps(fault: Fault, from_us: int, until_us: int) -> bool:

@@ -16,12 +16,12 @@ from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import Timeline
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, Condition
 from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.programs.lifecycle import AsyncioNode
 from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
 from splitbrain.sim.units import format_duration
 
-_CLOCK_WEIGHTS = {"clock-skew": 2, "clock-step": 2, "clock-drift": 1}
 _SHARE_CLOCKS, _SHARE_SLOW_DISK, _SHARE_AIMED_CRASHES = 0.6, 0.4, 0.5
 
 
@@ -59,19 +59,17 @@ class HostFaults:
 
     def _applicable(self) -> dict[str, tuple[str, ...]]:
         """Map each kind that could affect the system to the assumptions that switch it on."""
-        scenario, model, kinds = self.scenario, self.model, dict[str, tuple[str, ...]]()
+        scenario, model = self.scenario, self.model
         # More errors on top of the scenario's own could exceed the bounds.
-        if not scenario.clocks and not any(isinstance(x, f.CLOCK_FAULTS) for x in scenario.faults):
-            if any(spec_of(cls).clock for cls in scenario.kinds.classes):
-                kinds["clock-skew"] = ("max_clock_skew",)
-                kinds["clock-step"] = ("max_clock_skew", "clock_steps")
-            kinds["clock-drift"] = ("max_drift",)
+        is_set = scenario.clocks or any(isinstance(x, f.CLOCK_FAULTS) for x in scenario.faults)
         may_slow_down = scenario.disk_sync is None or self._has_declared_fsync
-        if may_slow_down and model.is_asynchronous and self._writers(files=False):
-            kinds["slow-disk"] = ("max_fsync",)
-        if model.assumptions.max_failures != 0 and self._crash_targets:
-            kinds["crash-in-write"] = ("max_fsync",)
-        return kinds
+        holds: dict[Condition, object] = {
+            "clocks": not is_set,
+            "wall clock": not is_set and any(spec_of(cls).clock for cls in scenario.kinds.classes),
+            "disks": may_slow_down and model.is_asynchronous and self._writers(files=False),
+            "files": model.assumptions.max_failures != 0 and self._crash_targets,
+        }
+        return {name: one.enabled_by for name, one in AUTO_KINDS.items() if holds.get(one.needs)}
 
     def not_tried(self) -> dict[str, list[str]]:
         """Map each kind that could affect the system, but is off, to the assumptions it lacks."""
@@ -94,7 +92,7 @@ class HostFaults:
         # With separate streams, switching off one of the three leaves the others as they were.
         clock, disk, crash = (replace(draw, rng=Random(draw.rng.getrandbits(64))) for _ in range(3))
         # A seed has only one kind of clock fault, or their errors would add up.
-        weighted = [kind for kind in kinds for _ in range(_CLOCK_WEIGHTS.get(kind, 0))]
+        weighted = [kind for kind in kinds for _ in range(AUTO_KINDS[kind].weight)]
         match clock.choice(weighted) if weighted and clock.chance(_SHARE_CLOCKS) else None:
             case "clock-skew":
                 clocks = self._skew(clock)

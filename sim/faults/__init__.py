@@ -6,7 +6,8 @@
 * `inject` schedules a plan on a cluster. `target_resolver` selects each fault's nodes,
   `node_effects` and `network_effects` apply it, and `usage` records what it affected.
 * `network_faults` has the network rules, and `in_flight` the operations on in-flight messages.
-* `nemesis` generates random plans within the limits of a `nemesis_spec`, using `nemesis_kinds` and
-  `nemesis_rng`. `nemesis_options` holds per-kind options, and `downtime` enforces ``max_down``.
+* `nemesis_kinds` registers the kinds of random fault, for all nemeses.
+* `nemesis` generates random plans within the limits of a `nemesis_spec`, using `nemesis_rng`.
+  `nemesis_options` holds per-kind options, and `downtime` enforces ``max_down``.
 * `triggers` starts faults on protocol events, and `trigger_syntax` parses those events.
 """

@@ -1,15 +1,16 @@
-"""The fault kinds that the nemesis can generate, with a generator function for each.
+"""The kinds of random fault. One `Kind` in the table at the end registers one for all nemeses.
 
-A kind is a fault keyword (``pause``) or a keyword and a variant (``partition:ring``). Generators
-draw targets, times and magnitudes from a :class:`~splitbrain.sim.faults.nemesis_rng.FaultSampler`.
+A kind is a fault keyword (``pause``) or a keyword and a variant (``partition:ring``). The functions
+here draw its faults for the explicit nemesis, from a `FaultSampler`. Its record also says whether
+and how ``nemesis: auto`` and Hypothesis draw it, and how coverage reports name it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Any
+from typing import Any, Literal, NamedTuple
 
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.faults.faults import (
@@ -44,6 +45,63 @@ _LATE_DUPLICATE = "link:late-duplicate"
 _LATE_BY_US = (SECOND, 5 * SECOND)
 
 
+Condition = Literal[
+    "recovery",  # some node may crash and restart
+    "stop",  # some node may crash for good
+    "asynchrony",
+    "loss",
+    "lost replies",  # loss, and clients that retry
+    "delay",  # asynchrony, or a bound on delay that the links do not use up
+    "clocks",  # the scenario does not set the clocks itself
+    "wall clock",  # the same, and some node reads its clock
+    "disks",  # some node stores something, and may be slowed down
+    "files",  # some node writes files, and may crash and restart
+]
+
+
+class Auto(NamedTuple):
+    """How ``nemesis: auto`` draws a kind, with a sampler of that name in ``scenarios/auto``.
+
+    Attributes:
+        rank: Its position among auto's kinds. Seeds depend on the order, so a new kind goes last.
+        needs: What the system and its assumptions must allow.
+        weight: Its odds against the kinds that it competes with; 0 if it is drawn separately.
+        nodes: Minimum cluster size.
+        enabled_by: The assumptions that must be set, for a fault of a clock or a disk.
+        label: Its name in coverage reports, if that is not the kind's; "" if they omit it.
+    """
+
+    rank: int
+    name: str
+    needs: Condition
+    weight: int = 0
+    nodes: int = 1
+    enabled_by: tuple[str, ...] = ()
+    label: str | None = None
+
+
+Where = Literal["node", "mid-step", "links", "sender", "partition", "one-way", "bridge", "twin"]
+
+
+class Strategy(NamedTuple):
+    """How Hypothesis draws a kind, in ``fault_plans``.
+
+    Attributes:
+        rank: Its position in ``FAULT_WORDS``. Faults shrink towards the first kind.
+        where: What the fault affects.
+        values: For each other field: a value, or a tuple or range that shrinks towards its start.
+        word: Its name in ``FAULT_WORDS``, if that is not the kind's.
+        asked: Whether it is generated only when requested by name.
+    """
+
+    rank: int
+    fault: type[Fault]
+    where: Where = "node"
+    values: Mapping[str, object] = {}
+    word: str = ""
+    asked: bool = False
+
+
 @dataclass(frozen=True, slots=True)
 class Kind:
     """A kind of fault that the nemesis can generate.
@@ -56,6 +114,9 @@ class Kind:
         asked: Whether it is generated only when requested by name.
         base: The kind of which it is a special case. A bare keyword selects no special case.
         options: The options that a nemesis configuration gives it.
+        without: Which of the options ``targets`` and ``for`` do not apply to it.
+        auto: The ways in which ``nemesis: auto`` draws it.
+        strategy: How Hypothesis draws it, if it does.
     """
 
     name: str
@@ -67,6 +128,9 @@ class Kind:
     asked: bool = False
     base: str = ""
     options: KindOptions = NO_OPTIONS
+    without: tuple[str, ...] = ()
+    auto: Sequence[Auto] = field(default=(), compare=False)
+    strategy: Strategy | None = field(default=None, compare=False)
 
     @property
     def keyword(self) -> str:
@@ -99,8 +163,8 @@ class Kind:
     def accepts_option(self, option: str) -> bool:
         """Return whether this kind of fault supports the given scenario-file option."""
         return {
-            "targets": self.name not in _WITHOUT_TARGETS,
-            "for": self.name not in _WITHOUT_DURATION,
+            "targets": "targets" not in self.without,
+            "for": "for" not in self.without,
             "by": self.name == _LATE_DUPLICATE,
             "escape": self.keyword == "crash",
         }.get(option, self.lines == 1 and not self.needs_named_targets)
@@ -246,32 +310,20 @@ def _draw_one_way_groups(sampler: FaultSampler) -> tuple[Targets, ...]:
     return sampler.nodes_to_targets(nodes[:cut]), sampler.nodes_to_targets(nodes[cut:end])
 
 
-_PARTITION_SHAPES: Mapping[Shape, tuple[int, Callable[[FaultSampler], tuple[Targets, ...]]]] = {
-    "groups": (2, _draw_partition_groups),
-    "one_way": (2, _draw_one_way_groups),
-    "isolate": (2, lambda sampler: (sampler.draw_any_number_of_targets(),)),
-    "majority": (3, lambda sampler: (sampler.draw_single_target(),)),
-    "minority": (3, lambda sampler: (sampler.draw_single_target(),)),
-    "ring": (4, lambda sampler: ()),
-    "bridge": (
-        3,
-        lambda sampler: (
-            (sampler.draw_single_target(),)
-            if sampler.target_pool or sampler.draw_bool_one_in(2)
-            else ()
-        ),
-    ),
-    "halves": (2, lambda sampler: ()),
-}
-"""For each partition shape: the minimum cluster size and a function that draws its groups."""
+def _draw_bridge(sampler: FaultSampler) -> tuple[Targets, ...]:
+    is_named = sampler.target_pool or sampler.draw_bool_one_in(2)
+    return (sampler.draw_single_target(),) if is_named else ()
 
 
-def _draw_partition(shape: Shape, sampler: FaultSampler) -> tuple[Fault, ...]:
-    groups = _PARTITION_SHAPES[shape][1](sampler)
-    keep = sampler.draw_bool_one_in(4)
-    return (
-        Partition(**sampler.draw_timing_fields(), shape=shape, groups=groups, keep_in_flight=keep),
-    )
+def _partition(
+    shape: Shape, draw_groups: Callable[[FaultSampler], tuple[Targets, ...]], **more: Any
+) -> Kind:
+    def draw(sampler: FaultSampler) -> tuple[Fault, ...]:
+        groups, keep = draw_groups(sampler), sampler.draw_bool_one_in(4)
+        window = sampler.draw_timing_fields()
+        return (Partition(**window, shape=shape, groups=groups, keep_in_flight=keep),)
+
+    return Kind(f"partition:{shape}", draw, **more)
 
 
 def _draw_single_isolation(sampler: FaultSampler) -> tuple[Fault, ...]:
@@ -303,30 +355,16 @@ def _draw_delay_and_jitter(sampler: FaultSampler) -> dict[str, Any]:
     return {"delay_us": delay_us, "jitter_us": delay_us * sampler.rng.randrange(11) // 10}
 
 
-_EFFECTS: Mapping[str, Callable[[FaultSampler], dict[str, Any]]] = {
-    "loss": lambda sampler: {"loss": sampler.draw_probability()},
-    "delay": _draw_delay_and_jitter,
-    "duplicate": lambda sampler: {"duplicate": sampler.draw_probability()},
-    "corrupt": lambda sampler: {"corrupt": sampler.draw_probability()},
-    "corrupt-deliver": lambda sampler: {
-        "corrupt": sampler.draw_probability(),
-        "corrupt_mode": "deliver",
-    },
-    "reorder": lambda sampler: {
-        "reorder": sampler.draw_probability(),
-        "reorder_us": MS * sampler.draw_log_scale_int(3),
-    },
-}
+def _draw_reordering(sampler: FaultSampler) -> dict[str, Any]:
+    return {"reorder": sampler.draw_probability(), "reorder_us": MS * sampler.draw_log_scale_int(3)}
 
 
-def _draw_link_fault(effect: str, sampler: FaultSampler) -> tuple[Fault, ...]:
-    return (
-        Link(
-            **sampler.draw_timing_fields(),
-            **_draw_link_endpoints(sampler),
-            **_EFFECTS[effect](sampler),
-        ),
-    )
+def _link(effect: str, draw_effect: Callable[[FaultSampler], dict[str, Any]], **more: Any) -> Kind:
+    def draw(sampler: FaultSampler) -> tuple[Fault, ...]:
+        window = sampler.draw_timing_fields()
+        return (Link(**window, **_draw_link_endpoints(sampler), **draw_effect(sampler)),)
+
+    return Kind(f"link:{effect}", draw, nodes=2, **more)
 
 
 def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
@@ -414,61 +452,98 @@ def _draw_disk_wipe(sampler: FaultSampler) -> tuple[Fault, ...]:
 _OPEN_ENDED = "a separate plan entry ends the fault, and shrinking may remove that entry"
 _DATA_LOSS = "data loss is permanent"
 _STAYS_DOWN = "the nodes it crashes stay down"
+_NO_TARGETS, _NO_DURATION = ("targets",), ("for",)
+_SKEW, _FSYNC = ("max_clock_skew",), ("max_fsync",)
+_SHARES, _BEHIND = (1.0, 0.5, 0.1), (10 * MS, 100 * MS, 500 * MS)
+_CLOCK_ERRORS = {"by_us": (10 * MS, -10 * MS, 100 * MS, -100 * MS, SECOND, -SECOND)}
+_DRIFTS = {"ppm": (100, -100, 1_000, -1_000, 10_000, -10_000)}
 
+# Seeds depend on the order of the keywords and of each keyword's variants: add a new kind last.
 _ALL_KINDS = (
-    Kind("crash", _draw_crash, down=True),
-    Kind("crash:escape", _draw_mid_step_crash, down=True),
-    Kind(
-        "recover",
-        partial(_draw_start_and_end_faults, Crash, Recover),
-        lines=2,
-        down=True,
-        harm=_OPEN_ENDED,
-    ),
+    Kind("crash", _draw_crash, down=True,
+        auto=[Auto(1, "crash", "recovery", weight=2)],
+        strategy=Strategy(1, Crash)),
+    Kind("crash:escape", _draw_mid_step_crash, down=True,
+        auto=[Auto(16, "crash-in-write", "files", enabled_by=_FSYNC, label="crash:in-write")],
+        strategy=Strategy(2, Crash, "mid-step")),
+    Kind("recover", partial(_draw_start_and_end_faults, Crash, Recover), lines=2, down=True,
+        harm=_OPEN_ENDED),
     Kind("crash_loop", _draw_crash_loop, down=True),
-    Kind("pause", _draw_pause, down=True),
-    Kind(
-        "resume",
-        partial(_draw_start_and_end_faults, Pause, Resume),
-        lines=2,
-        down=True,
-        harm=_OPEN_ENDED,
-    ),
-    Kind("slow", _draw_slowdown),
-    Kind("clock_offset", _draw_clock_offset),
-    Kind("clock_drift", _draw_clock_drift, harm="the accumulated clock skew is permanent"),
-    Kind("clock_step", _draw_clock_step, harm="the clock jump is permanent"),
-    *(
-        Kind(f"partition:{shape}", partial(_draw_partition, shape), nodes=nodes)
-        for shape, (nodes, _) in _PARTITION_SHAPES.items()
-    ),
-    *(
-        Kind(f"link:{effect}", partial(_draw_link_fault, effect), nodes=2)
-        for effect in _EFFECTS
-        if effect != "corrupt-deliver"
-    ),
-    Kind(
-        "link:corrupt-deliver",
-        partial(_draw_link_fault, "corrupt-deliver"),
-        nodes=2,
-        harm="a node may keep a corrupted value",
-    ),
-    Kind("hold", _draw_message_hold, nodes=2),
+    Kind("pause", _draw_pause, down=True,
+        auto=[Auto(4, "pause", "asynchrony", weight=1)],
+        strategy=Strategy(3, Pause)),
+    Kind("resume", partial(_draw_start_and_end_faults, Pause, Resume), lines=2, down=True,
+        harm=_OPEN_ENDED),
+    Kind("slow", _draw_slowdown, strategy=Strategy(12, Slow, values={"factor": range(2, 101)})),
+    Kind("clock_offset", _draw_clock_offset,
+        auto=[Auto(12, "clock-skew", "wall clock", weight=2, enabled_by=_SKEW, label=""),
+              Auto(13, "clock-step", "wall clock", weight=2, enabled_by=(*_SKEW, "clock_steps"))],
+        strategy=Strategy(13, ClockOffset, values=_CLOCK_ERRORS, asked=True)),
+    Kind("clock_drift", _draw_clock_drift, harm="the accumulated clock skew is permanent",
+        auto=[Auto(14, "clock-drift", "clocks", weight=1, enabled_by=("max_drift",))],
+        strategy=Strategy(14, ClockDrift, values=_DRIFTS, asked=True)),
+    Kind("clock_step", _draw_clock_step, harm="the clock jump is permanent", without=_NO_DURATION,
+        strategy=Strategy(15, ClockStep, values=_CLOCK_ERRORS, asked=True)),
+    _partition("groups", _draw_partition_groups, nodes=2, without=_NO_TARGETS,
+        auto=[Auto(7, "split", "loss", weight=2, nodes=3)]),
+    _partition("one_way", _draw_one_way_groups, nodes=2, without=_NO_TARGETS,
+        auto=[Auto(6, "one-way", "loss", weight=2, nodes=2)],
+        strategy=Strategy(5, Partition, "one-way", word="partition:one-way")),
+    _partition("isolate", lambda sampler: (sampler.draw_any_number_of_targets(),), nodes=2,
+        auto=[Auto(5, "isolate", "loss", weight=2, nodes=2)],
+        strategy=Strategy(4, Partition, "partition", word="partition")),
+    _partition("majority", lambda sampler: (sampler.draw_single_target(),), nodes=3),
+    _partition("minority", lambda sampler: (sampler.draw_single_target(),), nodes=3),
+    _partition("ring", lambda sampler: (), nodes=4, without=_NO_TARGETS),
+    _partition("bridge", _draw_bridge, nodes=3,
+        auto=[Auto(8, "bridge", "loss", weight=1, nodes=3)],
+        strategy=Strategy(6, Partition, "bridge")),
+    _partition("halves", lambda sampler: (), nodes=2, without=_NO_TARGETS),
+    _link("loss", lambda sampler: {"loss": sampler.draw_probability()},
+        auto=[Auto(11, "lost-replies", "lost replies", weight=1)],
+        strategy=Strategy(7, Link, "links", {"loss": (1.0, 0.5, 0.2, 0.1)})),
+    _link("delay", _draw_delay_and_jitter,
+        auto=[Auto(10, "delay", "delay", weight=1, nodes=2)],
+        strategy=Strategy(8, Link, "links", {"delay_us": range(10 * MS, 401 * MS, 10 * MS)})),
+    _link("duplicate", lambda sampler: {"duplicate": sampler.draw_probability()},
+        strategy=Strategy(9, Link, "links", {"duplicate": _SHARES, "reorder_us": _BEHIND})),
+    _link("corrupt", lambda sampler: {"corrupt": sampler.draw_probability()}),
+    _link("reorder", _draw_reordering,
+        strategy=Strategy(10, Link, "links", {"reorder": _SHARES, "reorder_us": _BEHIND})),
+    _link("corrupt-deliver",
+        lambda sampler: {"corrupt": sampler.draw_probability(), "corrupt_mode": "deliver"},
+        harm="a node may keep a corrupted value"),
+    Kind("hold", _draw_message_hold, nodes=2,
+        auto=[Auto(9, "hold", "asynchrony", weight=1, nodes=2)],
+        strategy=Strategy(11, Hold, "sender")),
     Kind("release", _draw_hold_and_release, nodes=2, lines=2, harm=_OPEN_ENDED),
-    Kind("disk:slow", partial(_draw_disk_fault, "slow")),
-    Kind("disk:lose-unsynced", partial(_draw_disk_fault, "lose-unsynced"), harm=_DATA_LOSS),
-    Kind("disk:torn", partial(_draw_disk_fault, "torn"), harm=_DATA_LOSS),
-    Kind("disk:corrupt", _draw_disk_corruption, down=True, harm=_DATA_LOSS),
+    Kind("disk:slow", partial(_draw_disk_fault, "slow"),
+        auto=[Auto(15, "slow-disk", "disks", enabled_by=_FSYNC)],
+        strategy=Strategy(18, Disk, values={"kind": "slow", "delay_us": 20 * MS}, asked=True)),
+    Kind("disk:lose-unsynced", partial(_draw_disk_fault, "lose-unsynced"), harm=_DATA_LOSS,
+        strategy=Strategy(16, Disk, values={"kind": "lose-unsynced"}, asked=True)),
+    Kind("disk:torn", partial(_draw_disk_fault, "torn"), harm=_DATA_LOSS,
+        strategy=Strategy(17, Disk, values={"kind": "torn"}, asked=True)),
+    Kind("disk:corrupt", _draw_disk_corruption, down=True, harm=_DATA_LOSS, without=_NO_DURATION),
     Kind("disk:full", _draw_full_disk, down=True, harm=_STAYS_DOWN),
-    Kind("disk:wipe", _draw_disk_wipe, harm=_DATA_LOSS),
-    Kind("twin", _draw_twin, nodes=2, down=True, asked=True),
-    Kind(PERMANENT_CRASH, _draw_permanent_crash, down=True, asked=True, base="crash"),
-    Kind("crash:instant", _draw_instant_restart, down=True, asked=True, base="crash"),
+    Kind("disk:wipe", _draw_disk_wipe, harm=_DATA_LOSS, without=_NO_DURATION),
+    Kind("twin", _draw_twin, nodes=2, down=True, asked=True,
+        strategy=Strategy(19, Twin, "twin", asked=True)),
+    Kind(PERMANENT_CRASH, _draw_permanent_crash, down=True, asked=True, base="crash",
+        without=_NO_DURATION,
+        auto=[Auto(3, "crash-stop", "stop")]),
+    Kind("crash:instant", _draw_instant_restart, down=True, asked=True, base="crash",
+        without=_NO_DURATION,
+        auto=[Auto(2, "restart", "recovery", weight=2)]),
     Kind(_LATE_DUPLICATE, _draw_late_duplicate, nodes=2, asked=True, base="link:duplicate"),
     Kind("partition:one", _draw_single_isolation, nodes=2, asked=True, base="partition:isolate"),
-)
-_WITHOUT_TARGETS = ("partition:groups", "partition:one_way", "partition:ring", "partition:halves")
-_WITHOUT_DURATION = (PERMANENT_CRASH, "crash:instant", "clock_step", "disk:corrupt", "disk:wipe")
+)  # fmt: skip
 
 KINDS: Mapping[str, Kind] = {kind.name: kind for kind in _ALL_KINDS}
 """All fault kinds that the nemesis can generate, by name."""
+
+AUTO_KINDS: Mapping[str, Auto] = {
+    auto.name: auto._replace(label=kind.coverage_labels[0]) if auto.label is None else auto
+    for auto, kind in sorted((auto, kind) for kind in _ALL_KINDS for auto in kind.auto)
+}
+"""The kinds of ``nemesis: auto``, by its names for them and in its order."""

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from splitbrain.protocols.values import MS, NodeId
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.nemesis_kinds import KINDS, Where
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.targets import ALL
 from splitbrain.sim.units import parse_duration
@@ -39,28 +40,6 @@ class _TargetStrategies:
 
 
 Draw = Callable[[_TargetStrategies], AnyStrategy]
-
-
-def _node_fault_strategy_factory(**more: AnyStrategy) -> Draw:
-    """Return a function that builds a Hypothesis strategy for a fault on one node or role."""
-    return lambda targets: st.fixed_dictionaries({"targets": targets.one, **more})
-
-
-def _link_fault_strategy_factory(**more: AnyStrategy) -> Draw:
-    """Return a function that builds a Hypothesis strategy for a network fault.
-
-    The fault affects either all links or the links of one node.
-    """
-    ends = {"dst": st.just((ALL,)), **more}
-    return lambda targets: st.fixed_dictionaries({"src": st.just((ALL,)) | targets.node, **ends})
-
-
-def _mid_step_crash_strategy(targets: _TargetStrategies) -> AnyStrategy:
-    return _node_fault_strategy_factory(escape=st.integers(0, len(targets.nodes) - 1))(targets)
-
-
-def _hold_messages_strategy(targets: _TargetStrategies) -> AnyStrategy:
-    return st.fixed_dictionaries({"src": targets.one, "dst": st.just((ALL,))})
 
 
 def _partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
@@ -104,52 +83,28 @@ def _bridge_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return targets.node.map(lambda one: {"shape": "bridge", "groups": (one,)})
 
 
-def _signed_magnitude_strategy(*sizes: int) -> AnyStrategy:
-    return st.sampled_from([sign * size for size in sizes for sign in (1, -1)])
+_FIELDS: Mapping[Where, Callable[[_TargetStrategies], dict[str, AnyStrategy]]] = {
+    "node": lambda on: {"targets": on.one},
+    "mid-step": lambda on: {"targets": on.one, "escape": st.integers(0, len(on.nodes) - 1)},
+    "links": lambda on: {"src": st.just((ALL,)) | on.node, "dst": st.just((ALL,))},
+    "sender": lambda on: {"src": on.one, "dst": st.just((ALL,))},
+}
+_SIDES: Mapping[Where, Draw] = {
+    "partition": _partition_strategy,
+    "one-way": _one_way_partition_strategy,
+    "bridge": _bridge_partition_strategy,
+    "twin": _twin_fault_strategy,
+}
+"""Strategies for all fields of the faults that divide the cluster, which takes two nodes."""
 
-
-_SHARE = st.sampled_from([1.0, 0.5, 0.1])
-_BEHIND = st.sampled_from([10 * MS, 100 * MS, 500 * MS])
-_CLOCK = _node_fault_strategy_factory(
-    by_us=_signed_magnitude_strategy(10 * MS, 100 * MS, 1000 * MS)
-)
-
-_FAULTS: Mapping[str, tuple[type[f.Fault], Draw]] = {
-    "crash": (f.Crash, _node_fault_strategy_factory()),
-    "crash:escape": (f.Crash, _mid_step_crash_strategy),
-    "pause": (f.Pause, _node_fault_strategy_factory()),
-    "partition": (f.Partition, _partition_strategy),
-    "partition:one-way": (f.Partition, _one_way_partition_strategy),
-    "partition:bridge": (f.Partition, _bridge_partition_strategy),
-    "link:loss": (f.Link, _link_fault_strategy_factory(loss=st.sampled_from([1.0, 0.5, 0.2, 0.1]))),
-    "link:delay": (
-        f.Link,
-        _link_fault_strategy_factory(delay_us=st.integers(1, 40).map(lambda n: n * 10 * MS)),
-    ),
-    "link:duplicate": (f.Link, _link_fault_strategy_factory(duplicate=_SHARE, reorder_us=_BEHIND)),
-    "link:reorder": (f.Link, _link_fault_strategy_factory(reorder=_SHARE, reorder_us=_BEHIND)),
-    "hold": (f.Hold, _hold_messages_strategy),
-    "slow": (f.Slow, _node_fault_strategy_factory(factor=st.integers(2, 100))),
-    "clock_offset": (f.ClockOffset, _CLOCK),
-    "clock_drift": (
-        f.ClockDrift,
-        _node_fault_strategy_factory(ppm=_signed_magnitude_strategy(100, 1_000, 10_000)),
-    ),
-    "clock_step": (f.ClockStep, _CLOCK),
-    "disk:lose-unsynced": (f.Disk, _node_fault_strategy_factory(kind=st.just("lose-unsynced"))),
-    "disk:torn": (f.Disk, _node_fault_strategy_factory(kind=st.just("torn"))),
-    "disk:slow": (
-        f.Disk,
-        _node_fault_strategy_factory(kind=st.just("slow"), delay_us=st.just(20 * MS)),
-    ),
-    "twin": (f.Twin, _twin_fault_strategy),
+_FAULTS = {
+    how.word or kind.name: (kind, how)
+    for how, kind in sorted((kind.strategy, kind) for kind in KINDS.values() if kind.strategy)
 }
 FAULT_WORDS = tuple(_FAULTS)
 """The fault kinds that `fault_plans` can generate, as ``keyword`` or ``keyword:variant``."""
 
-_DEFAULT_KINDS = tuple(
-    word for word in FAULT_WORDS if not word.startswith(("clock", "disk", "twin"))
-)
+_DEFAULT_KINDS = tuple(word for word, (_, how) in _FAULTS.items() if not how.asked)
 
 
 def fault_plans(
@@ -186,11 +141,7 @@ def fault_plans(
         raise FieldError(until, f"a time at least 50ms after start ({start})", path=("until",))
     if max_faults < 0:
         raise FieldError(max_faults, "a whole number, at least 0", path=("max_faults",))
-    needed = [
-        word
-        for word in chosen
-        if len(nodes) >= (2 if word.startswith(("partition", "twin")) else 1)
-    ]
+    needed = [word for word in chosen if len(nodes) > 1 or _FAULTS[word][1].where not in _SIDES]
     if not needed:
         raise FieldError(nodes, "at least two nodes for partition or twin faults", path=("nodes",))
     targets = _TargetStrategies(nodes, roles)
@@ -241,20 +192,32 @@ def _expand_fault_kinds(kinds: Sequence[str]) -> list[str]:
     return words
 
 
+def _value_strategy(given: object) -> AnyStrategy:
+    if isinstance(given, range):
+        steps = st.integers(given[0] // given.step, given[-1] // given.step)
+        return steps if given.step == 1 else steps.map(lambda n: n * given.step)
+    return st.sampled_from(given) if isinstance(given, tuple) else st.just(given)
+
+
 def _fault_strategy(
     word: str, targets: _TargetStrategies, first: int, last: int, heal: bool
 ) -> st.SearchStrategy[f.Fault]:
-    cls, draw = _FAULTS[word]
+    kind, how = _FAULTS[word]
 
     def make_fault_without_end(at: int, parts: Parts) -> f.Fault:
-        return cls(at_us=at * GRAIN_US, **parts)
+        return how.fault(at_us=at * GRAIN_US, **parts)
 
     def make_fault_with_duration(at: int, length: int, parts: Parts, endless: bool) -> f.Fault:
         until_us = None if endless else min(at + length, last) * GRAIN_US
-        return cls(at_us=at * GRAIN_US, until_us=until_us, **parts)
+        return how.fault(at_us=at * GRAIN_US, until_us=until_us, **parts)
 
-    at, parts = st.integers(first, last - 1), draw(targets)
-    if cls is f.ClockStep:
+    at = st.integers(first, last - 1)
+    if how.where in _SIDES:
+        parts = _SIDES[how.where](targets)
+    else:
+        values = {name: _value_strategy(given) for name, given in how.values.items()}
+        parts = st.fixed_dictionaries({**_FIELDS[how.where](targets), **values})
+    if not kind.accepts_option("for"):
         return st.builds(make_fault_without_end, at, parts)
     endless = st.just(False) if heal else st.booleans()
     return st.builds(make_fault_with_duration, at, st.integers(1, last - first), parts, endless)

@@ -12,8 +12,8 @@ from splitbrain import testing
 from splitbrain.cli.campaign import command
 from splitbrain.scenarios.auto import generator
 from splitbrain.search.campaign.campaign import CampaignError, plan_campaign
-from splitbrain.search.campaign.definition import _AUTO_LABELS
 from splitbrain.sim.campaign.pools import ProcessPool
+from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS
 from tests.search.campaign.conftest import run
 
 pytestmark = pytest.mark.slow
@@ -74,7 +74,7 @@ def test_resumed_campaign_on_workers_equals_an_uninterrupted_one(auto, tmp_path)
 
 def test_coverage_names_the_kinds_that_were_never_drawn(auto):
     few, many = (sb.campaign(auto, seeds, checks=[]) for seeds in (1, 80))
-    assert set(few.auto_nemesis["faults"]) <= _AUTO_LABELS.keys()
+    assert all(AUTO_KINDS[kind].label for kind in few.auto_nemesis["faults"])
     assert few.summary["coverage"]["faults_never_drawn"]
     assert many.summary["coverage"]["faults_never_drawn"] == []
 

@@ -17,21 +17,11 @@ from splitbrain.scenarios.process.command_executables import describe_executable
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.coverage import declared_coverage
 from splitbrain.search.campaign.seed_job import SeedJob
+from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
-
-
-_AUTO_LABELS = {
-    **dict.fromkeys(("crash", "restart", "crash-stop"), "crash"),
-    **{"pause": "pause", "hold": "hold", "delay": "link:delay", "lost-replies": "link:loss"},
-    **{"isolate": "partition:isolate", "split": "partition:groups"},
-    **{"one-way": "partition:one_way", "bridge": "partition:bridge"},
-    **{"clock-step": "clock_offset", "clock-drift": "clock_drift", "slow-disk": "disk:slow"},
-    "crash-in-write": "crash:in-write",
-}
-"""The name in coverage reports of each fault kind of ``nemesis: auto``."""
 
 
 class _InspectionDone(Exception):
@@ -83,7 +73,7 @@ class Campaign:
         with suppress(Exception):  # includes setup errors, which each seed will report
             run_scenario(scenario, scenario.seeds[0], trace=False, prepare=look)
         kinds = (self.auto_nemesis or {}).get("faults", ())
-        labels = [_AUTO_LABELS[kind] for kind in kinds if kind in _AUTO_LABELS]
+        labels = [label for kind in kinds if (label := AUTO_KINDS[kind].label)]
         return {**found, "faults": [*dict.fromkeys(labels)] or _nemesis_kinds(scenario)}
 
     @property

@@ -1,0 +1,18 @@
+"""The table of fault kinds and the samplers of ``nemesis: auto`` agree."""
+
+from splitbrain.scenarios.auto.faults import FaultPlanner
+from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, KINDS
+
+
+def test_each_nemesis_has_a_total_order_of_its_kinds():
+    for ranks in (
+        [auto.rank for kind in KINDS.values() for auto in kind.auto],
+        [kind.strategy.rank for kind in KINDS.values() if kind.strategy],
+    ):
+        assert sorted(ranks) == list(range(1, len(ranks) + 1))
+
+
+def test_each_timed_kind_of_auto_has_a_sampler():
+    timed = [name for name, auto in AUTO_KINDS.items() if auto.weight and not auto.enabled_by]
+    assert timed
+    assert [name for name in timed if not hasattr(FaultPlanner, "_" + name.replace("-", "_"))] == []
