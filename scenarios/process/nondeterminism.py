@@ -23,9 +23,9 @@ from typing import Any, Literal
 
 from splitbrain._compat.old_names import is_ours
 from splitbrain._runtime import hash_seed
+from splitbrain._runtime.introspection.code_references import CONTAINERS, Reference, references
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.process.code_references import CONTAINERS, Reference, references
 from splitbrain.sim.programs.lifecycle import ProgramNode
 
 FindingKind = Literal[

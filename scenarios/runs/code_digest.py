@@ -25,7 +25,7 @@ from splitbrain.scenarios.runs.extension_paths import extension_paths
 from splitbrain.sim.programs.program_files import program_digest
 
 _PROGRAM = "sha256="
-_HASHED_PACKAGES = ("protocols", "sim")
+_HASHED_PACKAGES = ("protocols", "sim", "_runtime.introspection")
 
 
 @cache

@@ -10,11 +10,11 @@ from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iter
 from typing import Any
 
 from splitbrain._runtime.error_attribution import definition
+from splitbrain._runtime.introspection.none_analysis import diagnose_none
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.client import Outcome
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.none_analysis import diagnose_none
 from splitbrain.sim.check.result import Result
 
 _FALSE = "the predicate is false"

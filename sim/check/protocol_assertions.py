@@ -7,8 +7,8 @@ from functools import lru_cache
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.introspection.none_analysis import can_fail, is_bundled
 from splitbrain.protocols.spec import spec_of
-from splitbrain.sim.check.none_analysis import can_fail, is_bundled
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster

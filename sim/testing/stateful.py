@@ -38,8 +38,8 @@ from hypothesis.stateful import (
 
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.example_tally import Tally, current_tally
+from splitbrain._runtime.introspection.none_analysis import can_fail
 from splitbrain.protocols.values import MS, NodeId
-from splitbrain.sim.check.none_analysis import can_fail
 from splitbrain.sim.check.predicates import failure_message_or_none
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.check.step_watchers import add_after_step_callback

@@ -6,17 +6,17 @@ packages. The bundled protocols count as user code.
 
 from __future__ import annotations
 
-import dis
 import inspect
 import sys
 import sysconfig
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import lru_cache
 from pathlib import Path
-from types import CodeType, FrameType, FunctionType, TracebackType
+from types import FrameType, FunctionType, TracebackType
 from typing import Any, NamedTuple
 
+from splitbrain._runtime.introspection.code_names import lines_storing
 from splitbrain._runtime.watchdog import Overrun, TimeUp, is_step_frame
 from splitbrain.protocols.api import Context, Inner, ProtocolError
 from splitbrain.protocols.spec import spec_of
@@ -215,18 +215,9 @@ def _assignment(cls: type, field: str, *, first: Callable[..., Any] | None) -> s
     members = [member for base in cls.__mro__ for member in vars(base).values()]
     for code in (getattr(member, "__code__", None) for member in (first, *members)):
         if code is not None and is_user_code(code.co_filename):
-            for line in _lines_storing(code, field):
+            for line in lines_storing(code, field):
                 return f"{code.co_filename}:{line}, in {code.co_name}"
     return ""
-
-
-def _lines_storing(code: CodeType, field: str) -> Iterator[int]:
-    line = code.co_firstlineno
-    for one in dis.get_instructions(code):
-        if one.positions is not None and one.positions.lineno is not None:
-            line = one.positions.lineno
-        if one.opname == "STORE_ATTR" and one.argval == field:
-            yield line
 
 
 def event_of(frame: FrameType | None, *owners: object) -> Event:

@@ -26,6 +26,7 @@ from types import (
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.error_attribution import is_user_code
+from splitbrain._runtime.introspection.code_names import Names, names_in_code, names_in_file
 from splitbrain.sim.programs.host.members import (
     instance_dict,
     iter_decorator_chain,
@@ -34,7 +35,6 @@ from splitbrain.sim.programs.host.members import (
 )
 from splitbrain.sim.programs.host.patching import ABSENT, Patcher
 from splitbrain.sim.programs.host.running import outside_simulation
-from splitbrain.sim.programs.python.globals.code_names import Names, names_in_code, names_in_file
 from splitbrain.sim.programs.python.globals.stateful_values import StatefulValues
 from splitbrain.sim.programs.python.patches.hashing import (
     install_instance_numbering,

@@ -20,10 +20,10 @@ from typing import Any, get_args
 from weakref import WeakKeyDictionary, WeakValueDictionary
 
 from splitbrain._runtime.error_attribution import is_user_code
+from splitbrain._runtime.introspection.code_names import names_in_code
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.host.running import outside_simulation, running
 from splitbrain.sim.programs.python.environment import ENVIRONMENT
-from splitbrain.sim.programs.python.globals.code_names import names_in_code
 from splitbrain.sim.programs.python.scripts.overlay import Overlay
 
 Key = tuple[str, str]  # a file and a qualified name

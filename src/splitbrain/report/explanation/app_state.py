@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.report.explanation.properties import names_read
+from splitbrain._runtime.introspection.code_names import names_read
 from splitbrain.report.explanation.values import ABSENT
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
-from splitbrain._runtime.handler_source import handling_line
+from splitbrain._runtime.introspection.handler_source import handling_line
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.facts import own_type, type_name
 from splitbrain.report.explanation.model import Explanation, Location

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection
 from contextlib import suppress
-from types import CodeType, FunctionType
 from typing import Any
 
+from splitbrain._runtime.introspection.code_names import names_read
 from splitbrain.protocols.step import field_names
 from splitbrain.scenarios.checks.bundled import CUSTOM_INVARIANT, RAFT_CLAUSE
 from splitbrain.scenarios.checks.registry import CHECKS
@@ -55,22 +55,3 @@ def fields_read(predicate: Callable[..., Any], processes: Collection[Any]) -> tu
     names = names_read(predicate, map(type, processes))
     fields = (field.partition(".")[0] for one in processes for field in field_names(one))
     return tuple(dict.fromkeys(field for field in fields if field in names))
-
-
-def names_read(predicate: Callable[..., Any], classes: Iterable[type]) -> set[str]:
-    """Return the names in an invariant and in the functions and methods that it may call."""
-    bases = dict.fromkeys(base for one in classes for base in one.__mro__)
-    namespaces: list[Mapping[str, Any]] = [
-        vars(base) for base in bases if not base.__module__.startswith("splitbrain.sim.")
-    ]
-    namespaces.append(getattr(predicate, "__globals__", {}))
-    codes = [code] if (code := getattr(predicate, "__code__", None)) else []
-    for code in codes:  # a worklist: the loop appends to it
-        called = [place.get(name) for name in code.co_names for place in namespaces]
-        getters: list[Any] = [one.fget if type(one) is property else one for one in called]
-        inner = [one.__code__ for one in getters if type(one) is FunctionType]
-        for one in (*inner, *code.co_consts):
-            if isinstance(one, CodeType) and one not in codes:
-                codes.append(one)
-    # Constants count too, for subscripts and getattr.
-    return {one for code in codes for one in (*code.co_names, *code.co_consts) if type(one) is str}

@@ -12,9 +12,10 @@ import warnings
 from collections.abc import Iterator, Set
 from functools import lru_cache
 from itertools import takewhile
-from types import CodeType, FunctionType
+from types import FunctionType
 from typing import Any
 
+from splitbrain._runtime.introspection.code_names import nested_code
 from splitbrain.protocols.spec import _assigned_attribute_names
 
 _SEEDED_BUGS = "splitbrain.protocols.seeded_bugs."
@@ -185,8 +186,7 @@ def _reachable(cls: type, function: FunctionType) -> tuple[dict[str, list[Functi
 
 @lru_cache(maxsize=1024)
 def _mentions(cls: type, function: FunctionType) -> tuple[dict[str, list[FunctionType]], set[str]]:
-    for code in (codes := [function.__code__]):
-        codes += [one for one in code.co_consts if isinstance(one, CodeType)]
+    codes = [*nested_code(function.__code__)]
     names = sorted({name for code in codes for name in code.co_names})
     classes = {name for name in names if isinstance(function.__globals__.get(name), type)}
     methods = {name: [*_definitions(cls, name)] for name in names if hasattr(cls, name)}

@@ -1,14 +1,15 @@
-"""Finds the names that a module's functions read, assign and import, from their bytecode."""
+"""Finds the names that functions read, assign and import, from their bytecode."""
 
 from __future__ import annotations
 
 import dis
 import warnings
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache
 from pathlib import Path
-from types import CodeType
+from types import CodeType, FunctionType
+from typing import Any
 
 
 @dataclass(slots=True)
@@ -46,7 +47,7 @@ def names_in_file(path: str, modified_ns: int) -> Names:
 def names_in_code(top: CodeType) -> Names:
     """Return the names in a code object and those nested in it."""
     names = Names()
-    for code in _nested_code_objects(top):
+    for code in nested_code(top):
         in_function = code.co_name != "<module>"
         if in_function:
             names.used |= dict.fromkeys(code.co_names)
@@ -73,8 +74,38 @@ def names_in_code(top: CodeType) -> Names:
     return names
 
 
-def _nested_code_objects(code: CodeType) -> Iterator[CodeType]:
+def names_read(predicate: Callable[..., Any], classes: Iterable[type]) -> set[str]:
+    """Return the names in an invariant and in the functions and methods that it may call."""
+    bases = dict.fromkeys(base for one in classes for base in one.__mro__)
+    namespaces: list[Mapping[str, Any]] = [
+        vars(base) for base in bases if not base.__module__.startswith("splitbrain.sim.")
+    ]
+    namespaces.append(getattr(predicate, "__globals__", {}))
+    codes = [code] if (code := getattr(predicate, "__code__", None)) else []
+    for code in codes:  # a worklist: the loop appends to it
+        called = [place.get(name) for name in code.co_names for place in namespaces]
+        getters: list[Any] = [one.fget if type(one) is property else one for one in called]
+        inner = [one.__code__ for one in getters if type(one) is FunctionType]
+        for one in (*inner, *code.co_consts):
+            if isinstance(one, CodeType) and one not in codes:
+                codes.append(one)
+    # Constants count too, for subscripts and getattr.
+    return {one for code in codes for one in (*code.co_names, *code.co_consts) if type(one) is str}
+
+
+def lines_storing(code: CodeType, field: str) -> Iterator[int]:
+    """Yield the lines at which ``code`` assigns the attribute ``field``."""
+    line = code.co_firstlineno
+    for one in dis.get_instructions(code):
+        if one.positions is not None and one.positions.lineno is not None:
+            line = one.positions.lineno
+        if one.opname == "STORE_ATTR" and one.argval == field:
+            yield line
+
+
+def nested_code(code: CodeType) -> Iterator[CodeType]:
+    """Yield ``code`` and the code of its inner functions and classes."""
     yield code
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
-            yield from _nested_code_objects(constant)
+            yield from nested_code(constant)
