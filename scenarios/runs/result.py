@@ -5,7 +5,6 @@ from __future__ import annotations
 import warnings
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from importlib import import_module
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from splitbrain._runtime import hash_seed
@@ -201,8 +200,9 @@ class RunResult:
 
         ``print(run.timeline)`` shows them as ``splitbrain run`` does.
         """
-        # Imported lazily because the report package depends on this one.
-        return import_module("splitbrain.report.run_timeline").timeline(self)
+        from splitbrain.report.run_timeline import timeline
+
+        return timeline(self)
 
     @property
     def unused(self) -> list[Usage]:
@@ -313,9 +313,9 @@ class RunResult:
 
     def _repr_html_(self) -> str:
         """Render the run as HTML for Jupyter notebooks."""
-        # Imported lazily because the views package depends on this one.
-        page: str = import_module("splitbrain.views.notebook").run_html(self)
-        return page
+        from splitbrain.views.notebook import run_html
+
+        return run_html(self)
 
     def __repr__(self) -> str:
         """Summarize the run in one line; the default dataclass repr would be far too long."""

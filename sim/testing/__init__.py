@@ -28,5 +28,5 @@ __all__ = [
 
 def __getattr__(name: str) -> Any:
     if name == "scenarios":
-        return strategies.scenarios
+        return getattr(strategies, name)  # a former name: see _compat/names.txt
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from importlib import import_module
 from string import ascii_lowercase
 from typing import Any
 
@@ -143,10 +142,3 @@ def _to_scenario_calls(calls: Sequence[tuple[int, int, str, list[Any]]]) -> list
         {"at": format_duration(at * GRAIN_US), "client": f"c{client}", word: arguments}
         for at, client, word, arguments in sorted(calls, key=lambda call: call[0])
     ]
-
-
-def __getattr__(name: str) -> Any:
-    """Forward ``scenarios``, which loads scenarios and so belongs to a layer that imports this."""
-    if name == "scenarios":
-        return import_module("splitbrain.testing.strategies").scenarios
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

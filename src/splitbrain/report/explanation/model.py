@@ -8,7 +8,6 @@ from __future__ import annotations
 import posixpath
 import textwrap
 from collections.abc import Iterator, Mapping
-from importlib import import_module
 from typing import Any, Literal
 
 import msgspec
@@ -182,23 +181,24 @@ class Explanation(Struct, frozen=True, kw_only=True):
         Args:
             faults: Whether to list the faults that affected the steps.
         """
-        # Imported lazily because that module depends on this one.
-        yield from import_module("splitbrain.report.explanation.brief").brief_lines(self, faults)
+        from splitbrain.report.explanation.brief import brief_lines
+
+        yield from brief_lines(self, faults)
 
     def __str__(self) -> str:
         return "\n".join(self.lines())
 
     def to_mermaid(self) -> str:
         """Return the source of a Mermaid sequence diagram, without a code fence."""
-        # Imported lazily because that module depends on this one.
-        diagram: str = import_module("splitbrain.report.explanation.mermaid").to_mermaid(self)
-        return diagram
+        from splitbrain.report.explanation.mermaid import to_mermaid
+
+        return to_mermaid(self)
 
     def _repr_html_(self) -> str:
         """Render the explanation as HTML for Jupyter notebooks."""
-        # Imported lazily because the views package depends on this one.
-        page: str = import_module("splitbrain.views.notebook").explanation_html(self)
-        return page
+        from splitbrain.views.notebook import explanation_html
+
+        return explanation_html(self)
 
 
 def _sentences(*sentences: str) -> Iterator[str]:
