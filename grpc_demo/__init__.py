@@ -11,6 +11,9 @@ disk/, wire/                     write-ahead log and peer transport, with fault 
 services/, interceptors/         gRPC services and server interceptors
 protos/, generate                protobuf definitions and code generation
 examples/                        runnable examples of gRPC features
+
+Stable: the gRPC services, the wire and disk formats, and the names that the manual documents.
+Everything else is internal.
 """
 
 if __name__ == "grpc_demo":  # imported under its 0.1 name from the root of a checkout

@@ -10,6 +10,9 @@ explore/                         explicit-state model checking
 campaign/, testing/              parallel runs; Hypothesis strategies
 rng, units                       RNG streams; parsing of quantities such as "150ms"
 validation, notebook_html        errors for invalid input; HTML output for notebooks
+
+Stable: the formats of traces and histories, and what docs/api.md lists.
+Everything else is internal.
 """
 
 if __name__ == "sim":  # imported by its release 0.1 name from the root of a checkout

@@ -112,6 +112,14 @@ def test_only_compatibility_tests_import_former_modules_and_names() -> None:
     assert found == []
 
 
+def test_each_top_level_package_says_what_is_stable() -> None:
+    package = ROOT / "src/splitbrain"
+    paths = [package / "__init__.py", *package.glob("*/__init__.py")]
+    paths += [ROOT / name / "__init__.py" for name in TOP_LEVEL_PACKAGES]  # if links are files
+    ends = {path: (ast.get_docstring(parse(path)) or "").split("\n\n")[-1] for path in paths}
+    assert [path for path, end in ends.items() if not end.startswith("Stable: ")] == []
+
+
 @each_file_of("protocols")
 def test_a_protocol_imports_pure_standard_library_and_immutables(path: Path) -> None:
     allowed = (sys.stdlib_module_names - IMPURE) | {"protocols", "_compat", "immutables"}

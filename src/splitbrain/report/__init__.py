@@ -1,1 +1,4 @@
-"""Text reports of runs, campaigns and model-checking results for the terminal."""
+"""Text reports of runs, campaigns and model-checking results for the terminal.
+
+Stable: only what docs/api.md lists. Everything else is internal.
+"""

@@ -11,6 +11,9 @@ Hypothesis generates the faults and client operations, and shrinks them when a c
 
 `check` and `run` work without Hypothesis. All names load lazily, because every pytest session
 imports this package through the plugin.
+
+Stable: the names in ``__all__``, and the pytest plugin's fixtures, marker and options.
+Everything else is internal.
 """
 
 from importlib import import_module

@@ -1,1 +1,4 @@
-"""Tuning failure detectors on a network recording."""
+"""Tuning failure detectors on a network recording.
+
+Stable: only what docs/api.md lists. Everything else is internal.
+"""
