@@ -55,7 +55,7 @@ match-goes-back:
 
 pre-vote-counted:
   step: [PreVoteReply]
-  when: m.granted and m.term == old.current_term and (new.votes != old.votes or out.BecameLeader)
+  when: m.granted and m.term == new.current_term and (new.votes != old.votes or out.BecameLeader)
   shows: ['granted=True']
 
 reads-at-once:
