@@ -25,7 +25,7 @@ from splitbrain.protocols.spec import spec_of
 MOVED = {
     "protocols.spec.FieldDeclaration": "protocols.api.Declared",
     "sim.programs.python.handle.RecordedCall": "sim.programs.aio.handle.RecordedCall",
-    "sim.programs.host.host.Wake": "sim.programs.aio.host.Wake",
+    "sim.programs.host.machine_host.Wake": "sim.programs.aio.host.Wake",
     "sim.programs.host.kernel.Continue": "sim.programs.aio.kernel.Continue",
     "sim.programs.host.machine.Shutdown": "sim.programs.aio.machine.Shutdown",
     "sim.programs.host.net.packets.Tcp": "sim.programs.aio.packets.Tcp",

@@ -8,7 +8,7 @@ loop or a child process. The cluster owns the guest, which outlives crashes as a
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TypeVar, cast
+from typing import Any, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain.protocols.api import MS, Context, ProtocolError, assumes
@@ -84,7 +84,7 @@ class AppUsage:
         self.booted: set[str] = set()
         self.read: set[str] = set()
         self.delayed_boots = 0
-        self.preempted: dict[str, Mapping[object, object]] = {}
+        self.preempted: dict[str, Mapping[Any, object]] = {}
         self.commands: dict[str, bool] = {}
         self.command_starts = 0
         self.opaque: set[str] = set()

@@ -18,6 +18,7 @@ from weakref import WeakKeyDictionary
 
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.host.threads.fiber import Fiber
+from splitbrain.sim.programs.host.threads.scheduler import ThreadHost
 
 _DEFAULT_WORKERS = 32
 
@@ -38,7 +39,7 @@ class _Workers:
 class Executors:
     """The jobs of one host. A pool runs at most ``max_workers`` at a time, in submission order."""
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: ThreadHost) -> None:
         self._host = host
         self.active: dict[object, _Pool] = {}  # the pools that have jobs
         self._workers: WeakKeyDictionary[object, _Workers] = WeakKeyDictionary()
@@ -91,8 +92,7 @@ class Executors:
     def _create_worker(self, executor: Any, workers: _Workers) -> Fiber:
         name = f"{getattr(executor, '_thread_name_prefix', 'asyncio')}_{workers.created}"
         workers.created += 1
-        worker: Fiber = self._host.threads.create_fiber(threading.Thread(name=name, daemon=False))
-        return worker
+        return self._host.threads.create_fiber(threading.Thread(name=name, daemon=False))
 
     def _run_job(
         self, pool: _Pool, worker: Fiber, future: Future[Any], job: Callable[[], Any]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import sys
 import traceback
-import warnings
 from asyncio import _enter_task, _get_running_loop, _leave_task, _set_running_loop, current_task
 from collections.abc import Callable, Coroutine
 from contextvars import Context as Variables
@@ -14,20 +13,23 @@ from typing import Any, NoReturn, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import error_location, library_lines
 from splitbrain._runtime.watchdog import progress
-from splitbrain.protocols.api import Context, timer
+from splitbrain.protocols.api import Context
 from splitbrain.sim.programs.host.clock import Clock
 from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
 from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS, AppSnapshots
 from splitbrain.sim.programs.host.isolation import HostGlobals
 from splitbrain.sim.programs.host.loop import Loop, is_programming_error
+from splitbrain.sim.programs.host.machine import Machine
+from splitbrain.sim.programs.host.machine_host import Wake
 from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
 from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.host.running import (
     Halt,
     NotSimulatedError,
+    Running,
     outside_simulation,
-    running,
 )
+from splitbrain.sim.programs.host.running import running as _running
 from splitbrain.sim.programs.host.threads.deadlock import note_possible_deadlock
 from splitbrain.sim.programs.host.threads.scheduler import Scheduler
 from splitbrain.sim.programs.lifecycle import CannotRun, describe_refusal
@@ -37,12 +39,8 @@ T = TypeVar("T")
 MAX_LINE = 2000
 
 
-@timer
-class Wake:
-    """The event loop's earliest timer is due."""
-
-
 _WAKE = Wake()
+running = cast("Running[Host]", _running)
 
 
 def describe_exception(error: BaseException) -> str:
@@ -61,26 +59,28 @@ def describe_exception(error: BaseException) -> str:
 class Host:
     """Runs a program from its boot to its crash. It has effects only while ``ctx`` is set."""
 
-    def __init__(self, machine: Any) -> None:
+    def __init__(self, machine: Machine) -> None:
         node = machine.node
         self.machine, self.process, self.rng = machine, node.process, machine.rng
+        self.node, self.cluster, self.world = node, node.cluster, machine.world
+        self.app_usage = machine.app_usage
         self.name: str = node.alias or node.id
-        self.number: int = next(machine.world.host_numbers)
+        self.number: int = next(self.world.host_numbers)
         self.alive = True
         self.app: Any = None
         self.on_log_record: Callable[[str], None] | None = None
         self.ctx: Context | None = None
-        self.next_fd = count(SOCKET_FDS.start).__next__
+        self.next_fd: Callable[[], int] = count(SOCKET_FDS.start).__next__
         self.clock = Clock(node, self.rng.randrange(100_000_000, 1_000_000_000))
         self.net = Net(self)
         self.loop = Loop(self)
         self.threads = Scheduler(self)
-        self.globals: HostGlobals = machine.world.isolation.new_globals(self)
+        self.globals: HostGlobals = self.world.isolation.new_globals(self)
         self.wake_us: int | None = None
         self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
         self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
         self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
-        self.threads.reports = self._acting.threads if self._acting.wanted else None
+        self.thread_reports = self._acting.threads if self._acting.wanted else None
         self._has_probe: bool = self.process._has_probe()
         self._failure: BaseException | None = None
         self._fields: dict[str, object] = {}
@@ -135,7 +135,7 @@ class Host:
         if not self.alive:
             return
         self.ctx, due_us, progress.has_stepped = ctx, None, True
-        step = self.machine.node.step_cause
+        step = self.node.step_cause
         is_traced = step in self._acting.wanted
         try:
             if is_traced:
@@ -161,12 +161,12 @@ class Host:
             if not isinstance(error, NotSimulatedError):
                 raise error
             place = error_location(error)  # a refusal is no verdict
-            raise self.machine.node.build_run_error(CannotRun, str(error), None, place) from error
+            raise self.node.build_run_error(CannotRun, str(error), None, place) from error
         if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
             self.wake_us = due_us
             late_us = 1 + int(self.rng.random() * self.process.lateness_us)
             ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
-        self.machine.world.collect_garbage_if_due(1)
+        self.world.collect_garbage_if_due(1)
 
     def _run_event_outside_program(
         self, event: Callable[..., object], args: tuple[Any, ...]
@@ -205,8 +205,12 @@ class Host:
 
     def _record_app(self) -> None:
         if self.alive:
-            node = self.machine.node
+            node = self.node
             self._snapshots.record(node.id, self.number, node.step_cause, self.app)
+
+    def has_jobs(self) -> bool:
+        """Return whether any executor has unfinished jobs."""
+        return self.loop.has_jobs()
 
     def mark_wake_timer_unset(self) -> None:
         """Note that the `Wake` timer is no longer set."""
@@ -299,7 +303,7 @@ class Host:
 
     def report_unmodelled_option(self, what: str) -> None:
         """Report, once per run, an option that the simulation ignores."""
-        reported = self.machine.world.unmodelled
+        reported = self.world.unmodelled
         if self.alive and what not in reported:
             reported[what] = None
             self.write_trace_line("simulator", f"{what} is not modelled")
@@ -327,12 +331,12 @@ class Host:
     @property
     def is_crash_pending(self) -> bool:
         """Whether a crash fault will end the current step."""
-        stepping = self.machine.node.stepping
+        stepping = self.node.stepping
         return stepping is not None and bool(stepping.escapes)
 
     def snapshot_fields_at_crash(self) -> None:
         """Remember the process's declared fields as they are at the moment of a crash."""
-        self._fields = {name: getattr(self.process, name) for name in self.machine.node.spec.fields}
+        self._fields = {name: getattr(self.process, name) for name in self.node.spec.fields}
 
     def restore_crash_snapshot(self) -> None:
         """Undo what ``finally`` blocks have assigned since `snapshot_fields_at_crash`."""
@@ -352,15 +356,3 @@ class Host:
             self.snapshot_fields_at_crash()
             self.machine.crash_after_step(self, restart_us, exited=exited)
         raise Halt
-
-
-def run_cleanup_in_dead_host(host: Any, action: Callable[[], object]) -> None:
-    """Run cleanup code in a dead host, silencing its complaints about unclosed resources."""
-    hook, sys.unraisablehook = sys.unraisablehook, lambda error: None
-    # Not catch_warnings, after which every warning that was shown once would be shown again.
-    filters, warnings.filters = warnings.filters, [("ignore", None, Warning, None, 0)]
-    try:
-        host.call_in_context(host.loop.run_finalizers, action)
-    finally:
-        warnings.filters = filters
-        sys.unraisablehook = hook

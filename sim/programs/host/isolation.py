@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any, Protocol
 
 from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.host.running import BaseHost
 
 
 class HostGlobals(Protocol):
@@ -38,7 +39,7 @@ class Isolation(Protocol):
     def variables_of(self, process: Any) -> object:
         """Return the global variables of which each incarnation of ``process`` needs a copy."""
 
-    def new_globals(self, host: Any) -> HostGlobals:
+    def new_globals(self, host: BaseHost) -> HostGlobals:
         """Create a host's values of its machine's ``variables``."""
 
     def report_shared_values(self, cluster: Cluster, unmodelled: dict[str, None]) -> None:

@@ -7,12 +7,12 @@ program's code.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Protocol
 
 from splitbrain.protocols.api import Context, timer
 from splitbrain.protocols.step import Event, Fire, Receive
 from splitbrain.sim.cluster.node import Node
-from splitbrain.sim.programs.host.host import Host, Wake
+from splitbrain.sim.programs.host.machine_host import MachineHost, Wake
 from splitbrain.sim.programs.host.net.packets import Packet
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 
@@ -22,27 +22,31 @@ class Continue:
     """A pause has ended, and the process finds what its kernel has received in the meantime."""
 
 
+class _Machine(Protocol):
+    node: Node
+    host: MachineHost | None
+
+    def create_dead_host(self) -> MachineHost: ...
+
+
 class Kernel:
     """The network stack of a machine, as far as it works without the process.
 
     Attributes:
         powered: False from a power loss until the next boot.
-        withheld: During a kernel step, the ids of the packets that wait for the process's fsync.
     """
 
-    def __init__(self, machine: Any) -> None:
+    def __init__(self, machine: _Machine) -> None:
         self._machine = machine
-        self._node: Node = machine.node
+        self._node = machine.node
         self.powered = True
-        self.withheld: frozenset[int] = frozenset()
-        self._idle: Host | None = None
+        self._idle: MachineHost | None = None
         self._continue_queued = False
 
-    def _idle_host(self) -> Host:
+    def _idle_host(self) -> MachineHost:
         """Return the host without a program that holds the connections of a killed process."""
         if self._idle is None:
-            self._idle = Host(self._machine)
-            self._idle.alive = False
+            self._idle = self._machine.create_dead_host()
         self._idle.clock.sync_to_simulated_time()
         return self._idle
 
@@ -75,29 +79,28 @@ class Kernel:
     def handle(self, ctx: Context, event: Event) -> None:
         """Receive a packet or run TCP's timers, and set a timer for their next deadline."""
         node = self._node
-        host: Host = self._machine.host or self._idle_host()
-        self.withheld = self._unsent_packet_ids()
-        host.ctx = ctx
+        host = self._machine.host or self._idle_host()
+        host.ctx, host.net.withheld = ctx, self._unsent_packet_ids()
         try:
             if self._machine.host is None:
                 _run_network_stack(host, event)
             else:
                 host.call_in_context(_run_network_stack, host, event)
         finally:
-            host.ctx, self.withheld = None, frozenset()
+            host.ctx, host.net.withheld = None, frozenset()
         _set_wake_timer(ctx, host)
         if host.alive and not self._continue_queued:
             self._continue_queued = True
             node.deliver_or_queue(Fire(Continue()), node.step_cause)
 
-    def continue_process(self, ctx: Context, host: Host) -> None:
+    def continue_process(self, ctx: Context, host: MachineHost) -> None:
         """Run the first step after a pause. It makes up for any `Wake` that the kernel took."""
         self._continue_queued = False
         host.run_event_step(ctx, host.mark_wake_timer_unset)
 
     # -- crashes and boots ----------------------------------------------------------------
 
-    def close_connections(self, ctx: Context, host: Host) -> None:
+    def close_connections(self, ctx: Context, host: MachineHost) -> None:
         """Take over the connections of a killed process, and close them right after the crash."""
         unsent = self._unsent_packet_ids()
         host.clock.sync_to_simulated_time()
@@ -118,7 +121,7 @@ class Kernel:
         if power_loss:
             self._idle = None
 
-    def boot(self, host: Host) -> None:
+    def boot(self, host: MachineHost) -> None:
         """Let a new incarnation's host finish closing the connections of the previous one."""
         self.powered = True
         if self._idle is not None:
@@ -127,7 +130,7 @@ class Kernel:
             self._idle = None
 
 
-def _run_network_stack(host: Host, event: Event) -> None:
+def _run_network_stack(host: MachineHost, event: Event) -> None:
     if type(event) is Receive:
         host.net.receive_packet(event.src, event.message)
     else:
@@ -136,7 +139,7 @@ def _run_network_stack(host: Host, event: Event) -> None:
             connection.run_due_timers()
 
 
-def _set_wake_timer(ctx: Context, host: Host) -> None:
+def _set_wake_timer(ctx: Context, host: MachineHost) -> None:
     deadlines = (due for one in host.net.connections.values() for due in one.deadlines_us())
     due_us = min(deadlines, default=None)
     if due_us is not None and (host.wake_us is None or due_us < host.wake_us):

@@ -10,11 +10,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Any
+from typing import Any, Protocol
 
 from splitbrain._runtime.watchdog import Overrun, TimeUp
 from splitbrain.sim.programs.host.executors import Executors
 from splitbrain.sim.programs.host.net.polling import Selector
+from splitbrain.sim.programs.host.net.stack import NetHost
 
 BUSY_TURNS, BUSY_US = 200, 1000  # a loop that is never idle takes this long for so many turns
 _GRACE_S = 1.0
@@ -22,6 +23,14 @@ _FOREVER_S = 1e9
 _RESOLUTION_S = 5e-7
 _MAX_UNPRUNED_TIMERS = 100  # as in CPython; pruning affects the order of equal deadlines
 _Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
+
+
+class LoopHost(NetHost, Protocol):
+    """A host, as its event loops see it."""
+
+    @property
+    def loop(self) -> Loop: ...
+    def report_unhandled_error(self, error: BaseException, *, fatal: bool) -> None: ...
 
 
 def _hash_by_creation_order(future: Any) -> int:
@@ -71,7 +80,7 @@ class Loop(_Base):  # type: ignore[misc]
     _debug = False
     get_debug = bool  # returns False without a Python call; every handle asks
 
-    def __init__(self, host: Any, selector: Any = None) -> None:
+    def __init__(self, host: LoopHost, selector: Any = None) -> None:
         self.host, self.numbers = host, count(1)
         self.tasks: dict[int, Any] = {}  # strong references: the collector must not end a task
         self.failed: list[weakref.ref[Any]] = []  # the tasks that raised in this step
@@ -154,7 +163,7 @@ class Loop(_Base):  # type: ignore[misc]
         heapify(self._scheduled)  # `before` delays all finalizers until the heap is valid
 
     def time(self) -> float:
-        return self._clock.monotonic_us() / 1e6  # type: ignore[no-any-return]
+        return self._clock.monotonic_us() / 1e6
 
     # These two skip the base class's layers of checks for debug mode, which is never on.
 
@@ -205,7 +214,7 @@ class Loop(_Base):  # type: ignore[misc]
         return bool(self.host.get_or_create_component(Executors).active)
 
     async def _ensure_resolved(self, address: Any, *, loop: Any, **hints: int) -> Any:
-        return self.host.net.getaddrinfo(*address[:2], **hints)
+        return self.host.net.getaddrinfo(address[0], address[1], **hints)
 
     # -- unhandled exceptions -------------------------------------------------------------
 

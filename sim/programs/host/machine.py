@@ -9,8 +9,8 @@ from typing import TypeVar, cast
 from splitbrain.protocols.api import Context, timer
 from splitbrain.protocols.step import Fire
 from splitbrain.sim.cluster.node import Node
-from splitbrain.sim.programs.host.host import Host, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.kernel import Kernel
+from splitbrain.sim.programs.host.machine_host import MachineHost, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.net.packets import Tcp, Udp, printable_part
 from splitbrain.sim.programs.host.world import World
 from splitbrain.sim.programs.lifecycle import AppUsage
@@ -30,21 +30,23 @@ class Shutdown:
 class Machine:
     """The guest of a node that runs an asyncio program."""
 
-    def __init__(self, node: Node, world: World) -> None:
+    def __init__(
+        self, node: Node, world: World, create_host: Callable[[Machine], MachineHost]
+    ) -> None:
         self.node, self.rng, self.world = node, node.rng, world
+        self._create_host = create_host
         self.variables = self.world.isolated_globals_of(node.process)
         self.app_usage = node.cluster.get_or_create_shared_state(AppUsage)
         self.details = node.cluster.get_or_create_shared_state(UntracedDetails)
-        self.host: Host | None = None
+        self.host: MachineHost | None = None
         self.kernel = node.kernel = Kernel(self)
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
         self._parts: dict[object, object] = {}
         self._notes: list[str] = []
-        self._exited: Host | None = None  # the incarnation that has ended by itself
+        self._exited: MachineHost | None = None  # the incarnation that has ended by itself
         if self.world.collector is None:
-            self.world.collector = Host(self)
-            self.world.collector.alive = False
+            self.world.collector = self.create_dead_host()
         if node.alias and isinstance(original := node.cluster.nodes[node.alias].guest, Machine):
             for callback in original.on_twin:
                 callback(self)
@@ -54,6 +56,12 @@ class Machine:
         if create not in self._parts:
             self._parts[create] = create(self)
         return cast(T, self._parts[create])
+
+    def create_dead_host(self) -> MachineHost:
+        """Create a host that runs no program."""
+        host = self._create_host(self)
+        host.alive = False
+        return host
 
     def add_crash_note(self, text: str) -> None:
         """Add a line to the trace of a crash. Call this from an ``on_crash`` callback."""
@@ -99,7 +107,9 @@ class Machine:
         self.close()
         self.world.collect_garbage_if_due(_CRASH_WORK)
 
-    def crash_after_step(self, host: Host, restart_us: int | None, *, exited: bool = False) -> None:
+    def crash_after_step(
+        self, host: MachineHost, restart_us: int | None, *, exited: bool = False
+    ) -> None:
         """Crash the node after the current step, unless a fault has done so by then.
 
         Args:

@@ -21,7 +21,7 @@ from splitbrain.sim.programs.host.captured_functions import (
     find_captured_date_methods,
 )
 from splitbrain.sim.programs.host.members import iter_decorator_chain, iter_owner_and_nested_classes
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.running import BaseHost, running
 from splitbrain.sim.programs.real_clock import note_real_clock_read
 
 ABSENT: Any = object()
@@ -84,7 +84,7 @@ class Patch:
 def make_patch_without_options(owner: Any, name: str, **descriptions: str) -> Patch:
     """Build a patch that turns off some Boolean arguments, and reports those that were on."""
 
-    def call_without_options(host: Any, /, *args: Any, **kwargs: Any) -> Any:
+    def call_without_options(host: BaseHost, /, *args: Any, **kwargs: Any) -> Any:
         call = signature(patch.original_function).bind(*args, **kwargs)
         for option, description in descriptions.items():
             if call.arguments.get(option):
@@ -270,7 +270,7 @@ class Patcher:
 
 
 def _make_date_method_replacement(real: Any) -> Any:
-    def call_patched(host: Any, *args: Any, **kwargs: Any) -> Any:
+    def call_patched(host: BaseHost, *args: Any, **kwargs: Any) -> Any:
         return getattr(real.__self__, real.__name__)(*args, **kwargs)
 
     return Patch(real.__self__, real.__name__, call_patched, is_clock=True).make_replacement(real)

@@ -1,19 +1,61 @@
-"""The host whose code is running. It is per thread: other threads keep the real environment."""
+"""The host whose code is running. It is per thread: other threads keep the real environment.
+
+A `Host` is built in layers: threads, sockets, the event loop, and the machine. No layer can import
+the class that contains it, so each extends `BaseHost` with what it needs. A layer that needs more
+of ``running.host`` also casts `running`, which is the same object everywhere.
+"""
 
 from __future__ import annotations
 
 import os
 import threading
-from collections.abc import Iterator
+from asyncio import AbstractEventLoop
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from random import Random
+from typing import Any, Generic, NoReturn, Protocol, Self, TypeVar
+
+from splitbrain.protocols.api import Context
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.host.clock import Clock
+
+T = TypeVar("T")
 
 
-class _Running(threading.local):
-    host: Any = None  # a Host, whose module imports this one
+class BaseHost(Protocol):
+    """What every part of a host may use. `Host` describes the members."""
+
+    name: str
+    alive: bool
+    ctx: Context | None
+    clock: Clock
+    rng: Random
+    node: Node
+    cluster: Cluster
+    process: Any
+
+    @property
+    def loop(self) -> AbstractEventLoop: ...
+    def get_or_create_component(self, create: Callable[[Self], T]) -> T: ...
+    def write_trace_line(self, stream: str, text: str) -> None: ...
+    def fail_run(self, error: BaseException) -> None: ...
+    def report_unmodelled_option(self, what: str) -> None: ...
+    def raise_not_simulated(
+        self, what: str, instead: str, *, is_traceable: bool = True
+    ) -> NoReturn: ...
 
 
-running = _Running()
+H = TypeVar("H", bound=BaseHost)
+
+
+class Running(threading.local, Generic[H]):
+    """Holds the running host, or None outside the simulation."""
+
+    host: H | None = None
+
+
+running: Running[BaseHost] = Running()
 
 
 class NotSimulatedError(RuntimeError):

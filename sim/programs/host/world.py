@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import gc
+from collections.abc import Iterator
 from itertools import count
 from typing import Any
 
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.host.captured_functions import why_not_redirectable
-from splitbrain.sim.programs.host.host import Host, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.isolation import Isolation
+from splitbrain.sim.programs.host.machine_host import MachineHost, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.net.packets import Udp
 from splitbrain.sim.programs.host.net.port_history import PortHistory
-from splitbrain.sim.programs.host.net.stack import Net
+from splitbrain.sim.programs.host.net.ports import PortStack
+from splitbrain.sim.programs.host.net.stack import host_of_node
 from splitbrain.sim.programs.lifecycle import AppUsage
 
 _STEPS_PER_COLLECTION = 4000
@@ -23,9 +25,10 @@ class World:
 
     def __init__(self, cluster: Cluster, isolation: Isolation) -> None:
         self.cluster, self.isolation = cluster, isolation
-        self.host_numbers, self.connection_ids = count(), count(1)
+        self.host_numbers = count()
+        self.connection_ids: Iterator[int] = count(1)
         self.unmodelled: dict[str, None] = {}
-        self.collector: Host | None = None  # a dead host, in which finalizers have no effect
+        self.collector: MachineHost | None = None  # a dead host, in which finalizers have no effect
         self.port_history = PortHistory()
         # Any one kind of node turns it on for all, so that clients can use the servers' addresses.
         self.shares_localhost = any(
@@ -62,15 +65,15 @@ class World:
         """Return the nodes that run an asyncio program."""
         return [name for name, node in self.cluster.nodes.items() if Udp in node.spec.handlers]
 
-    def nets_on_machine_of(self, net: Net) -> list[Net]:
+    def nets_on_machine_of(self, net: PortStack) -> list[PortStack]:
         """Return the network stacks that share ``localhost`` with this one, which is among them."""
         if not self.shares_localhost:
             return [net]
         nets = [net]
         for name in self.program_node_ids():
-            machine: Any = self.cluster.nodes[name].guest
-            if name != net.host.name and machine and machine.host and machine.host.alive:
-                nets.append(machine.host.net)
+            host = host_of_node(self.cluster.nodes[name])
+            if name != net.host.name and host and host.alive:
+                nets.append(host.net)
         return nets
 
     def isolated_globals_of(self, process: Any) -> object:
@@ -83,6 +86,7 @@ class World:
         if self._work_left <= 0:
             # A collection traverses the history, so a fixed interval would take quadratic time.
             self._work_left = max(_STEPS_PER_COLLECTION, len(self.cluster.history))
+            assert self.collector is not None
             run_cleanup_in_dead_host(self.collector, gc.collect)
 
     def _close(self) -> None:

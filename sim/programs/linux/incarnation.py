@@ -37,7 +37,7 @@ class Incarnation:
         host, world = self._host, self._host.machine.world
         self._supervisor.stay_down_until_start(host)
         self._supervisor.record_boot()
-        hosts = {name: world.ip_of(name) for name in world.program_node_ids()}
+        hosts = {name: ip for name in world.program_node_ids() if (ip := world.ip_of(name))}
         seed, preemption = host.rng.getrandbits(64), host.process.preemption
         with outside_simulation():
             self._container = Container(

@@ -11,10 +11,12 @@ from functools import cache, partial
 from importlib import import_module
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch, Patcher
 from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.monkey_patching import refuse_monkey_patching
 from splitbrain.sim.programs.python.extensions import EXTENSIONS
+from splitbrain.sim.programs.python.globals.global_variables import variables_of_host
 from splitbrain.sim.programs.python.patches import (
     capture,
     guards,
@@ -100,10 +102,10 @@ class Environment:
 ENVIRONMENT = Environment()
 
 
-def make_user_code_preemptible(host: Any) -> None:
+def make_user_code_preemptible(host: Host) -> None:
     """Insert preemption points into the modules of the host's program that lack them so far."""
-    variables, world = host.machine.variables, host.machine.world
-    done: set[str] = host.machine.node.cluster.get_or_create_shared_state(_preemptible_modules)
+    variables, world = variables_of_host(host), host.world
+    done: set[str] = host.cluster.get_or_create_shared_state(_preemptible_modules)
     with outside_simulation():
         for name in variables.isolated_modules():
             if name not in done and not name.startswith("splitbrain."):
@@ -117,7 +119,7 @@ def _preemptible_modules(cluster: object) -> set[str]:
     return set()
 
 
-def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
+def _import_outside_host(host: Host, name: str, *args: Any) -> Any:
     """Import outside the host: it happens once per process, so it must not affect the run."""
     with outside_simulation():
         host.globals.restore_originals()
@@ -127,7 +129,7 @@ def _import_outside_host(host: Any, name: str, *args: Any) -> Any:
                 module = _IMPORT.original_function(name, *args)
             if not known:
                 ENVIRONMENT.patch_new_modules()
-            host.machine.variables.add_modules(name)
+            variables_of_host(host).add_modules(name)
             if host.threads.preemption:
                 make_user_code_preemptible(host)
             return module

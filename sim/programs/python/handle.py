@@ -108,7 +108,7 @@ class NodeHandle:
     def app(self, value: Any) -> None:
         self._host.app = value
         if value is not None:
-            self._host.machine.app_usage.assigned.add(self._host.machine.node.id)
+            self._host.app_usage.assigned.add(self._host.node.id)
 
     def ip(self, name: str | None = None) -> str:
         """Return the IPv4 address of the node ``name``, by default of this one."""
@@ -178,7 +178,7 @@ class NodeHandle:
         host, threads, outcome = self._host, self._host.threads, info("interrupted")
 
         async def invoke() -> int | None:
-            if host.machine.node.alias:
+            if host.node.alias:
                 await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
                 return None
             return await self._schedule_invocation(recorded)
@@ -204,7 +204,7 @@ class NodeHandle:
             raise TypeError(
                 f"call: expected a coroutine such as get(key), got {type(call).__name__}"
             )
-        if self._host.machine.node.alias:  # a twin is Byzantine, so its results prove nothing
+        if self._host.node.alias:  # a twin is Byzantine, so its results prove nothing
             await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
             return await await_call_as_outcome(call, timeout)
         host, outcome, number = self._host, info("interrupted"), None
@@ -222,7 +222,7 @@ class NodeHandle:
 
     def _schedule_invocation(self, call: RecordedCall) -> asyncio.Future[int]:
         """Invoke the operation in a step of its own, as the readers of traces expect."""
-        host, node = self._host, self._host.machine.node
+        host, node = self._host, self._host.node
         future = host.get_or_create_component(new_pending_invocation_table)[id(call)] = (
             asyncio.get_running_loop().create_future()
         )

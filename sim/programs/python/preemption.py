@@ -16,9 +16,9 @@ from functools import lru_cache
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
+from splitbrain.sim.programs.host.host import running
 from splitbrain.sim.programs.host.members import iter_decorator_chain, iter_owner_and_nested_classes
 from splitbrain.sim.programs.host.patching import Patcher
-from splitbrain.sim.programs.host.running import running
 
 _STATEMENT, _ITERATION = "__splitbrain_statement__", "__splitbrain_iteration__"
 _FUNCTIONS = ast.FunctionDef | ast.AsyncFunctionDef
@@ -31,8 +31,8 @@ def _before_statement() -> None:
         if threads.budget < 0:
             frame = sys._getframe(1)
             threads.preempt((frame.f_code, frame.f_lasti))
-        if threads.reports is not None and threads.preempted:
-            threads.reports.record_statement(host, sys._getframe(1))
+        if host.thread_reports is not None and threads.preempted:
+            host.thread_reports.record_statement(host, sys._getframe(1))
 
 
 def _before_iteration() -> None:

@@ -23,9 +23,10 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import fail
 from splitbrain.protocols.spec import spec_of
-from splitbrain.sim.programs.host.host import Host, Wake
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.kernel import Continue
 from splitbrain.sim.programs.host.machine import Machine, Shutdown
+from splitbrain.sim.programs.host.machine_host import Wake
 from splitbrain.sim.programs.host.net.packets import Packet, Tcp, TcpControl, Udp
 from splitbrain.sim.programs.host.threads.scheduler import ThreadExit
 from splitbrain.sim.programs.lifecycle import AsyncioNode, get_or_create_guest
@@ -97,7 +98,7 @@ class AsyncioProcess(_HostSlot):
         """The object that the program has assigned to ``node.app``, or None."""
         if not hasattr(self, "_host"):
             return None
-        self._host.machine.app_usage.read.add(self._host.machine.node.id)
+        self._host.app_usage.read.add(self._host.node.id)
         return self._host.app if self._host.alive else None
 
     def read(self, function: Callable[[Any], T]) -> T | None:
@@ -127,14 +128,14 @@ class AsyncioProcess(_HostSlot):
     async def _run_main_after_boot_delay(self, host: Host) -> None:
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
-        host.machine.app_usage.delayed_boots += delay_us > 0
-        host.machine.app_usage.booted.add(host.machine.node.id)
+        host.app_usage.delayed_boots += delay_us > 0
+        host.app_usage.booted.add(host.node.id)
         if host.threads.preemption:
             make_user_code_preemptible(host)
         await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)
         has_work = host.net.bound or host.threads.fibers or len(host.loop.tasks) > 1
         if not has_work:  # this was all of its behaviour
-            host.machine.app_usage.delayed_boots -= delay_us > 0
+            host.app_usage.delayed_boots -= delay_us > 0
 
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:

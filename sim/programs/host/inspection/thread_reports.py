@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from types import FrameType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from splitbrain._runtime.error_attribution import SourceLine
+from splitbrain.sim.programs.host.threads.scheduler import ThreadHost
 
 
 class ThreadStack(NamedTuple):
@@ -35,7 +36,7 @@ class ThreadReports:
         self.stacks: dict[str, tuple[int, list[ThreadStack]]] = {}
         self.overtakings: list[Overtaking] = []
 
-    def record_stacks(self, host: Any, step: int) -> None:
+    def record_stacks(self, host: ThreadHost, step: int) -> None:
         """Record where the host's threads are suspended."""
         names: dict[tuple[str, tuple[SourceLine, ...]], str] = {}
         counts: Counter[object] = Counter()
@@ -44,11 +45,11 @@ class ThreadReports:
             names.setdefault(place, fiber.thread.name)
             counts[place] += 1
         found = [ThreadStack(name, counts[place] - 1, *place) for place, name in names.items()]
-        self.stacks[host.machine.node.id] = step, found
+        self.stacks[host.node.id] = step, found
 
-    def record_statement(self, host: Any, frame: FrameType) -> None:
+    def record_statement(self, host: ThreadHost, frame: FrameType) -> None:
         """Note if the running thread has reached a statement at which another one is preempted."""
-        me, node = host.threads.current, host.machine.node
+        me, node = host.threads.current, host.node
         for fiber, place in host.threads.preempted.items():
             if me is not None and fiber is not me and place == (frame.f_code, frame.f_lasti):
                 line, names = (

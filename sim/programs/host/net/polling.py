@@ -6,9 +6,11 @@ import errno
 import select
 import selectors
 from collections.abc import Callable, Collection, Iterator
+from functools import partial
 from selectors import EVENT_READ, EVENT_WRITE
 from typing import Any, Self, TypeVar
 
+from splitbrain.sim.programs.host.net.sockets import SocketHost, SocketStack
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import os_error
 from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
@@ -27,7 +29,7 @@ class Selector(_BaseSelector):
 
     _fd_to_key: dict[int, selectors.SelectorKey]
 
-    def __init__(self, net: Any) -> None:
+    def __init__(self, net: SocketStack) -> None:
         super().__init__()
         self._net = net
 
@@ -54,7 +56,7 @@ def _file_descriptor_of(file: Any) -> int:
     return fd
 
 
-def _require_simulated_fd(host: Any, file: Any) -> int:
+def _require_simulated_fd(host: SocketHost, file: Any) -> int:
     if (fd := _file_descriptor_of(file)) not in SOCKET_FDS:
         host.raise_not_simulated(
             "waiting for a pipe, a terminal or a real socket",
@@ -63,13 +65,13 @@ def _require_simulated_fd(host: Any, file: Any) -> int:
     return fd
 
 
-def _require_open_fd(host: Any, file: Any) -> int:
+def _require_open_fd(host: SocketHost, file: Any) -> int:
     if (fd := _require_simulated_fd(host, file)) not in host.net.sockets:
         raise os_error(errno.EBADF)
     return fd
 
 
-def _poll_flags(host: Any, fd: int, mask: int) -> int:
+def _poll_flags(host: SocketHost, fd: int, mask: int) -> int:
     """Return what Linux's ``poll`` reports for a descriptor. Errors are reported unasked."""
     sock = host.net.sockets.get(fd)
     if sock is None:
@@ -85,7 +87,7 @@ def _poll_flags(host: Any, fd: int, mask: int) -> int:
 
 
 def _wait_for_events(
-    host: Any,
+    host: SocketHost,
     events: Callable[[], list[T]],
     fds: Collection[int],
     timeout: float | None,
@@ -96,6 +98,10 @@ def _wait_for_events(
 
     Another thread may add to ``fds`` in the meantime, if it then wakes ``registrations``.
     """
+
+    def has_changed(watched: list[int]) -> object:
+        return events() or list(fds) != watched
+
     end_us = None if timeout is None else host.clock.now_us + timeout * 1e6
     while not (ready := events()):
         if timeout == 0:
@@ -104,7 +110,7 @@ def _wait_for_events(
         watched = list(fds)
         queues = [sock.waiters for fd in watched if (sock := host.net.sockets.get(fd))]
         if not host.threads.wait_until(
-            lambda watched=watched: events() or list(fds) != watched,
+            partial(has_changed, watched),
             (*queues, *registrations),
             None if end_us is None else (end_us - host.clock.now_us) / 1e6,
             what,
@@ -114,7 +120,7 @@ def _wait_for_events(
 
 
 def select_sockets(
-    host: Any, readers: Any, writers: Any, errors: Any, timeout: float | None = None
+    host: SocketHost, readers: Any, writers: Any, errors: Any, timeout: float | None = None
 ) -> tuple[list[Any], list[Any], list[Any]]:
     """Simulate ``select.select``. There is no urgent data, so the third list is always empty."""
     if timeout is not None and timeout < 0:
@@ -138,7 +144,7 @@ def select_sockets(
 class Poll:
     """Simulates ``select.poll``."""
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: SocketHost) -> None:
         self._host = host
         self._masks: dict[int, int] = {}
 
@@ -166,7 +172,7 @@ class Poll:
 class Epoll:
     """Simulates ``select.epoll``."""
 
-    def __init__(self, host: Any, sizehint: int = -1, flags: int = 0) -> None:
+    def __init__(self, host: SocketHost, sizehint: int = -1, flags: int = 0) -> None:
         self._host, self._fd, self.closed = host, host.next_fd(), False
         self._masks: dict[int, int] = {}
         self._reported: dict[int, int] = {}  # each socket's ``changes`` at its last event
@@ -237,7 +243,7 @@ def _waiters_of(selector: Any) -> Waiters:
 
 
 def _register_with_selector(
-    host: Any, selector: Any, fileobj: Any, events: int, data: Any = None
+    host: SocketHost, selector: Any, fileobj: Any, events: int, data: Any = None
 ) -> selectors.SelectorKey:
     _require_open_fd(host, selector._fileobj_lookup(fileobj))
     wake_all(_waiters_of(selector))
@@ -245,7 +251,7 @@ def _register_with_selector(
 
 
 def _select_with_selector(
-    host: Any, selector: Any, timeout: float | None = None
+    host: SocketHost, selector: Any, timeout: float | None = None
 ) -> list[tuple[selectors.SelectorKey, int]]:
     keys, sockets = selector._fd_to_key, host.net.sockets
 

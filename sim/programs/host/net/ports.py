@@ -4,16 +4,37 @@ from __future__ import annotations
 
 import errno
 import socket
-from typing import Any
+from collections.abc import Iterator
+from typing import Any, Protocol
 
 from splitbrain.sim.programs.host.net.addresses import ANY, BROADCASTS, Address
-from splitbrain.sim.programs.host.net.sockets import Socket
+from splitbrain.sim.programs.host.net.port_history import PortHistory
+from splitbrain.sim.programs.host.net.resolver import Addresses
+from splitbrain.sim.programs.host.net.sockets import Socket, SocketStack
 from splitbrain.sim.programs.host.running import os_error
 
 _EPHEMERAL = range(32768, 61000)
 _REUSEADDR = socket.SOL_SOCKET, socket.SO_REUSEADDR
 _REUSEPORT = socket.SOL_SOCKET, getattr(socket, "SO_REUSEPORT", -1)
 _V6ONLY = socket.IPPROTO_IPV6, socket.IPV6_V6ONLY
+
+
+class Network(Addresses, Protocol):
+    """A run's `World`, as its network stacks see it."""
+
+    port_history: PortHistory
+    connection_ids: Iterator[int]
+
+    def nets_on_machine_of(self, net: PortStack) -> list[PortStack]: ...
+
+
+class PortStack(SocketStack, Protocol):
+    """`Net`, as its ports see it."""
+
+    world: Network
+
+    @property
+    def bound(self) -> Ports: ...
 
 
 def _conflicts(new: Socket, ip: str, old: Socket) -> bool:
@@ -52,10 +73,10 @@ def select_receivers(sockets: list[Any], sender: Address, ip: str) -> list[Any]:
 class Ports:
     """The bound sockets of one incarnation."""
 
-    def __init__(self, net: Any) -> None:
-        self._net = net
+    def __init__(self, net: PortStack) -> None:
+        self._net, self._host, self._world = net, net.host, net.world
         self._descriptors: dict[tuple[int, int], list[list[int]]] = {}  # by socket type and port
-        self._cursor: int = net.host.rng.randrange(len(_EPHEMERAL))
+        self._cursor = self._host.rng.randrange(len(_EPHEMERAL))
 
     def __len__(self) -> int:
         return len(self._descriptors)
@@ -67,7 +88,7 @@ class Ports:
 
     def sockets_on_machine_at(self, kind: int, port: int) -> list[Socket]:
         """Return the sockets on a port of all hosts that share this one's ``localhost``."""
-        nets = self._net.world.nets_on_machine_of(self._net)
+        nets = self._world.nets_on_machine_of(self._net)
         return [sock for net in nets for sock in net.bound.sockets_at(kind, port)]
 
     def add(self, sock: Socket, ip: str, port: int) -> None:
@@ -78,20 +99,20 @@ class Ports:
         sock.ip, sock.port = ip, port or self._find_free_port(sock.type)
         self._descriptors.setdefault((sock.type, sock.port), []).append(sock.descriptors)
         if sock.type == socket.SOCK_DGRAM:
-            self._net.world.port_history.record_binding(sock)
+            self._world.port_history.record_binding(sock)
 
     def start_listening(self, sock: Socket) -> None:
         """Let a bound socket listen. Of those that share a port by SO_REUSEADDR, only one may."""
         self._check_available(sock, sock.ip, sock.port)
         if sock.options.get(_V6ONLY):  # most servers open an IPv4 socket beside it, in this step
-            self._net.host.loop.call_soon(self._report_unless_ipv4_listens, sock.port)
+            self._host.loop.call_soon(self._report_unless_ipv4_listens, sock.port)
         sock.listening = True
-        self._net.world.port_history.record_binding(sock)
+        self._world.port_history.record_binding(sock)
 
     def _report_unless_ipv4_listens(self, port: int) -> None:
         listeners = [one for one in self.sockets_at(socket.SOCK_STREAM, port) if one.listening]
         if listeners and all(one.options.get(_V6ONLY) for one in listeners):
-            self._net.host.report_unmodelled_option("the refusal of IPv4 clients by IPV6_V6ONLY")
+            self._host.report_unmodelled_option("the refusal of IPv4 clients by IPV6_V6ONLY")
 
     def remove(self, sock: Socket) -> None:
         """Unbind a socket whose last descriptor has been closed."""

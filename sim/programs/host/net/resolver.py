@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import socket
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Protocol
 
 from splitbrain.sim.programs.host.net.addresses import (
     ANY,
@@ -34,19 +34,37 @@ _FAMILIES: dict[int, int] = {  # the one in the answer, by the one asked for
 _HOST_NOT_FOUND = 1
 
 
-def resolve_hostname(world: Any, name: str | bytes) -> str:
+class Addresses(Protocol):
+    """The names and addresses of a run's nodes, which its `World` assigns."""
+
+    shares_localhost: bool
+    resolved_names: dict[str, str]
+
+    def ip_of(self, name: str) -> str | None: ...
+    def program_node_at_ip(self, ip: str) -> str | None: ...
+    def program_node_ids(self) -> list[str]: ...
+
+
+class _Host(Protocol):
+    name: str
+
+    @property
+    def world(self) -> Addresses: ...
+
+
+def resolve_hostname(world: Addresses, name: str | bytes) -> str:
     """Return the IPv4 address of a host name, or raise ``socket.gaierror``."""
     if not isinstance(name, str):
         if not isinstance(name, bytes | bytearray):
             raise TypeError(f"expected a host name as str or bytes, got {type(name).__name__}")
         name = name.decode()
-    resolved: dict[str, str] = world.resolved_names
+    resolved = world.resolved_names
     if name not in resolved:
         resolved[name] = _look_up(world, name)
     return resolved[name]
 
 
-def _look_up(world: Any, name: str) -> str:
+def _look_up(world: Addresses, name: str) -> str:
     if _IPV4.fullmatch(number := name.removeprefix(MAPPED_PREFIX)):
         return number
     if ip := _ALIASES.get(name) or world.ip_of(name.removesuffix(".")):
@@ -56,7 +74,13 @@ def _look_up(world: Any, name: str) -> str:
 
 
 def getaddrinfo(
-    world: Any, host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
+    world: Addresses,
+    host: str | bytes | None,
+    port: Any,
+    family: int = 0,
+    type: int = 0,
+    proto: int = 0,
+    flags: int = 0,
 ) -> list[Any]:
     """Resolve like ``socket.getaddrinfo``. The answer is IPv4 unless IPv6 is asked for."""
     if family not in _FAMILIES:
@@ -75,25 +99,24 @@ def getaddrinfo(
     return [(family, *kind, "", address) for kind in _KINDS if type in (0, kind[0])]
 
 
-def _gethostname(host: Any) -> str:
+def _gethostname(host: _Host) -> str:
     # Processes on one machine agree on its name, and use it to address each other.
-    return "localhost" if host.net.world.shares_localhost else str(host.name)
+    return "localhost" if host.world.shares_localhost else host.name
 
 
-def _gethostbyaddr(host: Any, name: str) -> tuple[str, list[str], list[str]]:
-    net = host.net
-    ip = net.resolve_hostname(name)
-    found = "localhost" if is_loopback(ip) else net.world.program_node_at_ip(ip)
+def _gethostbyaddr(host: _Host, name: str) -> tuple[str, list[str], list[str]]:
+    ip = resolve_hostname(host.world, name)
+    found = "localhost" if is_loopback(ip) else host.world.program_node_at_ip(ip)
     if found is None:
         raise socket.herror(_HOST_NOT_FOUND, "Unknown host")
     return found, [], [ip]
 
 
-def _gethostbyname_ex(host: Any, name: str) -> tuple[str, list[str], list[str]]:
-    return name, [], [host.net.resolve_hostname(name)]
+def _gethostbyname_ex(host: _Host, name: str) -> tuple[str, list[str], list[str]]:
+    return name, [], [resolve_hostname(host.world, name)]
 
 
-def _getnameinfo(host: Any, address: Any, flags: int) -> tuple[str, str]:
+def _getnameinfo(host: _Host, address: Any, flags: int) -> tuple[str, str]:
     try:
         name = address[0] if flags & socket.NI_NUMERICHOST else _gethostbyaddr(host, address[0])[0]
     except socket.herror:
@@ -103,9 +126,9 @@ def _getnameinfo(host: Any, address: Any, flags: int) -> tuple[str, str]:
 
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
-    yield Patch(socket, "getaddrinfo", lambda h, /, *a, **k: getaddrinfo(h.net.world, *a, **k))
+    yield Patch(socket, "getaddrinfo", lambda h, /, *a, **k: getaddrinfo(h.world, *a, **k))
     yield Patch(socket, "gethostname", _gethostname)
-    yield Patch(socket, "gethostbyname", lambda host, name: host.net.resolve_hostname(name))
+    yield Patch(socket, "gethostbyname", lambda host, name: resolve_hostname(host.world, name))
     yield Patch(socket, "gethostbyname_ex", _gethostbyname_ex)
     yield Patch(socket, "gethostbyaddr", _gethostbyaddr)
     yield Patch(socket, "getnameinfo", _getnameinfo)

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from selectors import EVENT_WRITE
 from typing import Any
 
-from splitbrain.sim.programs.host.net.sockets import Socket, view_bytes
+from splitbrain.sim.programs.host.net.sockets import Socket, SocketHost, view_bytes
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import MAX_QUEUED, UdpSocket
 from splitbrain.sim.programs.host.running import os_error
@@ -109,7 +109,7 @@ class _DatagramPairSocket(_Unnamed, UdpSocket):
 
 
 def create_socket_pair(
-    host: Any, family: int | None = None, type: int = socket.SOCK_STREAM, proto: int = 0
+    host: SocketHost, family: int | None = None, type: int = socket.SOCK_STREAM, proto: int = 0
 ) -> tuple[Socket, Socket]:
     """Simulate ``socket.socketpair``."""
     if family not in (None, _FAMILY):

@@ -6,6 +6,8 @@ import _socket
 import socket
 from typing import Any
 
+from splitbrain.sim.programs.host.running import BaseHost
+
 _METHODS = (
     "bind connect connect_ex listen accept shutdown detach dup fileno getsockname getpeername "
     "getsockopt setsockopt getblocking setblocking gettimeout settimeout get_inheritable "
@@ -42,11 +44,11 @@ for _name in ("family", "type", "proto", "timeout"):
     setattr(DelegatingSocket, _name, _delegate_attribute(_name))
 
 
-def _new_class_cache(host: Any) -> dict[type, type]:
+def _new_class_cache(host: BaseHost) -> dict[type, type]:
     return {}
 
 
-def new_subclass_instance(host: Any, cls: type) -> Any:
+def new_subclass_instance(host: BaseHost, cls: type) -> Any:
     """Return an uninitialized instance of ``cls`` that delegates to a simulated socket."""
     if not issubclass(cls, DelegatingSocket):
         classes = host.get_or_create_component(_new_class_cache)

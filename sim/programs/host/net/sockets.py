@@ -10,8 +10,10 @@ import socket
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from operator import index
-from typing import Any, Self
+from typing import Any, Protocol, Self
+from weakref import WeakValueDictionary
 
+from splitbrain.sim.programs.host.clock import Clock
 from splitbrain.sim.programs.host.net.addresses import (
     ANY,
     BROADCASTS,
@@ -21,15 +23,56 @@ from splitbrain.sim.programs.host.net.addresses import (
     is_loopback,
     parse_address,
 )
-from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES
+from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES, TcpStack
 from splitbrain.sim.programs.host.running import os_error, running
-from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
+from splitbrain.sim.programs.host.threads.scheduler import ThreadHost, Waiters, wake_all
 
 _Standard: Any = socket.socket  # its private members have no type stubs
 _DONTWAIT = int(getattr(socket, "MSG_DONTWAIT", 0))
 _UNMODELLED_OPTIONS = {
     (socket.SOL_SOCKET, getattr(socket, name)): name for name in ("SO_RCVTIMEO", "SO_SNDTIMEO")
 }
+
+
+class SocketHost(ThreadHost, Protocol):
+    """A host, as its sockets see it."""
+
+    next_fd: Callable[[], int]
+
+    @property
+    def net(self) -> SocketStack: ...
+
+
+class PortTable(Protocol):
+    """`Ports`, as sockets see it."""
+
+    def add(self, sock: Socket, ip: str, port: int) -> None: ...
+    def start_listening(self, sock: Socket) -> None: ...
+    def remove(self, sock: Socket) -> None: ...
+
+
+class SocketStack(TcpStack, Protocol):
+    """`Net`, as its sockets see it."""
+
+    sockets: WeakValueDictionary[int, Socket]
+    detached: dict[int, Socket]
+    active: dict[int, Socket]
+    default_timeout: float | None
+
+    @property
+    def clock(self) -> Clock: ...
+    @property
+    def host(self) -> SocketHost: ...
+    @property
+    def bound(self) -> PortTable: ...
+    def socket_with(self, descriptors: list[int]) -> Any: ...
+    def close_in_next_step(self, sock: Socket) -> None: ...
+    def resolve_hostname(self, name: str | bytes) -> str: ...
+    def is_local_ip(self, ip: str) -> bool: ...
+    def is_on_machine(self, ip: str) -> bool: ...
+    def source_ip_for(self, destination: str) -> str: ...
+    def nodes_in_broadcast(self, source_ip: str) -> list[str]: ...
+    def select_node(self, kind: int, source: Address, destination: Address) -> str: ...
 
 
 def parse_timeout(timeout: Any) -> float | None:
@@ -69,7 +112,7 @@ class Socket(ABC):
     _blocked_calls = 0
     _fd_of_blocked_calls: int | None = None
 
-    def __init__(self, net: Any, proto: int = 0) -> None:
+    def __init__(self, net: SocketStack, proto: int = 0) -> None:
         self.net, self.proto = net, proto
         self.ip, self.port = ANY, 0
         self.peer: Address | None = None

@@ -4,34 +4,51 @@ from __future__ import annotations
 
 import errno
 import socket
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Callable, Iterator
+from typing import Any, Protocol
 from weakref import WeakValueDictionary
 
+from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.net.addresses import ANY, LOOPBACK, Address, is_loopback
 from splitbrain.sim.programs.host.net.packets import Packet, TcpControl, Udp, attach_body
-from splitbrain.sim.programs.host.net.ports import Ports, select_receivers
+from splitbrain.sim.programs.host.net.ports import Network, Ports, select_receivers
 from splitbrain.sim.programs.host.net.resolver import getaddrinfo, resolve_hostname
 from splitbrain.sim.programs.host.net.socket_pairs import create_socket_pair
 from splitbrain.sim.programs.host.net.socket_subclasses import new_subclass_instance
-from splitbrain.sim.programs.host.net.sockets import Socket, parse_timeout
-from splitbrain.sim.programs.host.net.tcp import UNNUMBERED, Connection
+from splitbrain.sim.programs.host.net.sockets import Socket, SocketHost, parse_timeout
+from splitbrain.sim.programs.host.net.tcp import UNNUMBERED, Connection, Timer
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import os_error, outside_simulation
 
 _LOOPBACK_S = 20e-6
+_COALESCE_PROBABILITY = 0.5
 _CLASSES: dict[int, Any] = {socket.SOCK_STREAM: TcpSocket, socket.SOCK_DGRAM: UdpSocket}
 _NONBLOCK = getattr(socket, "SOCK_NONBLOCK", 0)
 
 
+class NetHost(SocketHost, Protocol):
+    """A host, as its network stack sees it."""
+
+    @property
+    def net(self) -> Net: ...
+    @property
+    def world(self) -> Network: ...
+    def send(self, dst: str, message: object) -> None: ...
+
+
+def host_of_node(node: Node) -> NetHost | None:
+    """Return the current incarnation of a node's program, if it has one."""
+    return getattr(node.guest, "host", None)
+
+
 def create_socket(
-    host: Any, family: int = -1, type: int = -1, proto: int = 0, fileno: Any = None
+    host: NetHost, family: int = -1, type: int = -1, proto: int = 0, fileno: Any = None
 ) -> Socket:
     """Create a socket in place of ``socket.socket``."""
     if fileno in host.net.sockets:
-        return host.net.sockets[fileno].new_object_for(fileno)  # type: ignore[no-any-return]
+        return host.net.sockets[fileno].new_object_for(fileno)
     kind = socket.SOCK_STREAM if type == -1 else type & 15
     cls: Any = _CLASSES.get(kind)
     if family not in (-1, socket.AF_INET, socket.AF_INET6) or fileno is not None or not cls:
@@ -44,17 +61,17 @@ def create_socket(
     return sock
 
 
-def _new_socket(host: Any, cls: type, /, *args: Any, **kwargs: Any) -> Any:
+def _new_socket(host: NetHost, cls: type, /, *args: Any, **kwargs: Any) -> Any:
     if cls is socket.socket:
         return create_socket(host, *args, **kwargs)
     return new_subclass_instance(host, cls)
 
 
-def _set_default_timeout(host: Any, timeout: float | None) -> None:
+def _set_default_timeout(host: NetHost, timeout: float | None) -> None:
     host.net.default_timeout = parse_timeout(timeout)
 
 
-def _is_simulated_descriptor(host: Any, fd: int) -> bool:
+def _is_simulated_descriptor(host: NetHost, fd: int) -> bool:
     return fd in host.net.sockets
 
 
@@ -73,15 +90,16 @@ def patches() -> Iterator[Patch]:
 class Net:
     """Owns the sockets and connections of one incarnation."""
 
-    def __init__(self, host: Any) -> None:
-        self.host, self.world = host, host.machine.world
-        self.ip: str = self.world.ip_of(host.name)
+    def __init__(self, host: NetHost) -> None:
+        self.host, self.world, self.clock = host, host.world, host.clock
+        self.ip = self.world.ip_of(host.name) or ANY
         self.sockets: WeakValueDictionary[int, Socket] = WeakValueDictionary()
         self.detached: dict[int, Socket] = {}  # keeps descriptors without an owner open
         self.active: dict[int, Socket] = {}  # the sockets that may be ready
         self.bound = Ports(self)
         self.connections: dict[int, Connection] = {}
         self.accepted: dict[int, Connection] = {}  # by the peer's id, to ignore a duplicate SYN
+        self.withheld: frozenset[int] = frozenset()  # set during a kernel step
         self._collected: dict[int, Socket] = {}
         with outside_simulation():  # a module may have set it when it was imported
             self.default_timeout = socket.getdefaulttimeout()
@@ -108,7 +126,7 @@ class Net:
         """Return the IPv4 address of a host name, or raise ``socket.gaierror``."""
         return resolve_hostname(self.world, name)
 
-    def getaddrinfo(self, host: Any, port: Any, **hints: int) -> list[Any]:
+    def getaddrinfo(self, host: str | bytes | None, port: Any, **hints: int) -> list[Any]:
         """Resolve like ``socket.getaddrinfo``."""
         return getaddrinfo(self.world, host, port, **hints)
 
@@ -145,7 +163,7 @@ class Net:
         node = self.host.name if self.is_local_ip(ip) else self.world.program_node_at_ip(ip)
         if node is None:
             raise os_error(errno.ENETUNREACH)
-        return str(node)
+        return node
 
     def select_node(self, kind: int, source: Address, destination: Address) -> str:
         """Return the node to which a datagram or a SYN goes, or raise OSError."""
@@ -157,17 +175,37 @@ class Net:
         if not world.shares_localhost:
             world.port_history.record_unserved(self.host.name, kind, destination)
         elif former := world.port_history.nodes_that_served(kind, destination):
-            return str(former[-1])
-        return str(self.host.name)
+            return former[-1]
+        return self.host.name
+
+    # -- for TCP --------------------------------------------------------------------------
+
+    def new_connection_id(self) -> int:
+        """Return a number that no other connection of the run has."""
+        return next(self.world.connection_ids)
+
+    def call_later(self, delay_s: float, callback: Callable[[str], None], name: str) -> Timer:
+        """Start the timer of this name on the host's loop."""
+        return self.host.loop.call_later(delay_s, callback, name)
+
+    def is_frozen(self) -> bool:
+        """Return whether the host is outside a step, where it has no effects."""
+        return self.host.ctx is None
+
+    def draw_coalescing(self, gap_us: int) -> bool:
+        """Decide whether a reader, which wakes as late as a timer, misses a gap between writes."""
+        host = self.host
+        return gap_us <= host.process.lateness_us and host.rng.random() < _COALESCE_PROBABILITY
 
     # -- packets --------------------------------------------------------------------------
 
     def send(self, node: str, packet: Packet) -> None:
         """Transmit a packet. Loopback takes time too, or a local exchange could stop the clock."""
-        if node == self.host.name and not self.host.machine.node.paused:  # else the loop is stopped
-            self.host.loop.call_later(_LOOPBACK_S, self.host.send, node, packet)
+        host = self.host
+        if node == host.name and not host.node.paused:  # else the loop is stopped
+            host.loop.call_later(_LOOPBACK_S, host.send, node, packet)
         else:
-            self.host.send(node, packet)
+            host.send(node, packet)
 
     def receive_packet(self, src: str, packet: Any) -> None:
         """Pass a packet to its socket or connection, or reject it."""
@@ -198,11 +236,11 @@ class Net:
 
     def _twin_shares_connection(self, connection: int) -> bool:
         """Return whether the node's other copy has this connection and hears its segments too."""
-        cluster, name = self.world.cluster, self.host.name
+        cluster, name = self.host.cluster, self.host.name
         if name not in cluster.twins.copies:
             return False
         for node in (cluster.nodes[name], cluster.twins.copies[name]):
-            host = node.guest and node.guest.host
+            host = host_of_node(node)
             if host and host is not self.host and connection in host.net.connections:
                 return bool(
                     cluster.twins.reaches_both_copies(host.net.connections[connection].peer, name)

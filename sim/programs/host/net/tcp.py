@@ -9,12 +9,11 @@ kind "more" is followed by another at once, and the reader is not woken until th
 from __future__ import annotations
 
 import errno
-from asyncio import TimerHandle
 from collections import deque
 from collections.abc import Callable, Collection
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Protocol
 
 from splitbrain.sim.programs.host.net.packets import Packet, Tcp, TcpControl, attach_body
 
@@ -22,9 +21,47 @@ BUFFER_BYTES = 256 * 1024
 _FIRST_BYTES, _SEGMENT_BYTES = 1460, 16 * 1024
 _RTO_S, _SYN_RTO_S, _MAX_RTO_S, _ACK_DELAY_S, _ORPHAN_S = 0.2, 1.0, 120.0, 0.04, 60.0
 _RETRIES, _SYN_RETRIES = 15, 6
-_COALESCE_PROBABILITY = 0.5
 UNNUMBERED = -1
 TCP_USER_TIMEOUT = 18  # Linux's number for the option, which the socket module lacks elsewhere
+
+
+class Timer(Protocol):
+    """A pending call, such as asyncio's ``TimerHandle``."""
+
+    def when(self) -> float: ...
+    def cancel(self) -> None: ...
+
+
+class MonotonicClock(Protocol):
+    """The clock of a `Timer`."""
+
+    now_us: int
+
+
+class TcpStack(Protocol):
+    """All that a `Connection` needs from its surroundings. `Net` implements it for a host.
+
+    Attributes:
+        connections: The endpoints that have not ended, by their ids.
+        accepted: Those that a SYN has created, by the peer's id.
+        withheld: The ids of the segments that wait for an fsync, and so must not be sent again.
+    """
+
+    connections: dict[int, Connection]
+    accepted: dict[int, Connection]
+    withheld: frozenset[int]
+
+    @property
+    def clock(self) -> MonotonicClock: ...
+    def new_connection_id(self) -> int: ...
+    def send(self, node: str, packet: Packet) -> None: ...
+    def call_later(self, delay_s: float, callback: Callable[[str], None], name: str) -> Timer: ...
+
+    def is_frozen(self) -> bool:
+        """Return whether the caller is a ``finally`` block of a process that has crashed."""
+
+    def draw_coalescing(self, gap_us: int) -> bool:
+        """Decide whether the reader gets two writes at once that were made this far apart."""
 
 
 class HandshakeBytes(bytes):
@@ -40,7 +77,7 @@ class Connection:
 
     def __init__(
         self,
-        net: Any,
+        net: TcpStack,
         port: int,
         peer: str,
         peer_port: int,
@@ -49,7 +86,7 @@ class Connection:
         ips: tuple[str, str],
     ) -> None:
         self.net, self.port, self.peer, self.peer_port = net, port, peer, peer_port
-        self.id: int = next(net.host.machine.world.connection_ids)
+        self.id = net.new_connection_id()
         self.peer_id = peer_id
         self.ips = ips  # of this endpoint and of the peer
         self.changed: Callable[[], None] | None = None
@@ -60,7 +97,7 @@ class Connection:
         self._next = self._backoff = self._silences = self._probes = 0
         self._unacked: deque[tuple[int, int, Packet]] = deque()  # seq, size, segment
         self._early: dict[int, tuple[str, bytes]] = {}
-        self._timers: dict[str, tuple[TimerHandle, Callable[[], None]]] = {}
+        self._timers: dict[str, tuple[Timer, Callable[[], None]]] = {}
         self.has_received_tls = False  # from a host's `ssl`, whose records differ between replays
         self._heard_us = self._written_us = 0
         self._wakeup_deferred = False
@@ -75,7 +112,7 @@ class Connection:
 
     def write(self, data: bytes, text: str, *, split: bool) -> None:
         """Send data. Splitting and coalescing expose readers that take a read for a message."""
-        if self._is_frozen():
+        if self.net.is_frozen():
             return
         self._maybe_coalesce_with_previous_write()
         if len(data) <= _FIRST_BYTES or not split:
@@ -86,17 +123,11 @@ class Connection:
             self._send_reliably("data", data[at : at + _SEGMENT_BYTES], "(continued)")
 
     def _maybe_coalesce_with_previous_write(self) -> None:
-        host = self.net.host
-        gap_us, self._written_us = host.clock.now_us - self._written_us, host.clock.now_us
-        # A reader wakes up as late as a timer does, so it may miss a gap of that length.
-        if self._unacked and gap_us <= host.process.lateness_us:
+        now_us = self.net.clock.now_us
+        gap_us, self._written_us = now_us - self._written_us, now_us
+        if self._unacked and self.net.draw_coalescing(gap_us):
             previous = self._unacked[-1][2]
-            if host.rng.random() < _COALESCE_PROBABILITY:
-                attach_body(previous, ("more", *previous.body[1:]))
-
-    def _is_frozen(self) -> bool:
-        """Return whether the caller is a ``finally`` block of a process that has crashed."""
-        return self.net.host.ctx is None
+            attach_body(previous, ("more", *previous.body[1:]))
 
     def read(self, size: int) -> bytes:
         """Take received data, which may reopen the window."""
@@ -108,13 +139,13 @@ class Connection:
 
     def shutdown(self) -> None:
         """Close the sending direction."""
-        if not self.shut and not self.ended and not self._is_frozen():
+        if not self.shut and not self.ended and not self.net.is_frozen():
             self.shut = True
             self._send_reliably("fin")
 
     def close(self) -> None:
         """Close gracefully, or reset the connection if data is unread (RFC 2525, §2.17)."""
-        if self._is_frozen():
+        if self.net.is_frozen():
             return
         self.orphan, self.changed = True, None
         if self.received or not self.established:
@@ -125,7 +156,7 @@ class Connection:
 
     def reset(self) -> None:
         """Abort the connection."""
-        if not self.ended and not self._is_frozen():
+        if not self.ended and not self.net.is_frozen():
             if self.peer_id:
                 self._send_segment("rst")
             self._terminate(errno.ECONNRESET)
@@ -139,21 +170,21 @@ class Connection:
         self.changed = None
         self._start_timer("close", 0, self.reset if reset else self.close)
 
-    def move_to(self, net: Any) -> None:
+    def move_to(self, net: TcpStack) -> None:
         """Move to the network stack of another host of this machine, with the running timers."""
-        shift_us = net.host.clock.now_us - self.net.host.clock.now_us
+        shift_us = net.clock.now_us - self.net.clock.now_us
         del self.net.connections[self.id]
         if self.net.accepted.pop(self.peer_id, None):
             net.accepted[self.peer_id] = self
         self.net, net.connections[self.id] = net, self
         self._heard_us += shift_us
         for timer, (handle, callback) in list(self._timers.items()):
-            left_us = int(handle.when() * 1e6) + shift_us - net.host.clock.now_us
+            left_us = int(handle.when() * 1e6) + shift_us - net.clock.now_us
             self._start_timer(timer, max(0, left_us) / 1e6, callback)
 
     def start_keepalive(self, idle_s: int, interval_s: int, count: int) -> None:
         """Probe the peer after ``idle_s`` of silence, and give up after ``count`` probes."""
-        now_us = self.net.host.clock.now_us
+        now_us = self.net.clock.now_us
         wait_s = idle_s - (now_us - (self._heard_us or now_us)) / 1e6
         if self.ended:
             return
@@ -174,7 +205,7 @@ class Connection:
         if self.orphan and data and seq >= self._expected:
             self.reset()
             return
-        self.established, self._probes, self._heard_us = True, 0, self.net.host.clock.now_us
+        self.established, self._probes, self._heard_us = True, 0, self.net.clock.now_us
         self._on_ack(ack)
         is_next = seq == self._expected
         if seq != UNNUMBERED:
@@ -200,7 +231,7 @@ class Connection:
         """Run the expired timers, in place of a loop that is paused or has no process."""
         for timer in list(self._timers):
             entry = self._timers.get(timer)  # an earlier callback may have stopped it
-            if entry and int(entry[0].when() * 1e6) <= self.net.host.clock.now_us:
+            if entry and int(entry[0].when() * 1e6) <= self.net.clock.now_us:
                 self._on_timer(timer)
 
     def stop_timer(self, timer: str) -> None:
@@ -212,7 +243,7 @@ class Connection:
         self, timer: str, delay_s: float, callback: Callable[..., None], *args: int
     ) -> None:
         self.stop_timer(timer)
-        handle = self.net.host.loop.call_later(delay_s, self._on_timer, timer)
+        handle = self.net.call_later(delay_s, self._on_timer, timer)
         self._timers[timer] = handle, partial(callback, *args)
 
     def _on_timer(self, timer: str) -> None:
@@ -297,7 +328,7 @@ class Connection:
             self.stop_timer("rto")
 
     def _retransmit(self, oldest: int) -> None:
-        withheld = self.net.host.machine.kernel.withheld
+        withheld = self.net.withheld
         segments = [segment for _, _, segment in self._unacked if id(segment) not in withheld]
         if segments and self._unacked[0][0] == oldest:
             self._backoff += 1

@@ -13,7 +13,7 @@ from typing import Any
 
 from splitbrain.sim.programs.host.net.addresses import ANY
 from splitbrain.sim.programs.host.net.packets import summarize_payload
-from splitbrain.sim.programs.host.net.sockets import Socket, view_bytes
+from splitbrain.sim.programs.host.net.sockets import Socket, SocketStack, view_bytes
 from splitbrain.sim.programs.host.net.tcp import (
     BUFFER_BYTES,
     TCP_USER_TIMEOUT,
@@ -26,12 +26,12 @@ _Standard: Any = socket.socket  # its private members have no type stubs
 _KEEPALIVE = (("TCP_KEEPIDLE", 7200), ("TCP_KEEPINTVL", 75), ("TCP_KEEPCNT", 9))
 
 
-def _on_connection_changed(net: Any, descriptors: list[int]) -> None:
+def _on_connection_changed(net: SocketStack, descriptors: list[int]) -> None:
     if descriptors and (sock := net.sockets.get(descriptors[0])) is not None:
         sock._mark_possibly_ready()
 
 
-def _on_handshake_done(net: Any, descriptors: list[int], connection: Connection) -> None:
+def _on_handshake_done(net: SocketStack, descriptors: list[int], connection: Connection) -> None:
     connection.changed, listener = None, net.socket_with(descriptors)
     if listener is None or not listener.listening:
         connection.reset()
@@ -47,7 +47,7 @@ class TcpSocket(Socket):
     connection: Connection | None = None
     encrypted = _connecting = False
 
-    def __init__(self, net: Any, proto: int = 0) -> None:
+    def __init__(self, net: SocketStack, proto: int = 0) -> None:
         super().__init__(net, proto)
         self._backlog: deque[Connection] = deque()
 
@@ -170,7 +170,7 @@ class TcpSocket(Socket):
         return sent
 
     def sendall(self, data: Any, flags: int = 0) -> None:
-        since = self.net.host.loop.time()
+        since = self.net.clock.monotonic_us() / 1e6
         if type(data) is bytes and len(data) <= BUFFER_BYTES:
             self._send_some(data, 0, flags, since)
             return

@@ -10,7 +10,7 @@ from typing import Any
 
 from splitbrain.sim.programs.host.net.addresses import BROADCASTS, Address, format_address
 from splitbrain.sim.programs.host.net.packets import Udp, attach_body, summarize_payload
-from splitbrain.sim.programs.host.net.sockets import Socket, view_bytes
+from splitbrain.sim.programs.host.net.sockets import Socket, SocketStack, view_bytes
 from splitbrain.sim.programs.host.running import os_error
 
 _MAX_DATAGRAM, MAX_QUEUED = 65507, 256
@@ -26,7 +26,7 @@ class UdpSocket(Socket):
     _error = 0
     _write_shut = False
 
-    def __init__(self, net: Any, proto: int = 0) -> None:
+    def __init__(self, net: SocketStack, proto: int = 0) -> None:
         super().__init__(net, proto)
         self._datagrams: deque[tuple[bytes, Address]] = deque()
 

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from splitbrain.sim.programs.host.clock import Clock
-from splitbrain.sim.programs.host.threads.fiber import Fiber, Waiters
+from splitbrain.sim.programs.host.threads.fiber import Fiber, Threads, Waiters
 
 SPINNING = "a busy loop"
 FREE_ITERATIONS = 2000  # a thread whose `while` loops iterate more often without blocking spins,
@@ -17,7 +15,7 @@ _POLLING_ERROR, _MAX_POLLING_S = 0.05, 0.1  # its slices last this share of the 
 class BusyLoops:
     """Counts the loop iterations of one scheduler's threads, and suspends those that spin."""
 
-    def __init__(self, threads: Any, clock: Clock) -> None:
+    def __init__(self, threads: Threads, clock: Clock) -> None:
         self._threads, self._clock = threads, clock
         self._active_us = 0
         self._slowed_pollers: Waiters = {}

@@ -4,12 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from types import TracebackType
-from typing import Any
+from typing import Any, Protocol, cast
 
-from splitbrain.sim.programs.host.running import running
-from splitbrain.sim.programs.host.threads.fiber import Fiber, Waiters
+from splitbrain.sim.programs.host.running import BaseHost, running
+from splitbrain.sim.programs.host.threads.fiber import Fiber, Threads, Waiters
 
 _GRACE_S = 5.0
+
+
+class _Host(BaseHost, Protocol):
+    @property
+    def threads(self) -> Threads: ...
 
 
 class DeadlockError(RuntimeError):
@@ -25,10 +30,10 @@ def wait_for_owner(
     release it. Otherwise one might, so the cycle must last for a while. A thread that waits for
     itself may then be waiting for a signal, and is left to `note_possible_deadlock`.
     """
-    host = running.host
+    host = cast("_Host", running.host)
     fiber = host.threads.current
     if fiber is None or timeout is not None:
-        return bool(host.threads.wait_until(is_free, [waiters], timeout, what))
+        return host.threads.wait_until(is_free, [waiters], timeout, what)
     fiber.wanted = resource
 
     def check() -> bool:  # again after every wake-up, because the owner may have changed
@@ -42,16 +47,16 @@ def wait_for_owner(
 
     fiber.waits += 1
     try:
-        return bool(host.threads.wait_until(check, [waiters], None, what))
+        return host.threads.wait_until(check, [waiters], None, what)
     finally:
         fiber.wanted = None
 
 
-def note_possible_deadlock(host: Any) -> None:
+def note_possible_deadlock(host: _Host) -> None:
     """Make the run inconclusive if an incarnation ends with a cycle that has not been reported."""
     if cycle := next(filter(None, map(_cycle_through, host.threads.fibers)), None):
         waits = "; ".join(_describe(host, one) for one in cycle)
-        host.machine.node.cluster.inconclusive.setdefault(
+        host.cluster.inconclusive.setdefault(
             "possible-deadlock",
             f"{host.name} seems to be deadlocked: {waits}. Another thread could still release a "
             "lock that was taken with acquire(); use `with lock:` for a definite verdict",
@@ -69,7 +74,7 @@ def _cycle_through(start: Fiber) -> list[Fiber]:
     return []
 
 
-def _report(host: Any, cycle: list[Fiber], waits: list[int]) -> None:
+def _report(host: _Host, cycle: list[Fiber], waits: list[int]) -> None:
     if _cycle_through(cycle[0]) != cycle or [one.waits for one in cycle] != waits:
         return
     error = DeadlockError("deadlock: " + "; ".join(_describe(host, one) for one in cycle))
@@ -79,7 +84,7 @@ def _report(host: Any, cycle: list[Fiber], waits: list[int]) -> None:
     host.fail_run(error.with_traceback(stack))
 
 
-def _describe(host: Any, fiber: Fiber) -> str:
+def _describe(host: _Host, fiber: Fiber) -> str:
     lines, owner = fiber.user_lines(host.process), fiber.wanted.owner
     place = f"at {lines[0].file}:{lines[0].line}" if lines else "in a library"
     holder = "it" if owner is fiber else owner.thread.name

@@ -10,7 +10,7 @@ from contextlib import suppress
 from contextvars import Context
 from importlib import import_module
 from types import FrameType
-from typing import Any
+from typing import Any, Protocol
 
 from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
 from splitbrain._runtime.watchdog import one_step
@@ -91,6 +91,19 @@ class Fiber:
 
 Waiters = dict[Fiber, None]
 """The threads that wait for some condition to change, as an ordered set."""
+
+
+class Threads(Protocol):
+    """The `Scheduler`, as the modules that it imports see it."""
+
+    current: Fiber | None
+    fibers: Waiters
+
+    def block(self, fiber: Fiber, what: str, timeout_s: float | None) -> None: ...
+    def wake(self, fiber: Fiber) -> None: ...
+    def wait_until(
+        self, ready: Callable[[], bool], queues: list[Waiters], timeout: float | None, what: str
+    ) -> bool: ...
 
 
 def _switch(transfer: Callable[[], object]) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import _threading_local
 from typing import Any
 
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.threads.scheduler import running
 
 Local: Any = _threading_local.local
 """The standard library's Python implementation. It asks ``threading.current_thread``."""

@@ -10,9 +10,13 @@ from __future__ import annotations
 import _thread
 from typing import Any, Self
 
-from splitbrain.sim.programs.host.running import running
 from splitbrain.sim.programs.host.threads.deadlock import wait_for_owner
-from splitbrain.sim.programs.host.threads.scheduler import Fiber, Waiters, wake_all
+from splitbrain.sim.programs.host.threads.scheduler import (
+    Fiber,
+    Waiters,
+    running,
+    wake_all,
+)
 
 
 class Lock:
@@ -63,7 +67,7 @@ class Lock:
     def release(self) -> None:
         if (lock := self._in_running_host()) is None:
             self._real.release()
-        elif running.host.alive:  # a thread that is being unwound may not hold it any more
+        elif (host := running.host) and host.alive:  # an unwound thread may not hold it any more
             lock._give_up()
 
     def __exit__(self, *exception: object) -> None:
@@ -77,6 +81,7 @@ class Lock:
 
     def _take(self, timeout: float | None, *, scoped: bool) -> bool:
         host = running.host
+        assert host is not None
         if self._depth and host.alive:
             is_free = lambda: not self._depth  # noqa: E731
             if not wait_for_owner(self, is_free, self._waiters, timeout, "waiting for a lock"):
@@ -87,7 +92,7 @@ class Lock:
     def _give_up(self) -> None:
         if not self._depth:
             raise RuntimeError("release unlocked lock")
-        self.is_mutex = self.owner is running.host.threads.current
+        self.is_mutex = (host := running.host) is not None and self.owner is host.threads.current
         self._depth, self.owner = 0, None
         wake_all(self._waiters)
 
@@ -112,7 +117,8 @@ class RLock(Lock):
             super()._give_up()
 
     def _is_held_by_current_thread(self) -> bool:
-        return self._depth > 0 and self.owner is running.host.threads.current
+        host = running.host
+        return self._depth > 0 and host is not None and self.owner is host.threads.current
 
     def _is_owned(self) -> bool:
         lock = self._in_running_host()

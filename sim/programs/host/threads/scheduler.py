@@ -12,14 +12,16 @@ from contextvars import Context
 from functools import cached_property, partial
 from itertools import count
 from random import Random
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn, Protocol, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import is_user_code
-from splitbrain.sim.programs.host.running import Halt, running
+from splitbrain.sim.programs.host.running import BaseHost, Halt, Running
+from splitbrain.sim.programs.host.running import running as _running
 from splitbrain.sim.programs.host.threads import fiber as fibers
 from splitbrain.sim.programs.host.threads.busy_loops import FREE_ITERATIONS, BusyLoops
 from splitbrain.sim.programs.host.threads.fiber import Fiber, Waiters
 from splitbrain.sim.programs.host.threads.joining import HANDLE_ATTRIBUTE, ThreadHandle
+from splitbrain.sim.programs.lifecycle import AppUsage
 
 __all__ = ["PREEMPTED", "Fiber", "Killed", "Scheduler", "ThreadExit", "Waiters", "wake_all"]
 
@@ -30,6 +32,19 @@ _MAX_STALL_S = 0.005  # CPython's switch interval
 _BATCH = 8  # threads to run before the loop may decide that time must pass
 _MAX_KILLS = 50
 _abandoned: list[Fiber] = []  # threads that caught every `Killed`; freeing one would resume it
+
+
+class ThreadHost(BaseHost, Protocol):
+    """A host, as the code that starts or blocks its threads sees it."""
+
+    threads: Scheduler
+    app_usage: AppUsage
+
+    def has_jobs(self) -> bool: ...
+    def report_thread_error(self, thread: str, error: BaseException) -> None: ...
+
+
+running = cast("Running[ThreadHost]", _running)
 
 
 class Killed(Halt):
@@ -73,12 +88,11 @@ class Scheduler:
         fibers: The threads that have started and not ended.
         budget: The statements that the running thread may execute before it is preempted.
         preempted: The threads that are stalled, with their places in the code.
-        reports: The `ThreadReports` of a run that is repeated to explain it.
         is_observing: Whether a probe or an invariant is reading the program's state.
         shared_locks: This host's copies of the locks that another host used first.
     """
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: ThreadHost) -> None:
         self.host, self.loop = host, host.loop
         self.current: Fiber | None = None
         self.fibers: Waiters = {}
@@ -91,7 +105,6 @@ class Scheduler:
         preemption = host.process.preemption
         self.preemption: float = preemption if type(preemption) is float else 0.0
         self.preempted: dict[Fiber, object] = {}
-        self.reports: Any = None
         self.exit_waiters: Waiters = {}
         self.busy_loops = BusyLoops(self, host.clock)
         self._syncing: Waiters = {}
@@ -110,8 +123,7 @@ class Scheduler:
     @cached_property
     def _rng(self) -> Random:
         # On first use, so that programs without threads draw the same numbers as without greenlet.
-        stream: Random = self.host.machine.world.cluster.streams.new_child_stream(self.host.rng)
-        return stream
+        return self.host.cluster.streams.new_child_stream(self.host.rng)
 
     # -- starting -------------------------------------------------------------------------
 
@@ -309,7 +321,6 @@ class Scheduler:
             "await asyncio's equivalent, call it through asyncio.to_thread(), or make the node a "
             "plain `def` that calls asyncio.run()",
         )
-        raise AssertionError
 
     # -- between threads and the host's loop ----------------------------------------------
 
@@ -365,7 +376,7 @@ class Scheduler:
         """Wait for the threads and executor jobs that keep a process alive."""
 
         def have_ended() -> bool:
-            return all(one.thread.daemon for one in self.fibers) and not self.loop.has_jobs()
+            return all(one.thread.daemon for one in self.fibers) and not self.host.has_jobs()
 
         if not have_ended():
             arguments = have_ended, [self.exit_waiters], None, "waiting for the other threads"
@@ -387,10 +398,10 @@ class Scheduler:
             self.budget = _UNLIMITED
             return
         self._unwind_if_dead(fiber)  # at every statement, so that no handler of the program runs
-        is_alone = fiber is self.main and len(self.fibers) == 1 and not self.loop.has_jobs()
+        is_alone = fiber is self.main and len(self.fibers) == 1 and not self.host.has_jobs()
         if not is_alone and fiber.iterations < FREE_ITERATIONS:
             self.preempted[fiber] = place
-            self.host.machine.app_usage.preempted[self.host.machine.node.id] = self.preempted
+            self.host.app_usage.preempted[self.host.node.id] = self.preempted
             try:
                 self.block(fiber, PREEMPTED, _MAX_STALL_S * self._rng.random() ** 4)
             finally:

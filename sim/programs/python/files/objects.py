@@ -10,8 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from splitbrain.sim.programs.host.disk.inodes import Directory
-from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.python.files.descriptors import Descriptors
 
 _BUFFER_BYTES = 4096  # fixed, because the default depends on the Python version and the disk

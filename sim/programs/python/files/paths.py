@@ -147,8 +147,8 @@ class FileSystem:
             os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW)
         )
         if not flags & (os.O_WRONLY | os.O_TRUNC):
-            machine = self._host.machine
-            machine.record_read(self._format_path_for_trace(at), machine.node.cluster.now)
+            host = self._host
+            host.machine.record_read(self._format_path_for_trace(at), host.cluster.now)
         if at.inode is None and flags & os.O_CREAT:
             at = at._replace(inode=self._new_inode(File, stat.S_IFREG | stat.S_IMODE(mode)))
             self._change_directory_entries("create", (at, at.inode))

@@ -24,6 +24,7 @@ from random import Random
 from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.members import (
     CACHED_FUNCTION,
     instance_dict,
@@ -35,6 +36,7 @@ from splitbrain.sim.programs.python.globals.stateful_values import (
     BOUND_METHODS,
     is_real_writable_file,
 )
+from splitbrain.sim.programs.python.globals.uncopied_values import uncopied_values_of
 from splitbrain.sim.programs.python.patches.hashing import number_copy
 
 _ATOMS = frozenset((str, int, bool, float, bytes, type(None), type))
@@ -46,7 +48,7 @@ _UNCOPYABLE = ("itertools.", "multiprocessing.", "sqlalchemy.engine.", "sqlalche
 class _RealFile:
     """Stands in for a file whose writes would reach the real disk."""
 
-    def __init__(self, host: Any, name: str) -> None:
+    def __init__(self, host: Host, name: str) -> None:
         self._host, self._name = host, name
 
     def _raise_not_simulated(self, *args: object, **kwargs: object) -> None:
@@ -59,7 +61,7 @@ class _RealFile:
 class Copier:
     """Makes one host's copies. Two references to one object become two references to one copy."""
 
-    def __init__(self, host: Any, variables: GlobalVariables) -> None:
+    def __init__(self, host: Host, variables: GlobalVariables) -> None:
         self._host, self._variables = host, variables
         self._seed = host.rng.getrandbits(64)
         self._copies: dict[int, Any] = {}  # by the original's id, like deepcopy's memo
@@ -75,9 +77,7 @@ class Copier:
 
     def watch(self, name: str, value: object) -> None:
         """Leave an object shared, and report it only if it changes."""
-        self._host.machine.world.isolation.uncopied.add(
-            name, value, self._variables.values, warn=False
-        )
+        uncopied_values_of(self._host.cluster).add(name, value, self._variables.values, warn=False)
 
     def forget_copies(self) -> None:
         """Drop all references to the copies."""
@@ -106,7 +106,7 @@ class Copier:
 
     def _share_uncopyable(self, value: object) -> object:
         self._failures += 1
-        self._host.machine.world.isolation.uncopied.add(self._name, value, self._variables.values)
+        uncopied_values_of(self._host.cluster).add(self._name, value, self._variables.values)
         return value
 
     def _copy_dict(self, value: dict[Any, Any]) -> dict[Any, Any]:

@@ -23,10 +23,11 @@ from types import (
     ModuleType,
     WrapperDescriptorType,
 )
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.code_names import Names, names_in_code, names_in_file
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.members import (
     instance_dict,
     iter_decorator_chain,
@@ -265,3 +266,8 @@ def _names_in_module(module: ModuleType) -> Names:
             for function in iter_decorator_chain(value):
                 names.update(names_in_code(function.__code__))
     return names
+
+
+def variables_of_host(host: Host) -> GlobalVariables:
+    """Return the variables of which the host has a copy."""
+    return cast(GlobalVariables, host.machine.variables)

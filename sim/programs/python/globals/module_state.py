@@ -9,6 +9,7 @@ from itertools import compress, count
 from operator import call, is_not
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.python.globals.copying import Copier
 from splitbrain.sim.programs.python.globals.global_variables import HOOKS, GlobalVariables, Variable
 
@@ -30,7 +31,7 @@ def _copy_environment(data: dict[Any, Any]) -> dict[Any, Any]:
 class ModuleState:
     """Starts as a copy of the variables as they are outside the run."""
 
-    def __init__(self, host: Any, variables: GlobalVariables) -> None:
+    def __init__(self, host: Host, variables: GlobalVariables) -> None:
         self._variables, self._copier = variables, Copier(host, variables)
         self._watched_enums = 0
         self._getters: list[Callable[[], Any]] = []  # of the variables that have been copied

@@ -96,3 +96,12 @@ class UncopiedValues:
                 cluster.inconclusive.setdefault("isolated-module-state", why)
         self._watched.clear()
         self._opaque.clear()
+
+
+def uncopied_values_of(cluster: Cluster) -> UncopiedValues:
+    """Return the objects that the hosts of a run share."""
+    return cluster.get_or_create_shared_state(_new_uncopied_values)
+
+
+def _new_uncopied_values(cluster: Cluster) -> UncopiedValues:
+    return UncopiedValues()

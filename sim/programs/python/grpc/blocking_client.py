@@ -11,8 +11,7 @@ from typing import Any
 
 from grpc import StatusCode
 
-from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
 from splitbrain.sim.programs.python.grpc.blocking_batches import (
     Batch,

@@ -10,7 +10,7 @@ from typing import Any
 from grpc import ChannelConnectivity as State
 from grpc import StatusCode
 
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.python.grpc.connection import (
     Stream,
     cygrpc,
@@ -30,7 +30,7 @@ _RETRY_BUFFER_BYTES = 256 << 10
 class Channel:
     """The core of a ``grpc.aio.Channel``."""
 
-    _host: Any = None  # until __init__ has succeeded
+    _host: Host | None = None  # until __init__ has succeeded
 
     def __init__(
         self, environment: Environment, target: bytes, options: Any, credentials: object, *_: Any

@@ -13,8 +13,8 @@ from typing import Any, cast
 
 from msgspec import DecodeError
 
+from splitbrain.sim.programs.host.host import running
 from splitbrain.sim.programs.host.net.tcp import TCP_USER_TIMEOUT
-from splitbrain.sim.programs.host.running import running
 from splitbrain.sim.programs.python.grpc.frames import (
     Frame,
     Metadata,

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from grpc import StatusCode, aio
 
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.host import running
 from splitbrain.sim.programs.python.grpc.connection import Connection, Waitable, cygrpc
 from splitbrain.sim.programs.python.grpc.frames import Frame, Metadata
 from splitbrain.sim.programs.python.grpc.options import Environment, Options, parse_target
@@ -222,4 +222,5 @@ def _read_in_thread(call: ServerCall) -> object:
     async def read() -> object:
         return await anext(call, _END)
 
+    assert running.host is not None
     return running.host.threads.await_on_loop(read(), f"reading the requests of {call.method}")

@@ -17,6 +17,7 @@ from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.sim.programs.host.host import MAX_LINE, Host, describe_exception
 from splitbrain.sim.programs.host.loop import is_programming_error
 from splitbrain.sim.programs.host.net.packets import summarize_payload
+from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.output import strip_ansi_colours
 
@@ -69,7 +70,7 @@ def _is_print_to_stdout_or_stderr(
     host: Host, *values: object, file: Any = None, **options: object
 ) -> bool:
     # The host in which garbage is collected has the real streams, also for a command.
-    if host.process._has_own_streams and host is not host.machine.world.collector:
+    if host.process._has_own_streams and host is not host.world.collector:
         return False
     return file is None or file is sys.stdout or file is sys.stderr
 
@@ -116,8 +117,8 @@ def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) 
 
 def _warn_of_swallowed_bug(host: Host, record: Any) -> None:
     """A server whose every handler fails does nothing, and so would satisfy most invariants."""
-    machine, error = host.machine, record.exc_info[1]
-    is_watched = machine.node.id in machine.app_usage.commands and host.process.unhandled == "fail"
+    error = record.exc_info[1]
+    is_watched = host.node.id in host.app_usage.commands and host.process.unhandled == "fail"
     if (
         host.alive
         and is_watched
@@ -129,7 +130,7 @@ def _warn_of_swallowed_bug(host: Host, record: Any) -> None:
             f"a command logged a {type(error).__name__} from {place} and went on; if that is "
             "expected, set the parameter `unhandled: log`"
         )
-        if text not in (messages := machine.node.cluster.warnings):
+        if text not in (messages := host.cluster.warnings):
             messages.append(text)
 
 
@@ -141,9 +142,10 @@ def _capture_loguru_record(host: Host, handler: object, record: Any, *args: obje
         host.write_log_record(f"{record['level'].name} {record['name']}: {text}")
 
 
-def _mark_socket_encrypted(host: Any, protocol: Any, transport: Any) -> None:
-    if (wrapper := transport.get_extra_info("socket")) and wrapper.fileno() in host.net.sockets:
-        host.net.sockets[wrapper.fileno()].encrypted = True
+def _mark_socket_encrypted(host: Host, protocol: Any, transport: Any) -> None:
+    wrapper = transport.get_extra_info("socket")
+    if wrapper and isinstance(sock := host.net.sockets.get(wrapper.fileno()), TcpSocket):
+        sock.encrypted = True
     _TLS_START.original_function(protocol, transport)
 
 

@@ -13,8 +13,9 @@ from collections.abc import Iterator
 from importlib import import_module
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.host.patching import Patch
-from splitbrain.sim.programs.host.running import outside_simulation, running
+from splitbrain.sim.programs.host.running import outside_simulation
 
 _PROCESS = "a subprocess", "remove the call, replace it with a fake, or run it as another node"
 _FORK = "forking", "use a thread, or make each process a node"
@@ -45,7 +46,7 @@ def refuse_unsimulated_operation(
 
     The defaults keep it working at interpreter shutdown, when module globals are cleared.
     """
-    if event not in events or thread.host is None:
+    if event not in events or (host := thread.host) is None:
         return
     if event == "open":
         writes = args[2] & (os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC)
@@ -53,7 +54,7 @@ def refuse_unsimulated_operation(
             return
     if event != "sqlite3.connect" or args[0] != ":memory:":
         what, instead = _EVENTS[event]
-        running.host.raise_not_simulated(f"{what} ({event})", instead)
+        host.raise_not_simulated(f"{what} ({event})", instead)
 
 
 def make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
@@ -66,7 +67,7 @@ def make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
 def make_passthrough_patch(owner: Any, name: str) -> Patch:
     """Build a patch that runs the real function with all patches and guards suspended."""
 
-    def call_outside_simulation(host: Any, /, *args: Any, **kwargs: Any) -> Any:
+    def call_outside_simulation(host: Host, /, *args: Any, **kwargs: Any) -> Any:
         with outside_simulation():
             return patch.original_function(*args, **kwargs)
 

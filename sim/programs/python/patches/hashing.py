@@ -12,8 +12,8 @@ from operator import attrgetter
 from types import FunctionType
 from typing import Any
 
+from splitbrain.sim.programs.host.host import running
 from splitbrain.sim.programs.host.patching import Patcher
-from splitbrain.sim.programs.host.running import running
 
 ASYNCIO_CLASSES = (
     *(asyncio.StreamReader, asyncio.StreamWriter, asyncio.BaseTransport),

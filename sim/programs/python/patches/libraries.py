@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 from splitbrain.sim.programs import monkey_patching
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.python.patches import capture
 from splitbrain.sim.programs.python.patches.guards import make_refusal_patch
@@ -89,10 +90,10 @@ def _monkey_patch_refusals(module: str) -> Iterator[Patch]:
 def _multiprocessing_patches() -> Iterator[Patch]:
     """Substitute the locks of ``threading``. A real semaphore would block the whole simulation."""
 
-    def create(name: str, host: Any, /, *args: Any, **kwargs: Any) -> Any:
+    def create(name: str, host: Host, /, *args: Any, **kwargs: Any) -> Any:
         return getattr(threading, name)(*args, **kwargs)
 
-    def create_in_context(name: str, host: Any, context: Any, /, *args: Any, **kwargs: Any) -> Any:
+    def create_in_context(name: str, host: Host, context: Any, /, *args: Any, **kwargs: Any) -> Any:
         return create(name, host, *args, **kwargs)
 
     module = sys.modules["multiprocessing"]
@@ -124,7 +125,7 @@ def _psutil_patches() -> Iterator[Patch]:
 def _uvloop_patches() -> Iterator[Patch]:
     """Substitute asyncio's loop. The host ignores the event loop policy."""
 
-    def run(host: Any, main: Any, *, loop_factory: object = None, **options: Any) -> Any:
+    def run(host: Host, main: Any, *, loop_factory: object = None, **options: Any) -> Any:
         return asyncio.run(main, **options)
 
     if loop := _find("uvloop", "Loop"):

@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from functools import partial
 from io import BytesIO
 from multiprocessing.connection import Connection
-from typing import Any
+from typing import Any, cast
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch
 
 
@@ -20,9 +21,9 @@ def _receive_exactly(sock: socket.socket, size: int) -> BytesIO:
     return buffer
 
 
-def _init_connection(host: Any, connection: Any, handle: int, *args: Any, **kwargs: Any) -> None:
+def _init_connection(host: Host, connection: Any, handle: int, *args: Any, **kwargs: Any) -> None:
     _INIT.original_function(connection, handle, *args, **kwargs)
-    sock = host.net.sockets[handle].new_object_for(handle)
+    sock = cast(socket.socket, host.net.sockets[handle].new_object_for(handle))
     sock.setblocking(True)
     # On the instance, so that a finalizer closes this socket in whichever host it runs.
     connection._close, connection._send = sock.close, sock.sendall

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.python.patches.guards import make_passthrough_patch
@@ -75,16 +76,16 @@ def preserve_settings() -> Iterator[None]:
             locale.setlocale(locale.LC_ALL, locales)
 
 
-def _collect(host: Any, generation: int = 2) -> int:
+def _collect(host: Host, generation: int = 2) -> int:
     _COLLECT.original_function(generation)
     return 0  # the real count includes the garbage of imports, which only the first run has
 
 
-def _raise_recursion_limit(host: Any, limit: int) -> None:
+def _raise_recursion_limit(host: Host, limit: int) -> None:
     _RECURSION_LIMIT.original_function(max(limit, sys.getrecursionlimit()))  # we need frames too
 
 
-def _set_locale(host: Any, category: int, locale: Any = None) -> Any:
+def _set_locale(host: Host, category: int, locale: Any = None) -> Any:
     return _LOCALE.original_function(category, locale or None)  # "" would read the real variables
 
 
@@ -93,22 +94,22 @@ _RECURSION_LIMIT = Patch(sys, "setrecursionlimit", _raise_recursion_limit)
 _LOCALE = Patch(locale, "setlocale", _set_locale)
 
 
-def _new_signal_handlers(host: Any) -> dict[int, Any]:
+def _new_signal_handlers(host: Host) -> dict[int, Any]:
     return {signal.SIGINT: signal.default_int_handler}
 
 
 def _signal_patches() -> Iterator[Patch]:
     """Give the host its own handlers. Nothing sends it signals, and Ctrl-C still ends the run."""
 
-    def get_handler(host: Any, number: int) -> Any:
+    def get_handler(host: Host, number: int) -> Any:
         return host.get_or_create_component(_new_signal_handlers).get(number, signal.SIG_DFL)
 
-    def set_handler(host: Any, number: int, handler: Any) -> Any:
+    def set_handler(host: Host, number: int, handler: Any) -> Any:
         previous = get_handler(host, number)
         host.get_or_create_component(_new_signal_handlers)[number] = handler
         return previous
 
-    def set_alarm(host: Any, seconds: float, idle: object) -> object:
+    def set_alarm(host: Host, seconds: float, idle: object) -> object:
         if seconds:
             instead = "use threading.Timer, asyncio.timeout() or a socket's timeout"
             host.raise_not_simulated("a timer signal (signal.alarm, signal.setitimer)", instead)
@@ -127,12 +128,12 @@ def _signal_patches() -> Iterator[Patch]:
 
 
 def _identity_patches() -> Iterator[Patch]:
-    def os_uname(host: Any) -> Any:
+    def os_uname(host: Host) -> Any:
         with outside_simulation():
             system, _, *rest = os.uname()
         return os.uname_result((system, socket.gethostname(), *rest))
 
-    def platform_uname(host: Any) -> Any:
+    def platform_uname(host: Host) -> Any:
         with outside_simulation():  # the result is cached for the whole process
             real = platform.uname()
         name = socket.gethostname()

@@ -10,6 +10,7 @@ from contextlib import suppress
 from importlib import import_module
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
 from splitbrain.sim.programs.host.net.sockets import Socket
 from splitbrain.sim.programs.host.patching import Patch
@@ -27,7 +28,7 @@ def patches() -> Iterator[Patch]:
 
 
 def _patch(module: Any, name: str, simulated: Callable[..., object]) -> Patch:
-    def call(host: Any, file: Any, /, *args: Any) -> object:
+    def call(host: Host, file: Any, /, *args: Any) -> object:
         if (sock := host.net.sockets.get(_descriptor_of(file))) is None:
             raise os_error(errno.EBADF)
         return simulated(sock, *args)

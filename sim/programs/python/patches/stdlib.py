@@ -18,9 +18,9 @@ from functools import partial
 from random import Random
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.host.net import polling, resolver, stack
 from splitbrain.sim.programs.host.patching import Patch
-from splitbrain.sim.programs.host.running import running
 
 _UUID_EPOCH = 0x01B21DD213814000  # 100 ns intervals from 1582 to 1970
 _seed = Random.seed
@@ -34,7 +34,7 @@ def patches() -> Iterator[Patch]:
     yield Patch(vars(asyncio.tasks)["_GatheringFuture"], "set_exception", _track_gather_exception)
 
 
-def _track_gather_exception(host: Any, future: Any, error: BaseException) -> None:
+def _track_gather_exception(host: Host, future: Any, error: BaseException) -> None:
     """Follow the exception that ``gather`` takes from a task, which then counts as awaited."""
     asyncio.Future.set_exception(future, error)
     host.loop.track_future_failure(future)
@@ -68,7 +68,8 @@ def _time_patches() -> Iterator[Patch]:
 
 
 def _unix_time() -> float:
-    return float(running.host.clock.wall_us() / 1e6)
+    assert running.host is not None
+    return running.host.clock.wall_us() / 1e6
 
 
 @contextmanager
@@ -84,7 +85,7 @@ def patch_datetime_clock() -> Iterator[None]:
         gc.get_referents(vars(cls))[0][name] = method
         ctypes.pythonapi.PyType_Modified(ctypes.py_object(cls))
 
-    def now(host: Any, cls: Any, tz: Any = None) -> Any:
+    def now(host: Host, cls: Any, tz: Any = None) -> Any:
         return cls.fromtimestamp(_unix_time(), tz)
 
     clock = partial(Patch, is_clock=True)
@@ -105,9 +106,9 @@ def patch_datetime_clock() -> Iterator[None]:
             set_builtin_method(one.owner, one.name, real)
 
 
-def _new_global_rng(host: Any) -> Random:
+def _new_global_rng(host: Host) -> Random:
     """Create the state of the ``random`` module, which the program may seed as it likes."""
-    generator: Random = host.machine.world.cluster.streams.new_child_stream(host.rng)
+    generator: Random = host.cluster.streams.new_child_stream(host.rng)
     return generator
 
 
@@ -119,10 +120,10 @@ def _random_patches() -> Iterator[Patch]:
             lambda h, *a, **k: getattr(h.get_or_create_component(_new_global_rng), name)(*a, **k),
         )
 
-    def seeded_urandom(host: Any, size: int, flags: int = 0) -> bytes:
+    def seeded_urandom(host: Host, size: int, flags: int = 0) -> bytes:
         return int(host.rng.getrandbits(8 * size)).to_bytes(size, "little")
 
-    def generate_temp_names(host: Any) -> Iterator[str]:
+    def generate_temp_names(host: Host) -> Iterator[str]:
         while True:
             yield seeded_urandom(host, 4).hex()
 
@@ -142,7 +143,7 @@ def _random_patches() -> Iterator[Patch]:
     yield Patch(uuid, "uuid1", _uuid1)
 
 
-def _uuid1(host: Any, node: int | None = None, clock_seq: int | None = None) -> uuid.UUID:
+def _uuid1(host: Host, node: int | None = None, clock_seq: int | None = None) -> uuid.UUID:
     ticks = host.clock.wall_us() * 10 + _UUID_EPOCH
     stamp = (ticks & 0xFFFFFFFF) << 32 | (ticks >> 32 & 0xFFFF) << 16 | ticks >> 48
     sequence = (next(host.loop.numbers) if clock_seq is None else clock_seq) & 0x3FFF

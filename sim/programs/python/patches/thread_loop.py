@@ -6,6 +6,7 @@ import selectors
 from asyncio.selector_events import BaseSelectorEventLoop
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.loop import BUSY_TURNS, BUSY_US, Loop
 from splitbrain.sim.programs.host.threads.scheduler import Killed
 
@@ -18,7 +19,7 @@ class ThreadLoop(Loop):
     stop, _make_self_pipe, _write_to_self = _Base.stop, _Base._make_self_pipe, _Base._write_to_self
     _thread_id: Any
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: Host) -> None:
         super().__init__(host, selectors.SelectSelector())
         self.numbers, self._thread_id, self._busy_turns = host.loop.numbers, None, 0
         host.threads.event_loops[self] = None

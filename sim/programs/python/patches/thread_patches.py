@@ -13,8 +13,8 @@ from contextvars import Context
 from typing import Any
 
 from splitbrain.sim.programs.host.executors import Executors
+from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.host.patching import Patch, Patcher
-from splitbrain.sim.programs.host.running import running
 from splitbrain.sim.programs.host.threads.local import Local, SharedLocal
 from splitbrain.sim.programs.host.threads.locks import Lock, RLock
 from splitbrain.sim.programs.python.patches.hashing import install_instance_numbering
@@ -88,15 +88,15 @@ def _executors_method(name: str) -> Callable[..., Any]:
     return lambda h, /, *a, **k: getattr(h.get_or_create_component(Executors), name)(*a, **k)
 
 
-def _current(host: Any) -> Any:
+def _current(host: Host) -> Any:
     return host.threads.current or host.threads.main
 
 
-def _list_threads(host: Any) -> list[threading.Thread]:
+def _list_threads(host: Host) -> list[threading.Thread]:
     return [fiber.thread for fiber in {host.threads.main: None, **host.threads.fibers}]
 
 
-def _start_thread(host: Any, thread: Any) -> None:
+def _start_thread(host: Host, thread: Any) -> None:
     if not thread._initialized:
         raise RuntimeError("thread.__init__() not called")
     if thread._started.is_set():
@@ -109,25 +109,25 @@ def _start_thread(host: Any, thread: Any) -> None:
     threads.hand_over(fiber)
 
 
-def _start_function(host: Any, function: Any, args: Any, kwargs: Any = None) -> int | None:
+def _start_function(host: Host, function: Any, args: Any, kwargs: Any = None) -> int | None:
     thread = threading.Thread(target=function, args=args, kwargs=kwargs, daemon=True)
     thread.start()
     return thread.ident
 
 
 def _event_loop_patches() -> Iterator[Patch]:
-    def become_thread_loop(host: Any, loop: Any, selector: object = None) -> None:
+    def become_thread_loop(host: Host, loop: Any, selector: object = None) -> None:
         loop.__class__ = ThreadLoop
         ThreadLoop.__init__(loop, host)
 
-    def get_loop(host: Any, policy: object) -> Any:
+    def get_loop(host: Host, policy: object) -> Any:
         fiber = _current(host)
         if fiber.event_loop is None and fiber is not host.threads.main:
             raise RuntimeError(f"There is no current event loop in thread {fiber.thread.name!r}.")
         fiber.event_loop = fiber.event_loop or ThreadLoop(host)
         return fiber.event_loop
 
-    def set_loop(host: Any, policy: object, loop: Any) -> None:
+    def set_loop(host: Host, policy: object, loop: Any) -> None:
         _current(host).event_loop = loop
 
     for name in ("SelectorEventLoop", "ProactorEventLoop"):

@@ -8,6 +8,7 @@ from contextlib import suppress
 from selectors import EVENT_READ, EVENT_WRITE
 from typing import Any
 
+from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.net.packets import summarize_payload
 from splitbrain.sim.programs.host.net.socket_subclasses import DelegatingSocket
 from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES
@@ -20,7 +21,7 @@ class TlsChannel:
     """Replaces the C object through which ``ssl.SSLSocket`` reads and writes its descriptor."""
 
     def __init__(
-        self, host: Any, context: Any, sock: DelegatingSocket, *args: Any, **kwargs: Any
+        self, host: Host, context: Any, sock: DelegatingSocket, *args: Any, **kwargs: Any
     ) -> None:
         self._host, self._socket = host, sock.simulated
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()

@@ -22,7 +22,8 @@ from weakref import WeakKeyDictionary, WeakValueDictionary
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.code_names import names_in_code
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.programs.host.running import outside_simulation, running
+from splitbrain.sim.programs.host.host import running
+from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.python.environment import ENVIRONMENT
 from splitbrain.sim.programs.python.scripts.overlay import Overlay
 

@@ -16,8 +16,8 @@ from typing import Any
 
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.host.running import outside_simulation, running
+from splitbrain.sim.programs.host.host import Host, running
+from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
 from splitbrain.sim.programs.python.scripts.overlay import Overlay
 from splitbrain.sim.programs.python.scripts.source import compile_module
@@ -45,7 +45,7 @@ class Importer:
         self.optimize = False
         self.isolated = {name.partition(".")[0] for name in host.process.isolate}
         self._host, self._overlay = host, overlay
-        self._files = host.machine.node.cluster.get_or_create_shared_state(_Files)
+        self._files = host.cluster.get_or_create_shared_state(_Files)
         self._own: set[str] = set()
         self._importers: dict[str, object] = {}  # by module, the thread that is executing it
         self._waiters: Waiters = {}

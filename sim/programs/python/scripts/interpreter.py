@@ -22,16 +22,16 @@ from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.command.python_entry import Entry, install_advice
 from splitbrain.sim.programs.command.supervisor import Supervisor
-from splitbrain.sim.programs.host.host import Host, describe_exception
+from splitbrain.sim.programs.host.host import Host, describe_exception, running
 from splitbrain.sim.programs.host.members import CACHED_FUNCTION
 from splitbrain.sim.programs.host.patching import ABSENT, Patcher
 from splitbrain.sim.programs.host.running import (
     Halt,
     NotSimulatedError,
     outside_simulation,
-    running,
 )
 from splitbrain.sim.programs.python.files.paths import FileSystem
+from splitbrain.sim.programs.python.globals.global_variables import variables_of_host
 from splitbrain.sim.programs.python.patches import hashing
 from splitbrain.sim.programs.python.scripts.app import App, Instances, Lookups
 from splitbrain.sim.programs.python.scripts.classes import Counterparts, Family
@@ -77,7 +77,7 @@ class Interpreter:
 
     def __init__(self, host: Host, launch: Launch, entry: Entry) -> None:
         self._host, self._launch, self._entry = host, launch, entry
-        shared_state = host.machine.node.cluster.get_or_create_shared_state
+        shared_state = host.cluster.get_or_create_shared_state
         self._counterparts = shared_state(Counterparts)
         self._supervisor = Supervisor.of_host(host)
         self._classes: Family = WeakValueDictionary()
@@ -96,7 +96,7 @@ class Interpreter:
         }
         host.on_log_record = self._supervisor.record_line
         self._set_up_sys()
-        state = host.globals = CommandState(host, host.machine.variables)
+        state = host.globals = CommandState(host, variables_of_host(host))
         state.overlay, state.interpreter = self.overlay, self
 
     def _set_up_sys(self) -> None:

@@ -10,8 +10,7 @@ from typing import Any
 from weakref import proxy, ref
 
 from splitbrain.sim.programs.command.supervisor import Supervisor
-from splitbrain.sim.programs.host.host import MAX_LINE, Host
-from splitbrain.sim.programs.host.running import running
+from splitbrain.sim.programs.host.host import MAX_LINE, Host, running
 
 
 class OutputSink(io.BufferedIOBase):
@@ -70,7 +69,7 @@ class InputSource(io.BufferedIOBase):
         self, host: Host, supervisor: Supervisor, parts: Iterable[tuple[int, str]]
     ) -> None:
         self._host, self._supervisor, self._real = proxy(host), proxy(supervisor), sys.stdin
-        self._data, now_us = io.BytesIO(), host.machine.node.cluster.now
+        self._data, now_us = io.BytesIO(), host.cluster.now
         self._parts = deque(
             (now_us + delay_us, text.removesuffix("\n").encode() + b"\n")
             for delay_us, text in parts
@@ -93,7 +92,7 @@ class InputSource(io.BufferedIOBase):
     def _wait_for_next_part(self) -> None:
         host, wait_s = self._host, None
         if self._parts:
-            wait_s = (self._parts[0][0] - host.machine.node.cluster.now) / 1e6
+            wait_s = (self._parts[0][0] - host.cluster.now) / 1e6
             if wait_s <= 0:
                 self._data = io.BytesIO(self._parts.popleft()[1])
                 return
