@@ -92,7 +92,7 @@ class Supervisor:
         """End the incarnation if ``start_delay`` has not passed, and boot again when it has."""
         if delay_us := self.remaining_start_delay():
             host.write_trace_line("simulator", "the node is down until its start_delay")
-            host.machine.details.delayed_starts.add((self._node.cluster.now, self._node.id))
+            host.machine.record_delayed_start()
             host.crash_mid_step(delay_us, exited=True)
 
     def record_boot(self) -> None:

@@ -73,6 +73,10 @@ class Machine:
         if (reads := self.details.reads.get(self.node.id)) is not None:
             reads[path] = time_us
 
+    def record_delayed_start(self) -> None:
+        """Remember that the coming crash only stands for the wait until ``start_delay``."""
+        self.details.delayed_starts.add((self.node.cluster.now, self.node.id))
+
     def record_payload(self, dst: str, packet: object) -> None:
         """Remember the printable part of a binary packet, if the run has a trace."""
         cluster = self.node.cluster
@@ -81,6 +85,11 @@ class Machine:
             text = printable_part(packet)
             if text and self.details.payloads.setdefault(key, text) != text:
                 self.details.payloads[key] = ""  # the trace cannot tell the two packets apart
+
+    def continue_after_pause(self, ctx: Context) -> None:
+        """Run the process's first step after a pause."""
+        assert self.host is not None
+        self.kernel.continue_process(ctx, self.host)
 
     def crash(self) -> None:
         """End the incarnation, in a step of its own so that the trace shows the consequences."""

@@ -148,7 +148,7 @@ class AsyncioProcess(_HostSlot):
 
     @on_timer(Continue)
     def _on_continue_timer(self, ctx: Context, timer: Continue) -> None:
-        self._host.machine.kernel.continue_process(ctx, self._host)
+        self._host.machine.continue_after_pause(ctx)
 
     @on_timer(Shutdown)
     def _on_shutdown_timer(self, ctx: Context, timer: Shutdown) -> None:
