@@ -25,7 +25,9 @@ from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.simpy_processes import attach_simpy_processes
 from splitbrain.scenarios.startup import await_startup, report_unmatched_roles, report_unready_nodes
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
+from splitbrain.scenarios.traffic.schedule import schedule_on_nodes
 from splitbrain.scenarios.traffic.workload import schedule
 from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
 from splitbrain.sim.check.stream import record_stream_order
@@ -211,7 +213,9 @@ def begin(
     if scenario.sometimes:
         attached[KEY] = monitor_coverage_conditions(cluster, scenario)
     cluster.startup.when_complete(lambda _: schedule(cluster, scenario.workload, scenario.kinds))
-    if scenario.traffic is not None:
+    if isinstance(scenario.traffic, NodeTraffic):
+        schedule_on_nodes(cluster, scenario.traffic, plan, scenario.duration_us)
+    elif scenario.traffic is not None:
         stream = cluster.streams["traffic"]
         kinds = scenario.kinds
         add_clients(cluster, scenario.traffic, stream, servers=kinds.servers, client=kinds.client)

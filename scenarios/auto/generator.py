@@ -45,7 +45,7 @@ class AutoSettings:
     @property
     def _has_fallible_clients(self) -> bool:
         traffic = self.scenario.traffic
-        return traffic is not None and not isinstance(traffic, MaelstromTraffic)
+        return bool(traffic and traffic.names) and not isinstance(traffic, MaelstromTraffic)
 
     def generate(self, rng: Random, *, vary_load: bool = True) -> dict[str, Any]:
         """Draw an ordinary scenario, as plain data, that lists its faults and needs no pilot."""

@@ -96,7 +96,9 @@ class Load:
     def has_own_pace(self) -> bool:
         """Whether programs or a given rate decide when operations are invoked."""
         traffic = self.scenario.traffic
-        return self.scenario.kinds.has_programs if traffic is None else traffic.rate is not None
+        if traffic is None or self.scenario.kinds.callers:
+            return self.scenario.kinds.has_programs
+        return traffic.rate is not None
 
     def fit_into(self, end_us: int, spread_us: int) -> None:
         """Move the load to the start of the run, and make it last until ``end_us``.

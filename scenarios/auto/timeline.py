@@ -13,6 +13,7 @@ _SHARE_UNCHANGED = 0.2
 _SHARE_FAST = 0.25
 _SHARE_SLOW = 0.1
 _OPERATIONS_AFTER_FAULTS = 10
+_FINAL_READ_TIMEOUTS = 6  # a client must first give up the connections that the faults broke
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +74,8 @@ def _quiet_period(load: Load, pilot: Pilot, scale_us: int) -> int:
     """Return how long a run must go on after its last fault and after its load."""
     needs, duration_us = load.needs, load.scenario.duration_us
     quiet_us = needs.bound_us + 4 * scale_us
+    if load.scenario.kinds.callers and (traffic := load.scenario.traffic) is not None:
+        quiet_us = max(quiet_us, _FINAL_READ_TIMEOUTS * traffic.options.timeout_us)
     if not needs.final_state:
         return quiet_us
     # No bound says how long the system may take. It gets the time that the scenario gives it, and

@@ -24,6 +24,7 @@ from splitbrain.scenarios.checks.histories import (
     check_linearizability,
     consistency_checker,
     consistency_obligations,
+    operations_of,
 )
 from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
 from splitbrain.scenarios.checks.isolation import isolation_checker
@@ -50,7 +51,10 @@ from splitbrain.sim.check import (
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.transactions.checker import isolation_obligations
+from splitbrain.sim.check.workloads import jobs
+from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.units import parse_probability
+from splitbrain.sim.validation import parse_flag
 
 
 def _from_monitor(check: str) -> Checker:
@@ -241,6 +245,19 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"bound_us": None, "from_us": 0},
             check_progress,
             obligations=(PROGRESS,),
+        ),
+        Check(
+            "jobs",
+            "every job that a queue accepted runs and, if `once` is set, runs only once",
+            {"once": False, "grace_us": 1_000_000},
+            lambda run, p: jobs.check_jobs(
+                history_from_records(operations_of(run)).operations,
+                stable_from(run),
+                p["grace_us"],
+                once=p["once"],
+            ),
+            obligations=jobs.OBLIGATIONS,
+            parsers={"once": parse_flag},
         ),
         Check(
             "eventual-leader",

@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.scenarios.process.client_settings import COMMAND_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kind, parse_kinds
 from splitbrain.sim.programs.command.keys import CommandKeys
 from splitbrain.sim.programs.program_files import python_command_digest
@@ -19,7 +20,8 @@ Raw = Mapping[str, Any]
 
 def _kinds(raw: Raw) -> tuple[list[Kind], list[Kind]]:
     """Return the node kinds that run commands, and the others."""
-    if not any(name == "command" or ":" in name for name in protocols_named(raw.get("protocol"))):
+    names = protocols_named(raw.get("protocol"))
+    if not any(name in COMMAND_PROTOCOLS or ":" in name for name in names):
         return [], []
     try:
         kinds = list(parse_kinds(raw["protocol"]))

@@ -19,6 +19,7 @@ from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.class_loading import Protocol, hints_of
+from splitbrain.scenarios.process.client_settings import CLIENT
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.process.seeded_bugs import (
     SEEDED_BUGS,
@@ -136,6 +137,11 @@ class Kinds:
         for kind in self.serving:
             return spec_of(kind.protocol.cls).client or SessionClient
         return SessionClient
+
+    @property
+    def callers(self) -> tuple[NodeId, ...]:
+        """The nodes of ``protocol: client``, which perform the traffic in place of c1, c2, …"""
+        return tuple(n for kind in self.each if kind.protocol.name == CLIENT for n in kind.nodes)
 
     @property
     def servers(self) -> tuple[NodeId, ...]:

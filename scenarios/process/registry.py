@@ -274,6 +274,11 @@ _BUNDLED: dict[str, Protocol] = {
             "your program or a real server, started by a command line such as python server.py",
         ),
         Protocol(
+            "client",
+            "splitbrain.scenarios.process.client_program:Client",
+            "a client of your service: a script with functions such as connect, put and get",
+        ),
+        Protocol(
             "maelstrom",
             "splitbrain.sim.programs.maelstrom.node:MaelstromNode",
             "your program, in any language, exchanging Maelstrom's JSON lines",

@@ -17,6 +17,8 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
 from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, failure_domains
+from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.scenarios.process.client_settings import CLIENT, COMMAND_PROTOCOLS
 from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
 from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.factory import ProcessFactories
@@ -50,9 +52,10 @@ from splitbrain.scenarios.reading.scalar_fields import (
     parse_text,
     parse_title,
 )
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
-from splitbrain.scenarios.traffic.parse import parse_traffic
+from splitbrain.scenarios.traffic.parse import parse_node_traffic, parse_traffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import parse_workload
 from splitbrain.sim.faults.nemesis import draw_plan
@@ -106,6 +109,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     # The defaults become part of the data, so that a stored copy in another file keeps its name.
     defaults = {"name": default_name(source), "title": UNTITLED}
     raw = {**{key: value for key, value in defaults.items() if key not in raw}, **raw}
+    if CLIENT in protocols_named(raw.get("protocol")):
+        raw = {**raw, "traffic": raw.get("traffic", {})}
     raw = with_absolute_directories(raw, source)
     fields = Fields(raw, KEYS, "a scenario")
     values: dict[str, Any] = {
@@ -169,9 +174,13 @@ def _read_context(fields: Fields) -> _ParseContext:
     if kinds is not None:
         with suppress(FieldError):  # reported when the parameters are parsed
             kinds = with_logged_roles(kinds, parameters, fields.value.get("node_parameters"))
-    traffic = fields.read_optional(
-        "traffic", lambda raw: parse_traffic(raw, servers_machine(kinds, parameters)), None
-    )
+
+    def read_traffic(raw: object) -> Traffic:
+        if kinds is not None and kinds.callers:
+            return parse_node_traffic(raw, kinds.callers)
+        return parse_traffic(raw, servers_machine(kinds, parameters))
+
+    traffic = fields.read_optional("traffic", read_traffic, None)
     duration_us = fields.read_required(
         "duration", parse_positive_duration, 'a duration such as "60s"'
     )
@@ -263,9 +272,14 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
     if isinstance(traffic, MaelstromTraffic) != (kinds.client is MaelstromClient):
         allowed = "`protocol: maelstrom` together with `traffic: {maelstrom: WORKLOAD}`"
         return [FieldError("only one of them", allowed, path=("traffic",))]
+    if isinstance(traffic, NodeTraffic):
+        known = spec_of(kinds.at(traffic.callers[0])[0].protocol.cls).operations
+        allowed = "kv, counter, set or jobs, which `protocol: client` can perform"
+        error = FieldError(traffic.workload or traffic.machine, allowed, path=("traffic",))
+        return [] if all(command in known for command in traffic.commands) else [error]
     if not kinds.serving:
         # A command needs a driver for that, and its class cannot be imported in the browser lab.
-        bundled = {name: one for name, one in PROTOCOLS.items() if name != "command"}
+        bundled = {name: one for name, one in PROTOCOLS.items() if name not in COMMAND_PROTOCOLS}
         serving = [name for name, one in bundled.items() if Kinds((Kind("", one),)).serving]
         allowed = (
             f"a protocol that serves clients: {', '.join(serving)}, or one that handles Request"

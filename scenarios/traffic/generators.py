@@ -1,4 +1,4 @@
-"""Random command generators for the key-value, bank, lock and counter workloads.
+"""Random command generators for the key-value, bank, lock, counter and set workloads.
 
 A generator is notified of each outcome because later commands can depend on it: a lock is released
 with the token that acquiring it returned, and ``cas`` expects the last value that the client saw.
@@ -8,20 +8,21 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from bisect import bisect_right
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
 from random import Random
 from typing import Any, ClassVar
 
 from splitbrain.protocols.client import Outcome
-from splitbrain.protocols.machines import MACHINES, Bank, Machine
+from splitbrain.protocols.machines import MACHINES, Bank, Machine, grow_only_set
 from splitbrain.protocols.machines.bank import Balance, Total, Transfer
 from splitbrain.protocols.machines.counter import Add, Read
 from splitbrain.protocols.machines.kv import Append, Cas, Delete, Get, Put
 from splitbrain.protocols.machines.lock import Acquire, Holder, Release
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.class_loading import import_object
+from splitbrain.scenarios.process.client_settings import Pending
 from splitbrain.scenarios.process.machines import INITIAL_MACHINES
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.scenarios.traffic.arguments import command_sampler
@@ -178,6 +179,12 @@ class CommandGenerator:
 
     def heard(self, command: Any, outcome: Outcome) -> None:
         """Handle the outcome of one of this client's commands; does nothing by default."""
+
+    @classmethod
+    def final_reads(cls, commands: Sequence[Any]) -> Sequence[Any]:
+        """Return the reads that show the effects of ``commands``, for ``protocol: client``."""
+        keys = (one.key for one in commands if isinstance(one, Put | Append | Cas | Delete))
+        return [Get(key) for key in dict.fromkeys(keys)]
 
     @classmethod
     def initial(cls, wanted: Commands) -> Machine:
@@ -366,6 +373,46 @@ class CounterGenerator(CommandGenerator):
         """Generate a read of the counter."""
         return Read()
 
+    @classmethod
+    def final_reads(cls, commands: Sequence[Any]) -> Sequence[Any]:
+        """Return a read of the counter."""
+        return [Read()]
+
+
+class SetGenerator(CommandGenerator):
+    """Generates adds of unique elements, of the form "client.number", and reads of the set."""
+
+    mix: ClassVar[Mapping[str, float]] = {"add": 0.8, "read": 0.2}
+    machine = f"{grow_only_set.__name__}:GrowOnlySet"
+    model = "set"
+    _count = 0
+
+    def add(self) -> grow_only_set.Add:
+        """Generate an add of a new element."""
+        self._count += 1
+        return grow_only_set.Add(f"{self.client}.{self._count}")
+
+    def read(self) -> grow_only_set.Read:
+        """Generate a read of all elements."""
+        return grow_only_set.Read()
+
+    @classmethod
+    def final_reads(cls, commands: Sequence[Any]) -> Sequence[Any]:
+        """Return a read of all elements."""
+        return [grow_only_set.Read()]
+
+
+class JobGenerator(SetGenerator):
+    """Generates jobs for a queue: ``add`` submits one, and ``read`` lists those that have run."""
+
+    mix: ClassVar[Mapping[str, float]] = {"add": 1.0}
+    commands = (grow_only_set.Add, grow_only_set.Read, Pending)
+
+    @classmethod
+    def final_reads(cls, commands: Sequence[Any]) -> Sequence[Any]:
+        """Return reads of the jobs that wait and of those that have run."""
+        return [Pending(), grow_only_set.Read()]
+
 
 def _load_generator(name: str, path: str) -> type[CommandGenerator]:
     cls = import_object(path)
@@ -388,6 +435,8 @@ COMMAND_GENERATORS: Registry[type[CommandGenerator]] = Registry(
         "bank": BankGenerator,
         "lock": LockGenerator,
         "counter": CounterGenerator,
+        "set": SetGenerator,
+        "jobs": JobGenerator,
     },
 )
 """The command generator classes. Each bundled machine has one of the same name."""

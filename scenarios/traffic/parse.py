@@ -22,6 +22,7 @@ from splitbrain.scenarios.process.machines import (
     supports,
 )
 from splitbrain.scenarios.process.parameter_types import parse_as
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic, with_defaults
 from splitbrain.scenarios.traffic.generators import (
     COMMAND_GENERATORS,
     Commands,
@@ -120,13 +121,17 @@ def parse_calls(value: object, commands: Mapping[str, type] = COMMANDS) -> tuple
 _CommandParsers = Mapping[str, Callable[[object], Any]]
 
 
-def _parse_calls(commands: _CommandParsers, value: object) -> tuple[ScriptedCall, ...]:
+def _parse_calls(
+    commands: _CommandParsers, value: object, client: Callable[[object], NodeId] | None = None
+) -> tuple[ScriptedCall, ...]:
     if not isinstance(value, (list, tuple)):
         raise FieldError(value, "a list of calls such as {at: 1s, client: c1, put: [k1, v1]}")
-    return parse_each(value, partial(_parse_call, commands))
+    return parse_each(value, partial(_parse_call, commands, client or _client))
 
 
-def _parse_call(commands: _CommandParsers, line: object) -> ScriptedCall:
+def _parse_call(
+    commands: _CommandParsers, parse_client: Callable[[object], NodeId], line: object
+) -> ScriptedCall:
     if not isinstance(line, Mapping):
         raise FieldError(line, "a call such as {at: 1s, client: c1, put: [k1, v1]}")
     words = [str(key) for key in line if key not in ("at", "client")]
@@ -137,7 +142,7 @@ def _parse_call(commands: _CommandParsers, line: object) -> ScriptedCall:
         raise unknown_name_error(word, commands, "a command", (word,))
     fields = Fields(line, ("at", "client", word), "a call")
     at_us = fields.read_required("at", parse_duration, 'a time such as "1s"')
-    client = fields.read_required("client", _client, "a client such as c1")
+    client = fields.read_required("client", parse_client, "a client such as c1")
     command = fields.read_or_record_error(word, commands[word])
     fields.raise_errors()
     return ScriptedCall(at_us, client, command)
@@ -311,6 +316,24 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
     given |= _parse_present(fields, keys)
     fields.errors += _inapplicable_keys({"machine": given.get("machine", "kv"), **fields.value})
     return fields.build_or_raise_errors(lambda: Traffic(**given))
+
+
+def parse_node_traffic(value: object, callers: tuple[NodeId, ...]) -> Traffic:
+    """Parse the traffic that the nodes ``callers`` of ``protocol: client`` perform."""
+    # `nodes` gives their number, and they never retry.
+    keys = {key: one for key, one in _KEYS.items() if key not in ("clients", "balance", "amount")}
+    timeout = {"timeout": _CLIENT["timeout"]}
+    keys["client"] = "options", partial(_options, keys=timeout, what="options", make=ClientOptions)
+    value = with_defaults(value) if isinstance(value, Mapping) else value
+    fields = Fields(value, keys, "the traffic of `protocol: client`")
+    given = _command_source(fields, None)
+    fields.raise_errors()
+    commands = {n: partial(_command, c) for n, c in by_name(Commands(**given).commands).items()}
+    scripted = partial(_parse_calls, commands, client=_one_of(callers, "a client"))
+    keys |= {key: (key, scripted) for key in ("calls", "also")}
+    given |= _parse_present(fields, {k: v for k, v in keys.items() if k not in _COMMAND_SOURCE})
+    fields.errors += _inapplicable_keys({"machine": given.get("machine", "kv"), **fields.value})
+    return fields.build_or_raise_errors(lambda: NodeTraffic(callers=callers, **given))
 
 
 def _parse_maelstrom(value: Mapping[object, object]) -> Traffic:

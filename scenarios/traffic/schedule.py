@@ -21,6 +21,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from fractions import Fraction
 from functools import cached_property, partial
 from random import Random
@@ -30,12 +31,15 @@ from splitbrain.protocols.api import MS
 from splitbrain.protocols.client import info
 from splitbrain.protocols.clients.session_client import ClientStarted, SessionClient
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.process.client_settings import ClientSettings
+from splitbrain.scenarios.traffic.client_nodes import FinalReads, NodeTraffic
 from splitbrain.scenarios.traffic.client_processes import client_process
 from splitbrain.scenarios.traffic.generators import CommandGenerator
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import ScriptedCall, Traffic, postponed_load
 from splitbrain.scenarios.traffic.workload import SCRIPTED
 from splitbrain.sim.cluster import Cluster, Completed, Observer, OperationRecord
+from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.rng import Streams
 
 A = TypeVar("A")
@@ -139,6 +143,23 @@ def schedule(
     else:
         start(0)
     return names
+
+
+def schedule_on_nodes(cluster: Cluster, traffic: NodeTraffic, plan: Plan, duration_us: int) -> None:
+    """Schedule the calls of a scenario's own clients, and their final reads after the faults."""
+    settings = cluster.get_or_create_shared_state(ClientSettings)
+    settings.timeout_us, settings.is_pinned = traffic.options.timeout_us, traffic.pinned
+    until_us, final_us = traffic.phases(plan, duration_us)
+
+    def start(offset_us: int) -> None:
+        _make_calls(cluster, (*traffic.calls, *traffic.also), offset_us)
+        if not traffic.calls:
+            load = postponed_load(replace(traffic, until_us=until_us), offset_us)
+            _loop(cluster, load, cluster.streams["traffic"], traffic.callers)
+        final_reads = cluster.get_or_create_shared_state(FinalReads)
+        final_reads.schedule(traffic, offset_us + final_us, offset_us + duration_us)
+
+    cluster.startup.when_complete(start)
 
 
 def _make_calls(cluster: ClientHost, calls: Sequence[ScriptedCall], offset_us: int) -> None:

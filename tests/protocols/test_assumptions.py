@@ -49,7 +49,7 @@ DECLARED = [(protocol, name) for protocol in PROTOCOLS for name in declared_name
 def test_every_protocol_has_a_scenario_under_its_own_assumptions() -> None:
     own = [one for one in SCENARIOS.values() if "assumptions" not in one]
     covered = {name for one in own for name in protocols_named(one["protocol"])}
-    assert covered == set(PROTOCOLS) - {"command"}  # it runs only the user's own program
+    assert covered == set(PROTOCOLS) - {"command", "client"}  # they run only the user's own program
 
 
 def test_only_declared_assumptions_are_excused() -> None:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from functools import partial
 
 from splitbrain._runtime.error_attribution import RunError
+from splitbrain.sim.programs.command.console import Console
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.command.supervisor import Supervisor
 from splitbrain.sim.programs.host.clock import EPOCH_US
@@ -28,6 +29,7 @@ class Incarnation:
     def __init__(self, host: Host, launch: Launch, executable: Executable) -> None:
         self._host, self._launch, self._executable = host, launch, executable
         self._supervisor = Supervisor.of_host(host)
+        self._console = host.get_or_create_component(Console)
         self._timer: TimerHandle | None = None
         self._wake_ns: int | None = None
         self._has_pending_step = False
@@ -60,15 +62,20 @@ class Incarnation:
         for delay_us, text in self._launch.stdin:
             if text:
                 self._host.loop.call_later(delay_us / 1e6, self._type, text)
+        self._console.attach(self._type_soon)
         self._step()
 
     def _type(self, text: str) -> None:
         self._container.streams.stdin += text.removesuffix("\n").encode() + b"\n"
         self._call_outside_host(self._step)
 
-    def _on_line(self, stream: str, text: str) -> None:
-        self._host.write_trace_line(stream, text)
-        self._supervisor.record_line(text)
+    def _type_soon(self, text: str) -> None:
+        self._host.loop.call_soon(self._type, text)
+
+    def _on_line(self, stream: str, line: str) -> None:
+        if (text := self._console.filter_line(line)) is not None:
+            self._host.write_trace_line(stream, text)
+            self._supervisor.record_line(text)
 
     def request_step(self) -> None:
         """Let the program look at its descriptors, once the host has handled the current event."""

@@ -138,12 +138,24 @@ VIOLATIONS = {
 }
 
 
+def run_queue_that_drops_jobs(folder):
+    (folder / "dropping.py").write_text(
+        "connect = add = read = pending = lambda queue=0, job=0: []"
+    )
+    parameters = {"command": "python dropping.py", "directory": str(folder)}
+    scenario = {"protocol": "client", "nodes": 1, "parameters": parameters, "duration": "6s"}
+    return sb.run({**scenario, "traffic": {"workload": "jobs"}, "checks": ["jobs"]})
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("check", [name for name in CHECKS if ":" not in name])
-def test_every_check_gives_a_witness(check, monkeypatch):
+def test_every_check_gives_a_witness(check, monkeypatch, tmp_path):
     monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
-    is_program = check == "maelstrom"
-    run = sb.run(LOSSY_BROADCAST, seed=1) if is_program else recorded(*VIOLATIONS[check])
+    if check == "jobs":
+        run = run_queue_that_drops_jobs(tmp_path)
+    else:
+        is_program = check == "maelstrom"
+        run = sb.run(LOSSY_BROADCAST, seed=1) if is_program else recorded(*VIOLATIONS[check])
     name, found = next(
         (name, found)
         for name, found in run.checks

@@ -9,8 +9,10 @@ from collections.abc import Iterable
 from typing import Any
 from weakref import proxy, ref
 
+from splitbrain.sim.programs.command.console import Console
 from splitbrain.sim.programs.command.supervisor import Supervisor
 from splitbrain.sim.programs.host.host import MAX_LINE, Host, running
+from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
 
 
 class OutputSink(io.BufferedIOBase):
@@ -52,9 +54,10 @@ class OutputSink(io.BufferedIOBase):
 
     def _emit(self, line: bytes) -> None:
         if (host := self._host()) is not None and host.alive:
-            text = line.decode(errors="backslashreplace").removesuffix("\r")
-            host.write_trace_line(self._stream, text)
-            self._supervisor.record_line(text)
+            whole = line.decode(errors="backslashreplace").removesuffix("\r")
+            if (text := host.get_or_create_component(Console).filter_line(whole)) is not None:
+                host.write_trace_line(self._stream, text)
+                self._supervisor.record_line(text)
 
 
 class InputSource(io.BufferedIOBase):
@@ -75,6 +78,14 @@ class InputSource(io.BufferedIOBase):
             for delay_us, text in parts
             if text
         )
+        self._waiters: Waiters = {}
+        self._has_typist = False
+        host.get_or_create_component(Console).attach(self._type)
+
+    def _type(self, line: str) -> None:
+        self._parts.append((0, f"{line}\n".encode()))
+        self._has_typist = True
+        wake_all(self._waiters)
 
     def readable(self) -> bool:
         return True
@@ -96,8 +107,11 @@ class InputSource(io.BufferedIOBase):
             if wait_s <= 0:
                 self._data = io.BytesIO(self._parts.popleft()[1])
                 return
-        self._supervisor.is_idle = not host.net.bound
-        host.threads.wait_until(bool, (), wait_s, "reading stdin")
+        self._supervisor.is_idle = not (host.net.bound or self._has_typist)
+        count = len(self._parts)
+        host.threads.wait_until(
+            lambda: len(self._parts) > count, (self._waiters,), wait_s, "reading stdin"
+        )
         self._supervisor.is_idle = False
 
     def read(self, size: int | None = -1) -> bytes:

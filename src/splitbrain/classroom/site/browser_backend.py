@@ -331,10 +331,11 @@ def import_all() -> None:
     """Import and exercise every module that the lab needs, so that they can be precompiled."""
     from splitbrain.classroom.lessons.catalogue import NAMES, lesson
     from splitbrain.scenarios.loader import LIBRARY
+    from splitbrain.scenarios.process.client_settings import COMMAND_PROTOCOLS
     from splitbrain.scenarios.process.registry import PROTOCOLS
 
     # Commands need a simulated host, whose modules do not import in a browser.
-    modules = [protocol.cls for name, protocol in PROTOCOLS.items() if name != "command"]
+    modules = [one.cls for name, one in PROTOCOLS.items() if name not in COMMAND_PROTOCOLS]
     lessons = [lesson(name) for name in NAMES]
     assert modules and lessons
     for module in ("live_mode", "variants"):

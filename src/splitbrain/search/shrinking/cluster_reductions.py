@@ -55,6 +55,8 @@ def _commands_allow_removing(scenario: Scenario, gone: NodeId) -> bool:
     kind = scenario.kinds.at(gone)[0]
     if not issubclass(kind.protocol.cls, CommandKeys):
         return True
+    if gone in scenario.kinds.callers:
+        return gone == kind.nodes[-1]
     make = scenario.maker()
     lists = {"peers", "members", kind.name}
     return gone == kind.nodes[-1] and all(lists & listed_nodes(make(n)) for n in kind.nodes)

@@ -17,6 +17,7 @@ from typing import Any
 
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.command_scenarios import has_commands
+from splitbrain.scenarios.traffic.client_nodes import FinalReads
 from splitbrain.scenarios.traffic.spec import ScriptedCall
 from splitbrain.search.shrinking import fault_reductions as fault_changes
 from splitbrain.search.shrinking.candidates import BudgetExhausted, CandidateRunner, Case, Raw
@@ -209,7 +210,7 @@ class Shrinker:
         traffic = self.best.raw.get("traffic")
         if not isinstance(traffic, Mapping):
             return
-        if self.try_changes(True, traffic=None):
+        if not from_value(self.best.raw).kinds.callers and self.try_changes(True, traffic=None):
             return
         # A script would repeat the operations of the SimPy processes that remain.
         if "calls" not in traffic and (self.best.raw.get("simpy") or not self._script_traffic()):
@@ -223,12 +224,15 @@ class Shrinker:
         if run is None or run.scenario.traffic is None:
             return False
         commands = run.scenario.traffic.commands
+        servers = {*run.scenario.nodes} - {*run.scenario.kinds.callers}
+        # The final reads follow a script by themselves.
+        final = run.cluster.get_or_create_shared_state(FinalReads).operations
         made = [
             run.scenario.traffic.call_value(
                 ScriptedCall(r.invoked_us - run.startup_us, r.node, r.call)
             )
             for r in run.history
-            if type(r.call) in commands and r.node not in run.scenario.nodes
+            if type(r.call) in commands and r.node not in servers and r.id not in final
         ]
         try:
             json.dumps(made)
@@ -243,8 +247,11 @@ class Shrinker:
         keys = ("machine", "workload", "client", "balance", "keys")
         maelstrom_keys = ("maelstrom", "timeout", "msg_ids")
         kept = {k: v for k, v in traffic.items() if k in keys + maelstrom_keys}
-        clients = max(int(call["client"][1:]) for call in calls)
-        scripted = {"clients": clients, **kept, "calls": calls}
+        if from_value(self.best.raw).kinds.callers:
+            kept |= {key: traffic[key] for key in ("pinned", "until") if key in traffic}
+        else:
+            kept = {"clients": max(int(call["client"][1:]) for call in calls), **kept}
+        scripted = {**kept, "calls": calls}
         return self.try_changes(len(calls) < 4, traffic=scripted, **changes)
 
     def drop_work(self) -> None:

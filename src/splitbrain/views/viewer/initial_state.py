@@ -31,7 +31,7 @@ def build_cluster(header: Mapping[str, Any]) -> Cluster | None:
         with without_user_imports():
             scenario = from_value({**header["scenario"], "checks": [], "metrics": []})
             cluster = build(scenario, int(header["seed"]))
-        if scenario.traffic is not None:
+        if scenario.traffic is not None and scenario.traffic.names:
             stream, kinds = cluster.streams["traffic"], scenario.kinds
             schedule(cluster, scenario.traffic, stream, servers=kinds.servers, client=kinds.client)
     except Exception:  # a custom protocol may raise anything

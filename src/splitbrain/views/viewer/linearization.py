@@ -93,9 +93,12 @@ def _model(raw: object, operations: Sequence[Mapping[str, Any]]) -> Model | None
     """Return the sequential specification used by the scenario's checks. Imports no user code."""
     scenario = raw if isinstance(raw, dict) else {}
     try:
-        traffic = scenario.get("traffic") and parse_traffic(scenario["traffic"])
+        given = dict(scenario.get("traffic") or {})
+        # Scripted calls do not affect the model, and may name the scenario's own nodes.
+        settings = {key: one for key, one in given.items() if key not in ("calls", "also")}
+        traffic = parse_traffic(settings) if given else None
         checks = parse_checks([one for one in scenario.get("checks") or () if _names_model(one)])
-    except (FieldError, TypeError):  # written by an incompatible version
+    except (FieldError, TypeError, ValueError):  # written by an incompatible version
         return None
     for check in checks:
         if check.id == "atomic-transactions":

@@ -1,0 +1,131 @@
+"""The process class of ``protocol: client``, which performs traffic with the user's functions."""
+
+from __future__ import annotations
+
+import json
+import os
+import zlib
+from collections import deque
+from collections.abc import Mapping
+from dataclasses import astuple, replace
+from types import NoneType
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime.text import truncate
+from splitbrain.protocols.api import Context, on_operation, process
+from splitbrain.protocols.client import Outcome
+from splitbrain.protocols.clients.session_client import ClientStarted
+from splitbrain.protocols.machines import counter, grow_only_set, kv
+from splitbrain.scenarios.process.client_settings import ClientSettings, Pending
+from splitbrain.scenarios.process.command_program import Command
+from splitbrain.sim.programs.command import client_script
+from splitbrain.sim.programs.command.console import Console
+from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.command.python_entry import Entry
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.validation import FieldError
+
+if TYPE_CHECKING:
+    from splitbrain.sim.programs.linux.tracer.executable import Executable
+
+_STRINGS = "a list or set of strings or bytes"
+_RESULTS: Mapping[type, tuple[tuple[type, ...], str] | None] = {
+    kv.Get: ((str, NoneType), "a string, bytes, or None if the key has no value"),
+    kv.Put: None,
+    kv.Cas: ((bool,), "True or False"),
+    kv.Delete: ((bool,), "True or False"),
+    kv.Append: ((str,), "the whole new value"),
+    counter.Add: None,
+    counter.Read: ((int,), "an int"),
+    grow_only_set.Add: None,
+    grow_only_set.Read: ((list,), _STRINGS),
+    Pending: ((list,), _STRINGS),
+}
+"""What each command's function must return. A checker would blame the server for anything else."""
+_NAMES = ",".join(dict.fromkeys(command.__name__.lower() for command in _RESULTS))
+
+
+class _Calls:
+    """The operations of one incarnation. The script performs them one at a time, in order."""
+
+    def __init__(self, host: Host) -> None:
+        self._host, self._console = host, host.get_or_create_component(Console)
+        self._console.filter_line = self._take_reply
+        self._unanswered: deque[tuple[int, object]] = deque()
+
+    def start(self, number: int, command: Any) -> None:
+        """Send an operation to the script."""
+        process, cluster = self._host.process, self._host.machine.node.cluster
+        settings = cluster.get_or_create_shared_state(ClientSettings)
+        # The time decides, so that an operation keeps its server when shrinking removes others.
+        drawn = zlib.crc32(f"{process.me} {cluster.now - cluster.startup.offset_us}".encode())
+        request = {
+            "name": type(command).__name__.lower(),
+            "arguments": astuple(command),
+            "has_result": _RESULTS[type(command)] is not None,
+            "timeout": settings.timeout_us / 1e6,
+            "kinds": dict(sorted(process._kinds.items())),
+            "choice": process.members.index(process.me) if settings.is_pinned else drawn,
+        }
+        self._unanswered.append((number, command))
+        self._console.type_line(json.dumps(request))
+
+    def _take_reply(self, line: str) -> str | None:
+        output, marker, reply = line.partition(client_script.MARKER)
+        if not marker:
+            return line
+        host, (number, command) = self._host, self._unanswered.popleft()
+        kind, value = json.loads(reply)
+        if kind == "ok" and (wrong := _describe_wrong_result(command, value)):
+            kind, value = "bug", wrong
+        if kind == "bug":
+            what = f"the client has a bug, so there is no verdict: {value}"
+            host.fail_run(host.machine.node.build_run_error(CannotRun, what, None, ""))
+        elif host.ctx is not None:
+            host.ctx.reply(number, Outcome(kind, tuple(value) if type(value) is list else value))
+        return output or None
+
+
+def _describe_wrong_result(command: object, value: Any) -> str:
+    if (result := _RESULTS[type(command)]) is None:
+        return ""
+    types, expected = result
+    items = value if type(value) is list else ()
+    if type(value) in types and all(type(item) is str for item in items):
+        return ""
+    given = f"a {value['type']}" if type(value) is dict else truncate(repr(value), 80)
+    return f"`{type(command).__name__.lower()}` returned {given}; expected {expected}"
+
+
+@process
+class Client(Command):
+    """Runs a script that defines ``connect`` and operations; see docs/programs-clients.md."""
+
+    def on_start(self, ctx: Context) -> None:
+        """Boot, and tell the load generator that earlier operations will never complete."""
+        ctx.observe(ClientStarted(0))
+        super().on_start(ctx)
+
+    @on_operation(*_RESULTS)
+    def _start_operation(self, ctx: Context, number: int, command: Any) -> None:
+        host = self._host
+        host.run_event_step(ctx, host.get_or_create_component(_Calls).start, number, command)
+
+    def _script_and_arguments(self, launch: Launch) -> tuple[str, ...]:
+        entry = super()._find_entry(launch)
+        if entry.kind != "script" or os.path.basename(entry.target).partition(".")[2] != "py":
+            raise FieldError(self.command, "a script, as in python client.py", path=("command",))
+        return entry.target, *entry.argv[1:]
+
+    def _name_program(self, launch: Launch) -> str:
+        script = os.path.relpath(self._script_and_arguments(launch)[0], launch.directory)
+        return f"{script} {super()._name_program(launch)}"
+
+    def _find_entry(self, launch: Launch) -> Entry:
+        argv = "client", _NAMES, *self._script_and_arguments(launch)
+        return Entry("function", f"{client_script.__name__}:main", argv)
+
+    def _find_executable(self, launch: Launch) -> Executable:
+        words = "python", "-P", client_script.__file__, _NAMES, *self._script_and_arguments(launch)
+        return super()._find_executable(replace(launch, words=words))

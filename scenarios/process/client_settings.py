@@ -1,0 +1,27 @@
+"""What the traffic tells the nodes of ``protocol: client``. The browser can import this module."""
+
+from __future__ import annotations
+
+from splitbrain.protocols.api import operation
+from splitbrain.sim.cluster import Cluster
+
+CLIENT = "client"
+COMMAND_PROTOCOLS = ("command", CLIENT)
+"""The bundled protocols that run a command."""
+
+
+@operation
+class Pending:
+    """Read the jobs that a broker still holds, and so may yet deliver."""
+
+
+class ClientSettings:
+    """The settings of a run's clients.
+
+    Attributes:
+        timeout_us: The limit for one operation, and separately for connecting.
+        is_pinned: Whether each client keeps to one server.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.timeout_us, self.is_pinned = 0, False

@@ -1,0 +1,213 @@
+"""``protocol: client``: the user writes the operations, and splitbrain supplies the rest."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.runs.code_digest import program_references
+from splitbrain.sim.programs.lifecycle import CannotRun
+from tests.sim.programs.linux.support import why_no_containers
+
+SERVER = """
+    import asyncio, sys
+
+    data, delay = {}, float(sys.argv[1])
+
+    async def handle(reader, writer):
+        while line := await reader.readline():
+            key, *value = line.split()
+            if value:
+                await asyncio.sleep(delay)
+                data[key] = [*data.get(key, ()), *value] if key == b"set" else value
+            writer.write(b" ".join(data.get(key, ())) + b"\\n")
+
+    async def main():
+        server = await asyncio.start_server(handle, port=7000)
+        print("ready")
+        await server.serve_forever()
+
+    asyncio.run(main())
+"""
+CLIENT = """
+import socket
+
+def connect(server):
+    return socket.create_connection((server, 7000)).makefile("rwb", 0)
+
+def ask(file, line):
+    file.write(f"{line}\\n".encode())
+    if not (answer := file.readline()):
+        raise EOFError
+    return answer.split()
+
+def put(file, key, value):
+    return ask(file, f"{key} {value}")
+
+def get(file, key):
+    return b"".join(ask(file, key)) or None
+
+def add(file, value):
+    ask(file, f"set {value}")
+
+def read(file):
+    return set(ask(file, "set"))
+"""
+ASYNC_CLIENT = """
+import asyncio
+
+def connect(server: tuple[str, ...]):
+    return asyncio.open_connection(server[0], 7000)
+
+async def get(streams, key):
+    streams[1].write(f"{key}\\n".encode())
+    return (await streams[0].readuntil()).strip() or None
+
+def put(streams, key, value):
+    return get(streams, f"{key} {value}")
+"""
+CRASH = [{"at": "500ms", "for": "100ms", "crash": "server"}]
+traced = [pytest.mark.slow, pytest.mark.skipif(bool(why_no_containers()), reason="needs ptrace")]
+RUNTIMES = pytest.mark.parametrize("runtime", ["python", pytest.param("ptrace", marks=traced)])
+
+
+@pytest.fixture
+def scenario(project):
+    def make(client=CLIENT, runtime="python", delay=0, servers=1, **fields):
+        project.write({"server.py": SERVER, "client.py": client})
+        parameters = {
+            "directory": str(project.folder),
+            "server": {"command": f"python server.py {delay}", "ready": "ready"},
+            "client": {"command": "python client.py", "runtime": runtime},
+        }
+        return {
+            "protocol": {"server": "command", "client": "client"},
+            "nodes": {"server": servers, "client": 2},
+            "parameters": parameters,
+            "link": {"latency": "1ms..5ms"},
+            "checks": ["linearizable"],
+            "duration": "1s",
+            **fields,
+        }
+
+    return make
+
+
+def outcomes(run, name):
+    return [op.outcome for op in run.history if type(op.call).__name__ == name and op.outcome]
+
+
+@RUNTIMES
+@pytest.mark.parametrize("client", [CLIENT, ASYNC_CLIENT], ids=["plain", "async"])
+def test_correct_server_passes_and_the_run_repeats(scenario, client, runtime):
+    run = sb.run(scenario(client, runtime))
+    written = [op.call.value for op in run.history if hasattr(op.call, "value")]
+    assert run.passed and {op.node for op in run.history} == {"n2", "n3"}
+    assert len(written) == len(set(written)) > 1
+    assert sb.run(scenario(client, runtime)).digest == run.digest
+
+
+@pytest.mark.parametrize("workload", ["kv", "set"])
+def test_final_reads_find_the_writes_that_a_crash_lost(scenario, workload):
+    mix = {"put" if workload == "kv" else "add": "100%"}
+    traffic = {"workload": workload, "mix": mix, "until": "400ms"}
+    assert sb.run(scenario(traffic=traffic)).passed
+    assert sb.run(scenario(traffic=traffic, faults=CRASH)).verdict.verdict == "violated"
+
+
+@pytest.mark.parametrize("client", [CLIENT, ASYNC_CLIENT], ids=["plain", "async"])
+def test_write_that_times_out_is_indeterminate_and_its_reply_is_not_reused(scenario, client):
+    calls = [{"at": "100ms", "client": "n2", "put": ["x", "late"]}]
+    calls += [{"at": "350ms", "client": "n2", "get": "x"}]
+    traffic = {"calls": calls, "client": {"timeout": "200ms"}}
+    run = sb.run(scenario(client, delay=0.4, traffic=traffic))
+    reads = outcomes(run, "Get")
+    assert outcomes(run, "Put") == [sb.info("timeout")]
+    assert (reads[0], reads[-1]) == (sb.ok(None), sb.ok("late")) and run.passed
+
+
+def test_write_fails_only_if_it_was_never_called(scenario):
+    faults = [{"at": "300ms", "for": "400ms", "crash": "server"}]
+    traffic = {"mix": {"put": "100%"}, "think": "50ms"}
+    run = sb.run(scenario(traffic=traffic, faults=faults), parameters__crash="kill")
+    unsuccessful = [one for one in outcomes(run, "Put") if one.kind != "ok"]
+    assert [one.kind for one in unsuccessful].count("info") == 2  # each client's connection breaks
+    assert unsuccessful[-1] == sb.fail("ConnectionRefusedError in connect")
+    assert outcomes(run, "Get")[-1].kind == "ok"
+
+
+@pytest.mark.parametrize(
+    ("body", "outcome"),
+    [
+        ("return False", sb.info("returned False")),
+        ("raise RuntimeError('no quorum')", sb.info("RuntimeError")),
+        ("import ipaddress; ipaddress.ip_address('')", sb.info("ValueError")),
+        ("import splitbrain as sb; return sb.fail('refused')", sb.fail("refused")),
+    ],
+)
+def test_unacknowledged_write_is_not_ok(scenario, body, outcome):
+    run = sb.run(scenario(f"{CLIENT}\ndef put(file, key, value):\n    {body}\n"))
+    assert set(outcomes(run, "Put")) == {outcome} and run.verdict.verdict == "unknown"
+
+
+def test_run_without_a_final_read_is_unknown(scenario):
+    run = sb.run(scenario(faults=[{"at": "700ms", "crash": "server"}]))
+    assert run.verdict.verdict == "unknown" and "no final read" in run.verdict.why
+
+
+@pytest.mark.parametrize(
+    ("code", "message"),
+    [
+        ("def put(file, key, value): vaule", r"`put` raised NameError: .*vaule.*client\.py:\d+"),
+        ("def put(file, value): pass", "`put` raised TypeError"),
+        ("def get(file, key): return ('a',)", r"`get` returned \['a'\]; expected a string"),
+        ("del get", "no function `get`"),
+        ("def connect(host): pass", r"connect\(host\): expected the name of a node kind"),
+    ],
+)
+def test_bug_in_the_client_gives_no_verdict(scenario, code, message):
+    with pytest.raises(CannotRun, match=message):
+        sb.run(scenario(f"{CLIENT}\n{code}\n"))
+
+
+@pytest.mark.parametrize("pinned", [True, False])
+def test_clients_use_every_server_unless_they_are_pinned(scenario, project, pinned):
+    client = CLIENT.replace("def connect(server):", "def connect(server):\n    print(server)")
+    run = sb.run(scenario(client, servers=2, traffic={"pinned": pinned, "think": "50ms"}))
+    assert sorted(project.output(run, node="n4")) == (["n2"] if pinned else ["n1", "n2"])
+
+
+def test_crashed_client_resumes(scenario):
+    run = sb.run(scenario(faults=[{"at": "200ms", "for": "100ms", "crash": "n2"}]))
+    assert run.passed and any(op.node == "n2" and op.invoked_us > 500_000 for op in run.history)
+
+
+def test_client_needs_trust_and_counts_towards_the_code_digest(scenario, monkeypatch):
+    before = program_references(scenario())
+    assert program_references(scenario(f"{CLIENT}\n# edited\n")) != before
+    monkeypatch.delenv("SPLITBRAIN_TRUST")
+    with pytest.raises(ScenarioError, match=r"review `python client\.py`"):
+        from_value(scenario())
+
+
+@pytest.mark.parametrize(
+    "traffic",
+    [
+        {"clients": 3},
+        {"client": {"attempts": 2}},
+        {"workload": "bank"},
+        {"calls": [{"at": "0s", "client": "n1", "get": "x"}]},
+        {"calls": [{"at": "0s", "client": "n2", "put": ["x", 1]}]},
+    ],
+    ids=str,
+)
+def test_traffic_that_clients_cannot_perform_is_refused(scenario, traffic):
+    with pytest.raises(ScenarioError, match="traffic"):
+        from_value(scenario(traffic=traffic))
+
+
+@pytest.mark.slow
+def test_automatic_faults_find_a_lost_write_that_shrinks_to_one_call(scenario):
+    raw = scenario(nemesis="auto", time_scale="200ms", traffic={"workload": "set"})
+    small = sb.shrink(sb.campaign(raw, 20, stop_after=1, workers=1), runs=60).run()
+    assert small.verdict.verdict == "violated" and len(small.scenario.traffic.calls) == 1
