@@ -344,6 +344,22 @@ def test_depending_on_the_former_order_of_rafts_bases_gives_a_warning():
         type("Late", (RaftServer, type("Part", (Election,), {"__module__": __name__})), {})
 
 
+def test_a_direct_call_reaches_a_method_that_has_left_the_base_class(monkeypatch):
+    """In release 0.3, `Replication` inherited from `Serving`, which defined ``serve_read``."""
+    with pytest.warns(UserWarning, match="calls a method of Replication directly"):
+
+        class Direct(RaftServer):
+            def serve_read(self, ctx, request):
+                Replication.serve_read(self, ctx, request)
+
+    Direct.__qualname__ = "Direct"  # a scenario needs a class that it can import
+    monkeypatch.setitem(globals(), "Direct", Direct)
+    scenario = {"nodes": 3, "traffic": {"clients": 1}, "duration": "350ms"}
+    direct, plain = (sb.run({**scenario, "protocol": cls}, 1) for cls in (Direct, RaftServer))
+    assert any(type(one.call).__name__ == "Get" and one.outcome for one in direct.history)
+    assert list(direct.history) == list(plain.history)
+
+
 def test_an_ambiguous_method_keeps_its_old_meaning_with_a_warning():
     with pytest.warns(UserWarning, match=r"Unclear\.become_leader .* call super\(\)"):
 

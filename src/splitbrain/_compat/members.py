@@ -21,7 +21,7 @@ from splitbrain._compat.inspection import (
 )
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._compat.name_clashes import accepts_calls_of, declared_names, is_own_member
-from splitbrain._compat.raft_bases import restore_raft_extensions
+from splitbrain._compat.raft_bases import methods_that_left, restore_raft_extensions
 
 _TABLE = "__former_names__"  # on a base class: the renames that it introduces
 _LINKED = "__linked_names__"  # on each subclass: the (former, current) pairs that apply to it
@@ -67,6 +67,8 @@ def link(cls: type) -> None:
     _add_aliases(cls)
     for old, new in sorted(clashes):
         _separate(cls, old, new)
+    for part, name, server in methods_that_left(cls):
+        setattr(part, name, _MovedMethod(part, name, server))
 
 
 class PatchWatcher:
@@ -226,6 +228,21 @@ class _MethodAlias:
         if instance is not None and not hasattr(member, "__get__"):
             return getattr(instance, self.target)  # a parameter that overrides a property
         return _bind(translate_keywords(member, self.keywords), instance, owner)
+
+
+class _MovedMethod(_MethodAlias):
+    """Forwards ``Part.name``, which the base class ``Part`` no longer has, to the complete class.
+
+    Lookups on instances and subclasses pass over it, so the order of overrides stays the same.
+    """
+
+    def __init__(self, cls: type, name: str, complete: type) -> None:
+        self.cls, self.name, self.target, self.complete = cls, name, "", complete
+
+    def __get__(self, instance: object, owner: type) -> object:
+        if instance is None and owner is self.cls:
+            return getattr(self.complete, self.name)
+        return getattr(super(self.cls, owner if instance is None else instance), self.name)
 
 
 class _SharedName:

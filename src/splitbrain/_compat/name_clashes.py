@@ -45,7 +45,8 @@ def is_own_member(
     """
     owner = next(cls for cls in reversed(user_classes) if name in declared_names(cls))
     # The base-most definition, which is the one that is marked as a handler.
-    bundled = next(getattr(cls, name) for cls in reversed(bundled_classes) if name in vars(cls))
+    definer = next(cls for cls in reversed(bundled_classes) if name in own_members(cls))
+    bundled = getattr(definer, name)
     if name not in own_members(owner):  # a state field, or a parameter without a default
         return True
     member = vars(owner)[name]

@@ -6,6 +6,7 @@ was a complete server. Now each of them includes only what it depends on.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from importlib import import_module
 from itertools import dropwhile
 from typing import TypeGuard
@@ -28,7 +29,7 @@ def restore_raft_extensions(cls: type) -> None:
     for name, member in vars(cls).items():
         if part := _part_called_directly(member):
             warn_user(
-                f"{cls.__name__}.{name} calls a method of {part} directly, which skips the Raft "
+                f"{cls.__name__}.{name} calls a method of {part} directly, which can skip Raft "
                 "extensions that build on it; call it through super() or RaftServer"
             )
     for base in dropwhile(lambda base: base.__module__ != f"{_RAFT}server", cls.__mro__):
@@ -37,6 +38,22 @@ def restore_raft_extensions(cls: type) -> None:
                 f"{cls.__name__} lists {base.__name__} after RaftServer, where Raft's extensions "
                 "can hide its overrides; list it first"
             )
+
+
+def methods_that_left(cls: type) -> Iterator[tuple[type, str, type]]:
+    """Yield (part, name, `RaftServer`) for each call ``Part.name(self)`` that would now fail."""
+    parts = [base for base in cls.__mro__ if base.__module__.startswith(_RAFT)]
+    server = next((part for part in parts if part.__module__ == f"{_RAFT}server"), None)
+    if server is None:
+        return
+    users = (base for base in cls.__mro__[:-1] if not base.__module__.startswith("splitbrain."))
+    for member in [member for base in users for member in vars(base).values()]:
+        names, namespace = names_used(member), getattr(function_of(member), "__globals__", {})
+        for part in parts:
+            if part.__name__ in names or any(namespace.get(name) is part for name in names):
+                for name in sorted(base_methods_called(member)):
+                    if hasattr(server, name) and not hasattr(part, name):
+                        yield part, name, server
 
 
 def _is_former_part(value: object) -> TypeGuard[type]:
