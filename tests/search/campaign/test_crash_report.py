@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import sys
+import tempfile
 import threading
 import time
 from functools import partial
@@ -94,6 +95,26 @@ def test_each_seed_has_a_time_limit(unlucky: Campaign, tmp_path: Path, monkeypat
     assert (hung["kind"], hung["why"]) == ("hung", "the run timed out after 0.2 s")
     again = run(unlucky, tmp_path / "out", range(1, 9), resume=True, seed_s=0.1)[2]
     assert again["failures"][0]["why"] == "the run timed out after 0.1 s"  # retried on resume
+
+
+def test_reports_stay_out_of_tmpdir_and_resuming_removes_those_of_a_killed_campaign(
+    campaign: Campaign, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    out, temporary = tmp_path / "out", tmp_path / "temporary"
+    temporary.mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", str(temporary))
+    live: set[Path] = set()  # the folders that a kill would leave
+
+    def look(row: object) -> None:
+        live.update(temporary.iterdir(), filter(Path.is_dir, out.iterdir()))
+
+    run(campaign, out, [1], progress=look)
+    (reports,) = live
+    assert reports.parent == out
+    reports.mkdir()
+    (reports / "123").touch()
+    run(campaign, out, [1, 2], resume=True)
+    assert not any(map(Path.is_dir, out.iterdir()))
 
 
 # -- uninterruptible hangs ------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from shutil import rmtree
 from tempfile import TemporaryDirectory
 
 from splitbrain._runtime.example_tally import record_simulation
@@ -15,6 +16,7 @@ from splitbrain.sim.campaign.scheduler import ChunkScheduler
 
 SEED_S = 600.0
 """The default wall-clock limit per seed, in seconds. Most seeds take milliseconds."""
+_REPORTS = ".splitbrain-workers-"
 
 
 def run_jobs(
@@ -43,7 +45,7 @@ def run_jobs(
         tick: Called periodically while no row arrives.
     """
     record_simulation()  # the runs may all be in other processes
-    with TemporaryDirectory(prefix="splitbrain-", ignore_cleanup_errors=True) as notes:
+    with _crash_report_folder(inputs) as notes:
         scheduler: ChunkScheduler = ChunkScheduler(
             make_job(notes),
             keys,
@@ -64,3 +66,14 @@ def run_jobs(
             for where in interrupted_at(notes, seed_of):
                 error.add_note(where)
             raise
+
+
+def _crash_report_folder(inputs: StoredInputs | None) -> TemporaryDirectory[str]:
+    """Create the folder for the workers' reports, among the results if those are stored.
+
+    A process that is killed cannot remove it. There, resuming does; in TMPDIR, nothing would.
+    """
+    results = inputs.folder.absolute() if inputs and inputs.folder.is_dir() else None
+    for stale in results.glob(f"{_REPORTS}*") if results else ():
+        rmtree(stale, ignore_errors=True)
+    return TemporaryDirectory(prefix=_REPORTS, dir=results, ignore_cleanup_errors=True)

@@ -27,6 +27,7 @@ class StoredInputs:
     """The inputs of the results in a campaign's or a sweep's folder."""
 
     def __init__(self, folder: Path) -> None:
+        self.folder = folder
         self._path = folder / INPUTS
         self._seen: set[str] = set()
         self._files: dict[str, tuple[str, str | None]] = {}  # path → (module, digest)
