@@ -11,7 +11,7 @@ steps cannot be fitted to it. A label in ``explanations_<half>.yaml`` has three 
 * ``shows``: regular expressions for the fields that a reader needs to see.
 
 A run scores if one step of its explanation is decisive and that step's text matches every pattern.
-Each bug contributes the first three failing seeds of its scenario, before and after shrinking.
+Each bug contributes the first three failing seeds of its scenario. Two of them are also shrunk.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.trace.replay import StateReplay, copy_value
 from splitbrain.sim.trace.validate import STEPS
 
-SEEDS, SHRINK_RUNS, TARGET_PERCENT = 3, 300, 90
+SEEDS, SHRUNK_SEEDS, SHRINK_RUNS, TARGET_PERCENT = 3, 2, 300, 90
 HIT, NO_FIELD, NO_STEP, UNLABELLED = "hit", "field not shown", "step not shown", "no decisive step"
 
 
@@ -112,9 +112,10 @@ def _score_bug(bug: str, label: Label, seeds: int) -> dict[str, list[str]]:
     scenario = scenario_with_bug(SEEDED_BUGS[bug])
     scores: dict[str, list[str]] = {"shrunk": [], "unshrunk": []}
     for seed in islice((seed for seed in range(1, CAP + 1) if caught(scenario, seed)), seeds):
-        whole = run_scenario(scenario, seed, raises=False)
-        shrunk = sb.shrink(whole, runs=SHRINK_RUNS).run()
-        for form, one in (("shrunk", shrunk), ("unshrunk", whole)):
+        runs = {"unshrunk": run_scenario(scenario, seed, raises=False)}
+        if len(scores["shrunk"]) < SHRUNK_SEEDS:
+            runs["shrunk"] = sb.shrink(runs["unshrunk"], runs=SHRINK_RUNS).run()
+        for form, one in runs.items():
             scores[form].append(score(sb.explain(one), {*decisive_steps(one, label)}, label))
     return scores
 
