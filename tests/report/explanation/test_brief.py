@@ -83,3 +83,13 @@ def test_stored_explanations_have_a_short_form():
         lines = [*found.brief_lines()]
         assert found.happened.split()[0] in lines[0]
         assert max(map(len, lines)) <= 100
+
+
+def test_failing_step_takes_a_second_line_for_the_fields_of_its_message():
+    label = "Append(term=8, prev_index=74, prev_term=3, entries=[Entry(term=4)], commit=140)"
+    step = replace(vote(9, "n3", witness=True), action=f"receives {label} from n3", label=label)
+    step = replace(step, effects=("commit_index 0 → 127, last_applied 0 → 127, … (machine)",))
+    _, first, second = brief(step)
+    assert "Append(term=8, prev_index=74, prev_term=3, " in first
+    assert "commit=140)" in first
+    assert second.strip() == step.effects[0]

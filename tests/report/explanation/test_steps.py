@@ -302,3 +302,16 @@ def test_drift_is_given_as_the_clocks_rate_until_it_ends(tmp_path) -> None:
     events = read_trace(tmp_path / "trace.jsonl.gz").events
     (fault,) = (event for event in events if event["kind"] == "fault")
     assert fault["text"] == "from 1s to 1.025s the clock of n2 runs 32000000 ppm too fast"
+
+
+def test_message_keeps_its_numbers_and_flags_beside_a_long_list():
+    entries = [{"$": "Entry", "term": 4, "command": f"command-{n}"} for n in range(30)]
+    message = {"$": "Append", "term": 8, "entries": entries, "commit": 0, "done": False}
+    text = format_payload(message, 30, {})
+    assert text.startswith("Append(term=8, entries=[…, Entry(term=4")
+    assert text.endswith("commit=0, done=False)")
+
+
+def test_map_keeps_the_entry_with_most_of_the_subject():
+    entries = {"x": "new " + "." * 30, "y": "old " + "." * 30}
+    assert format_payload(entries, 30, {"x": 0.8, "new": 1.0, "old": 1.0}).startswith("{x: new")

@@ -1,4 +1,4 @@
-"""The short form of an explanation, in which each step is reduced to one line of the terminal."""
+"""The short form of an explanation, which reduces a step to one line of the terminal."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ WIDTH = 100
 _MAX_FRAMES, _QUOTED, _MAX_NODE, _MAX_LABEL = 3, 3, 16, 28
 _TOKEN = re.compile(r'"[^"]*"|[(\[{]|[)\]}]|, ')
 _OBJECT = re.compile(r'"[^"]*"|\w\((?=\w+=)')
+_OTHER_FIELDS = re.compile(r"… \([^()]*\)$")
 _LISTS = ("emits ", "sends ", "returns ", "files: ")
 _OUTCOMES = ("raises ", "fails (", "hangs", "exits", "no effect", "crashes before ")
 
@@ -78,7 +79,14 @@ def _step_lines(found: Explanation) -> Iterator[str]:
         end = f"  {_short_location(step.location)}" if step.location else ""
         room = WIDTH - len(start) - len(end)
         parts = [_action_forms(step, group), *(_effect_forms(one, step) for one in step.effects)]
-        yield f"{start}{_fit(parts, room):{room}}{end}".rstrip()
+        text = _fit(parts, room)
+        # Any field of its message may be what made the failing step go wrong.
+        fields = _flat(one_line(step.label)) if step.label in step.action else ""
+        if step is failing and step.effects and fields not in text:
+            yield f"{start}{_fit(parts[:1], room):{room}}{end}".rstrip()
+            yield f"{' ' * len(start)}{_fit(parts[1:], WIDTH - len(start))}"
+        else:
+            yield f"{start}{text:{room}}{end}".rstrip()
 
 
 def _repeats(group: Sequence[Step], step: Step) -> bool:
@@ -138,7 +146,9 @@ def _effect_forms(effect: str, step: Step) -> Forms:
         return {2: truncate(_bare(text), _MAX_LABEL), 3: _bare(text), 6: _flat(text), 9: text}
     # What remains is mostly a change or loss of state, which lists the most relevant field first.
     is_main = step.witness or not any(one.startswith("emits ") for one in step.effects)
-    return {2.5 if is_main else 6: _bare(_split(text)[0]), 7: _flat(text), 9: text}
+    first, shown = _split(text)[0], _OTHER_FIELDS.sub("…", text)
+    rank = 2.5 if is_main else 6
+    return {rank: _bare(first), rank + 0.25: _flat(first), 7: _flat(shown), 9: shown, 10: text}
 
 
 def _fit(parts: Sequence[Forms], room: int) -> str:

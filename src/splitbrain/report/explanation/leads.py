@@ -25,24 +25,34 @@ def answering_steps(found: Candidates) -> Iterator[int]:
                 yield one.completed
 
 
-def last_changes(found: Candidates) -> list[int]:
-    """Return the steps in which the suspects last changed the offending state."""
-    last = {
+def direct_cause(found: Candidates) -> list[int]:
+    """Return the step that sent the message on which the last witness event acted."""
+    events = (found.pool[number].event for number in found.named[-1:])
+    return [e["cause"] for e in events if e["kind"] == "message" and e["cause"] in found.pool]
+
+
+def last_changes(found: Candidates, answers: list[int], last: int) -> list[int]:
+    """Return the last changes of the offending state, at the suspects and the last to answer."""
+    nodes = found.suspects | {found.pool[number].event["node"] for number in sorted(answers)[-1:]}
+    latest = {
         one.event["node"]: number
         for number, one in found.pool.items()
-        if one.event["node"] in found.suspects and _changes_offending_state(found, one)
+        if number <= last and one.event["node"] in nodes and _changes_offending_state(found, one)
     }
-    return sorted(last.values())[-3:]
+    return sorted(latest.values())[-3:]
 
 
 def _changes_offending_state(found: Candidates, one: EventFacts) -> bool:
+    if found.witness.keys and not found.witness.fields:  # a history names no field
+        return bool(found.subject_cells(one))
     return found.changes_field(one) and bool(found.subject_cells(one) or not found.witness.keys)
 
 
-def last_sightings(found: Candidates, last: int) -> list[int]:
+def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int]:
     """Follow a value that is missing at the event ``last`` to where it was last seen.
 
-    Returns the last steps of up to two servers that had the value, and their next crashes.
+    Returns the last steps of up to two servers that had the value, and their next crashes. A value
+    that one of the last ``changes`` stored is not missing, unless a crash followed.
     """
     present = () if found.is_stalled or last not in found.pool else found.pool[last].facts
     for spellings in (one for one in found.values if one.isdisjoint(present)):
@@ -56,7 +66,8 @@ def last_sightings(found: Candidates, last: int) -> list[int]:
             crashes = (e for e in found.events.of_kinds(("crash",), last) if e["id"] in found.pool)
             later = [e for e in crashes if e["node"] in holders and e["id"] > latest[e["node"]]]
             firsts = {crash["node"]: crash["id"] for crash in reversed(later)}
-            return [*(latest[node] for node in holders), *firsts.values()]
+            if firsts or all(spellings.isdisjoint(found.pool[n].facts) for n in changes):
+                return [*(latest[node] for node in holders), *firsts.values()]
     return []
 
 
@@ -115,14 +126,16 @@ def _new_leaders(found: Candidates) -> list[int]:
 
 
 def _missed_chances(found: Candidates) -> Iterator[int]:
-    """Yield the first message of each type that could have ended a stall."""
+    """Yield the first message of each type that could have ended a stall, or else the last."""
     firsts: dict[Hashable, int] = {}
     for number, one in found.pool.items():
         event = one.event
         arrived = event["kind"] == "message" and event["node"] in found.suspects
         is_about = not (found.central or found.suspects).isdisjoint(one.facts)
-        if number > found.stalled_since and arrived and is_about and one.trigger:
-            firsts.setdefault((event["node"], one.trigger), number)
+        sort = event["node"], one.trigger
+        is_wanted = found.is_stalled and firsts.get(sort, 0) <= found.stalled_since
+        if is_wanted and arrived and is_about and one.trigger:
+            firsts[sort] = number
     yield from firsts.values()
 
 

@@ -18,28 +18,16 @@ from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts, Fact
 from splitbrain.sim.trace.validate import STEPS, Event
 
+STRONG, WEAK = 0.85, 0.45
+"""The share that an edge passes on if the trace shows the dependency, and if it is a guess."""
 _MIN_SCORE = 0.1
 _MAX_SCORED = 200
-_LAST_EVENTS = {"wrote subject": 0.85, "observed": 0.6, "step": 0.45, "missed": 0.35, "lost": 0.25}
-"""The share that a step passes on to its node's last event of each sort."""
 
 
 def score_events(found: Candidates) -> dict[int, float]:
-    """Return the relevance, about 1 at most, of each candidate that has any."""
-    seeds = _mentions(found)
-    # The last witness event is the wrong one. The others are what it contradicts.
-    anchors = {**dict.fromkeys(found.named, 0.8), **dict.fromkeys(found.named[-1:], 1.0)}
-    for age, one in enumerate(reversed(found.witness.operations)):
-        ends = found.pool.keys() & (one.invoked, one.completed)
-        anchors |= dict.fromkeys(ends, 1.0 if one.offending or age < 2 else 0.6)
-    graph = _Dependencies(found)
-    causal, topical = _propagate(graph, anchors), _propagate(graph, seeds)
-    # An event that is both on a path to the witness and about the subject is better than either.
-    scores = {
-        number: max(causal.get(number, 0), topical.get(number, 0))
-        + 0.6 * min(causal.get(number, 0), seeds.get(number, 0))
-        for number in causal | topical
-    }
+    """Return the relevance, 1 at most, of each candidate that has any."""
+    anchors = dict.fromkeys((*found.named, *found.operation_ends), 1.0)
+    scores = _propagate(_Dependencies(found), _mentions(found) | anchors)
     return scores | _disruptions(found, scores)
 
 
@@ -69,35 +57,29 @@ def is_relay(found: Candidates, one: EventFacts) -> bool:
 
 def _mentions(found: Candidates) -> dict[int, float]:
     """Score the events that concern the subject. Of similar ones, the latest count most."""
-    witness, subject, seen = found.witness, found.subject, Counter[Hashable]()
-    scores: dict[int, float] = {}
-    origins: dict[Fact, int] = {}
+    seen, scores, origins = Counter[Hashable](), dict[int, float](), dict[Fact, int]()
     for number, one in reversed(found.pool.items()):
-        node, about = one.event["node"], subject.keys() & one.facts
-        weights = sorted((subject[fact] for fact in about), reverse=True)[:3]
-        central = frozenset(about & found.central)
-        if found.changes_field(one):
-            weights.append(0.6 if central or not witness.keys else 0.25)
-        if node in found.suspects:
-            weights.append(0.4)
-        if one.observed and not (found.suspects or witness.operations):  # there is no better lead
-            weights.append(0.5)
+        about = found.subject.keys() & one.facts
+        weights = sorted((found.subject[fact] for fact in about), reverse=True)[:3]
+        if found.changes_field(one) or one.event["node"] in found.suspects:
+            weights.append(WEAK)
+        if one.observed and not (found.suspects or found.witness.operations):  # no better lead
+            weights.append(WEAK)
         if weights:
-            sort = node, one.signature, central
+            sort = one.event["node"], one.signature, frozenset(about & found.central)
             match = 1 - math.prod(1 - weight for weight in weights)
-            scores[number] = 0.75 * match * 0.5 ** seen[sort]
+            scores[number] = STRONG * match * WEAK ** seen[sort]
             seen[sort] += 1
-            if one.event["kind"] in STEPS and node in found.servers:
-                origins.update(dict.fromkeys(central - found.servers, number))
-    for fact, number in origins.items():
-        scores[number] = max(scores[number], 0.7 * subject[fact])
+        if one.event["kind"] in STEPS and one.event["node"] in found.servers:
+            origins.update(dict.fromkeys(about & found.central - found.servers, number))
+    for fact, number in origins.items():  # where a value entered the servers matters too
+        scores[number] = max(scores[number], STRONG * found.subject[fact])
     return scores
 
 
 def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float]:
     """Score a crash or pause by what its node had to lose, and by what it did afterwards."""
     before, result = defaultdict[str, float](float), dict[int, float]()
-    previous: dict[str, list[int]] = {}
     for number, one in found.pool.items():
         node, kind = one.event["node"], one.event["kind"]
         if kind in STEPS and not is_relay(found, one):
@@ -107,15 +89,11 @@ def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float
         ):
             result[number] = 0
         elif kind in DISRUPTIONS:
-            named = node in found.suspects
             later = (n for n in scores if n > number and found.pool[n].event["node"] == node)
-            after = max((0.9 if named else 0.4, *(scores[n] for n in later)))
-            result[number] = math.sqrt(max(before[node], 0.3 if named else 0.1) * after)
-            if kind == "crash":
-                before[node] *= 0.3
-                for earlier in previous.setdefault(node, []):
-                    result[earlier] *= 0.6
-                previous[node] = [*previous[node][-4:], number]
+            after = max((STRONG if node in found.suspects else WEAK, *(scores[n] for n in later)))
+            result[number] = math.sqrt(max(before[node], _MIN_SCORE) * after)
+            if kind == "crash":  # a later crash cannot erase the same state again
+                before[node] = 0
     return result
 
 
@@ -136,23 +114,21 @@ class _Dependencies:
     def __init__(self, found: Candidates) -> None:
         self._found, self._pool = found, found.pool
         self._index: defaultdict[Hashable, list[int]] = defaultdict(list)
-        self._paths: defaultdict[str, dict[str, None]] = defaultdict(dict)
         for number, one in found.pool.items():
             event = one.event
             node, kind = event["node"], event["kind"]
             keys: list[Hashable] = [("caused", event["cause"])]
             if kind in STEPS:
                 keys += [("step", node), ("handled", node, one.trigger)]
-                keys += [("wrote", node, part) for cell in one.cells for part in (cell, cell[0])]
+                keys += [("wrote", node, cell) for cell in one.cells]
                 keys += [("observed", node)] * bool(one.observed)
                 keys += [("buffered", node)] * bool(
                     event.get("kernel") and "src" in event and one.trigger
                 )
                 if found.subject_cells(one):
                     keys.append(("wrote subject", node))
-                self._paths[node].update(dict.fromkeys(path for path, _ in one.cells))
             elif kind == "drop" and one.trigger and {node, event["src"]} <= found.servers:
-                keys += [("missed", node), ("lost", event["src"])]
+                keys.append(("missed", node))
             for key in dict.fromkeys(keys):
                 self._index[key].append(number)
 
@@ -161,13 +137,13 @@ class _Dependencies:
         one = self._pool[number]
         event, relays = one.event, is_relay(self._found, one)
         if event["cause"] in self._pool:
-            yield event["cause"], 1 if relays else 0.85 if "src" in event else 0.45
+            yield event["cause"], 1 if relays else STRONG if "src" in event else WEAK
         if event["kind"] in STEPS:
             for effect in self._index.get(("caused", number), ()):
                 if self._found.is_undelivered(other := self._pool[effect].event):
-                    yield effect, 0.7
+                    yield effect, STRONG
                 elif other["kind"] == "message":
-                    yield effect, 0.95 if relays else 0.4
+                    yield effect, STRONG if relays else WEAK
             if not relays:
                 yield from self._local_edges(one)
 
@@ -179,16 +155,14 @@ class _Dependencies:
             at = bisect_left(numbers, one.event["id"])
             return numbers[max(0, at - count) : at][::-1]
 
+        strong = [*last("wrote subject", node), *last("observed", node)]
+        weak = [*last("step", node), *last("missed", node)]
         if one.event["kind"] == "message":  # the other replies of a quorum, or another copy
-            for rank, other in enumerate(last("handled", node, one.trigger, count=3)):
-                yield other, 0.8**rank * (0.35 + 0.4 * one.overlap(self._pool[other]))
+            weak += last("handled", node, one.trigger, count=3)
         if one.trigger == "Continue":  # it reads what its kernel received during the pause
-            for rank, other in enumerate(last("buffered", node, count=3)):
-                yield other, 0.85 * 0.8**rank
+            strong += last("buffered", node, count=3)
         for cell in one.cells:
-            share = 0.85 if cell[0].partition(".")[0] in self._found.witness.fields else 0.55
-            yield from ((other, share) for other in last("wrote", node, cell))
-        for path in self._paths[node]:
-            yield from ((other, 0.45) for other in last("wrote", node, path))
-        for key, share in _LAST_EVENTS.items():
-            yield from ((other, share) for other in last(key, node))
+            is_offending = cell[0].partition(".")[0] in self._found.witness.fields
+            (strong if is_offending else weak).extend(last("wrote", node, cell))
+        yield from ((other, STRONG) for other in strong)
+        yield from ((other, WEAK) for other in weak)

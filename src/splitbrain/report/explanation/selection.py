@@ -4,23 +4,25 @@ from __future__ import annotations
 
 import math
 from collections import Counter
+from typing import Any
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
 from splitbrain.report.explanation.facts import EventFacts, own_type
 from splitbrain.report.explanation.leads import (
     answering_steps,
     context,
+    direct_cause,
     fault_effects,
     last_changes,
     last_sightings,
 )
 from splitbrain.report.explanation.model import MAX_STEPS
-from splitbrain.report.explanation.relevance import is_relay, score_events
+from splitbrain.report.explanation.relevance import STRONG, WEAK, is_relay, score_events
 from splitbrain.sim.trace.validate import STEPS, Event
 
-_NEW_FAULT = 1.6  # the bonus of the first step that shows the effect of a fault
+_TELLING, _ORDINARY, _ROUTINE = 1.2, 0.8, 0.1  # how informative a kind of step is
 _CONTEXT = 0.6  # the minimum score of a step that the reader needs as context
-_MIN_WORTH = 0.17
+_MIN_WORTH = 0.25
 _MAX_PARTITIONS = 2
 
 
@@ -41,7 +43,7 @@ def select_steps(found: Candidates) -> list[int]:
     # If a run has only a few faults, as after shrinking, each one probably matters. A wrong result
     # is different: its keys and values lead to the faults that matter, so a guess is a last resort.
     has_result = bool(found.witness.operations) and not found.is_stalled
-    few, many = (0.3, 0) if has_result else (0.7, 0.3)
+    few, many = (_MIN_WORTH, 0) if has_result else (STRONG, _MIN_WORTH)
     of_effect = few if len(found.faults.began) <= 3 else many
 
     chosen: list[int] = []
@@ -52,7 +54,7 @@ def select_steps(found: Candidates) -> list[int]:
         if number not in faults or faults[number]["id"] in blamed:
             return worth[number], number
         is_due = number in effects and not (blamed and has_result)
-        return max(worth[number] * _NEW_FAULT, of_effect * is_due), number
+        return max(worth[number], of_effect * is_due), number
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
         if required:
@@ -70,6 +72,9 @@ def select_steps(found: Candidates) -> list[int]:
             blamed.add(fault["id"])
             if best in effects and (sender := pool[best].event["cause"]) in worth:
                 worth[sender] = max(worth[sender], _CONTEXT)
+            outage = found.faults.outage_before(pool[best].event)
+            if outage and outage["id"] in worth:
+                worth[outage["id"]] = max(worth[outage["id"]], _CONTEXT)
             room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
             if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
                 partitions.append(fault["id"])
@@ -80,25 +85,23 @@ def _required(found: Candidates, answers: list[int], last: int) -> list[int]:
     """Return the events that are shown whatever their worth, the most important last."""
     witnesses = [*dict.fromkeys((*found.named, *answers))]
     witnesses = witnesses[:1] + witnesses[1:][1 - MAX_STEPS :]
-    leads = (*last_sightings(found, last), *last_changes(found), *found.attempts)
+    changes = last_changes(found, answers, last)
+    leads = (*last_sightings(found, last, changes), *changes, *found.attempts, *direct_cause(found))
     return [*(number for number in dict.fromkeys(leads) if number not in witnesses), *witnesses]
 
 
 def _worth(found: Candidates) -> dict[int, float]:
     """Weigh each event's relevance by how unusual and informative it is, and by its topic."""
-    pool, central, start = found.pool, found.central, _start_of_story(found)
+    pool, start = found.pool, _start_of_story(found)
     frequency = Counter(one.signature for one in pool.values())
-    # A check may notice a wrong step only at a later one. The steps in between did not cause it.
-    aftermath = range(found.named[-1] + 1, max(found.named)) if found.named else ()
     worth = {}
     for number, score in score_events(found).items():
         one = pool[number]
-        rarity = 1.2 - 0.8 * math.log(frequency[one.signature], len(pool) + 30)
-        worth[number] = score * rarity * _interest(found, one)
-        if number < start or (number in aftermath and one.event["kind"] in STEPS):
-            worth[number] *= 0.3
-        if central and central.isdisjoint(one.facts):
-            worth[number] *= 0.3 if found.is_off_topic(one) else 0.85
+        rarity = 1 - math.log(frequency[one.signature], len(pool) + 30) / 2
+        # A message about the subject that never arrived can matter long afterwards.
+        is_missed = found.is_undelivered(one.event) and found.mentions_subject(one)
+        is_aside = (number < start and not is_missed) or found.is_off_topic(one)
+        worth[number] = score * rarity * _interest(found, one) * (WEAK**2 if is_aside else 1)
     return worth
 
 
@@ -134,34 +137,27 @@ def _interest(found: Candidates, one: EventFacts) -> float:
     if kind in DISRUPTIONS:
         return (event["t"], event["node"]) not in found.witness.details.delayed_starts
     if found.is_undelivered(event):
-        carries_value = any(found.subject.get(fact, 0) > 0.8 for fact in one.facts)
-        return 1.6 if carries_value else 0.85 if one.trigger else 0.2
+        return _TELLING if found.mentions_subject(one) else _ORDINARY if one.trigger else _ROUTINE
     if kind not in STEPS or is_shutdown(one):  # the crash that follows shows its effects
         return 0
-    if found.is_routine(one):
-        return 0.1
-    if any(other["kind"] == "message" for other in found.earlier_fates(event)) and one.cells:
-        return 1.6  # a duplicate that changes something
-    if is_relay(found, one):  # the list of operations shows how they begin and end
-        return 0.12 if one.trigger and event["id"] not in found.operation_ends else 0
+    if is_relay(found, one) and (not one.trigger or event["id"] in found.operation_ends):
+        return 0  # the list of operations shows how they begin and end
+    if found.is_routine(one) or is_relay(found, one):
+        return _ROUTINE
     if kind == "start" and event["cause"] is None:
-        return 0.4 if one.cells or one.observed else 0
-    if one.observed or one.errors or found.subject_cells(one):
-        return 1.2
-    if found.changes_field(one) and not found.central:
-        return 1.2
-    if one.cells or one.logged:
-        return 0.85
-    if one.sent:
-        return 0.15 if all(map(_is_redirect, one.sent)) else 0.8
-    return {"message": 0.75, "start": 0.6}.get(kind, 0)
+        return _ORDINARY * WEAK if one.cells or one.observed else 0
+    is_duplicate = any(other["kind"] == "message" for other in found.earlier_fates(event))
+    if one.observed or one.errors or found.subject_cells(one) or (is_duplicate and one.cells):
+        return _TELLING
+    if one.sent and not one.cells and all(map(_is_redirect, one.sent)):
+        return _ROUTINE
+    if kind == "timer" and not (one.cells or one.logged):  # its message's fate says more
+        return _ORDINARY * WEAK if one.sent else 0
+    return _ORDINARY
 
 
-def _is_redirect(message: object) -> bool:
-    match own_type(message), message:
-        case "Response", {"outcome": {"kind": "fail"}}:
-            return True
-    return False
+def _is_redirect(message: Any) -> bool:
+    return own_type(message) == "Response" and message["outcome"]["kind"] == "fail"
 
 
 def is_shutdown(one: EventFacts) -> bool:
@@ -173,16 +169,12 @@ def _novelty(found: Candidates, one: EventFacts, chosen: EventFacts) -> float:
     """Return the share of an event's worth that remains once another one is chosen."""
     if is_same_drop(one.event, chosen.event):
         return 0
-    if one.event["kind"] in DISRUPTIONS:
-        return 0.6 if one.signature == chosen.signature else 1
     elsewhere = one.event["node"] != chosen.event["node"]
     if elsewhere and found.subject_cells(one) and _stored(found, one) == _stored(found, chosen):
-        return 0.4  # another replica stores the same
-    if one.signature == chosen.signature:
-        return 0.85 - 0.55 * one.overlap(chosen)
-    if one.event["kind"] == chosen.event["kind"] == "drop":
-        return 0.7
-    return 1 - 0.25 * one.overlap(chosen)
+        return WEAK  # another replica stores the same
+    if one.signature == chosen.signature:  # it adds the less, the more values they share
+        return STRONG - WEAK * one.overlap(chosen)
+    return STRONG if one.event["kind"] == chosen.event["kind"] else 1
 
 
 def _stored(found: Candidates, one: EventFacts) -> object:

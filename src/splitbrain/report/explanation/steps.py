@@ -112,7 +112,8 @@ class StepWriter:
         # A field that only notes the current time is shown if nothing else changed.
         changes = [c for c in changes if c.new != event["t"] or c.cell[0] in fields] or changes
         if changes:
-            yield self._list_changes(changes)
+            is_witness = event["id"] in self._found.named
+            yield self._list_changes(changes, room=3 * _CHANGES if is_witness else _CHANGES)
         on_files = [seen for seen in one.observed if own_type(seen) in FILE_OPERATIONS]
         emitted = [seen for seen in one.observed if seen not in on_files]
         for verb, values, limit in (
@@ -171,8 +172,8 @@ class StepWriter:
         more = f" and {len(items) - limit} more" if len(items) > limit else ""
         return joint.join(texts[:limit]) + more
 
-    def _list_changes(self, changes: list[Change], lost: bool = False) -> str:
-        """List the offending changes first, and then the unusual ones, as far as there is room."""
+    def _list_changes(self, changes: list[Change], lost: bool = False, room: int = _CHANGES) -> str:
+        """List the offending changes, then the unusual ones, and then the other fields' names."""
 
         def rank(change: Change) -> tuple[int, bool, int]:
             path, key = change.cell
@@ -182,17 +183,20 @@ class StepWriter:
             return -offending - about, key is not None, self._writes[path]
 
         texts: list[str] = []
-        paths = Counter[str]()
+        paths, shown = Counter[str](), set[str]()
         for change in sorted(changes, key=rank):
             old, new = self._text(change.old), self._text(change.new)
             paths[change.cell[0]] += 1
-            if paths[change.cell[0]] > 2 or sum(map(len, texts)) > _CHANGES:
+            if paths[change.cell[0]] > 2 or sum(map(len, texts)) > room:
                 continue
+            shown.add(change.cell[0])
             if lost or change.old is ABSENT or (rank(change)[0] == 0 and len(old + new) > _VALUE):
                 texts.append(f"{change.name}={old if lost else new}")
             else:  # the texts are equal if the difference is in a part that they omit
                 texts.append(f"{change.name} {'changes' if old == new else f'{old} → {new}'}")
-        return ", ".join(texts + ["…"] * (len(texts) < len(changes)))
+        others = ", ".join(path for path in paths if path not in shown)
+        rest = f"… ({others})" if others else "…"
+        return ", ".join(texts + [rest] * (len(texts) < len(changes)))
 
     def _drift(self, event: Event) -> str:
         """Describe the clock's rate after an event, which records only the change."""

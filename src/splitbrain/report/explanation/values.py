@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -105,18 +106,23 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
     if name and not parts:
         return name
 
-    def priority(n: int) -> tuple[bool, bool, int]:
+    def is_kept(n: int) -> bool:
+        """Never omit a number or a flag: it is short, and the handler may have branched on it."""
+        return bool(name) and isinstance(parts[n][2], int | float)
+
+    def priority(n: int) -> tuple[bool, float, bool, int]:
         """Keep an object's first fields, and a collection's last items, which are the newest."""
         key, _, part = parts[n]
-        about = concerns(part if name else [key, part], subject, key) > INCIDENTAL
-        return not about, part is not False and not part, n if name else -n
+        weights = (subject.get(fact, 0) for fact in facts_in(part if name else [key, part], key))
+        about = math.fsum(weight for weight in weights if weight > INCIDENTAL)
+        return not is_kept(n), -about, not part, n if name else -n
 
     room, texts = width - len(opening) - 1, dict[int, str]()
     for n in sorted(range(len(parts)), key=priority):
         _, label, part = parts[n]
         share = room * 3 // 4 if len(parts) > len(texts) + 1 else room
         text = one_line(label) + _fit(_unwrap(part), max(_MIN_WIDTH, share), subject)
-        if len(text) <= room + _MIN_WIDTH // 2 or not texts:
+        if len(text) <= room + _MIN_WIDTH // 2 or is_kept(n) or all(map(is_kept, texts)):
             texts[n], room = text, room - len(text) - 2
         elif not name:
             break
