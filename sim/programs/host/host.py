@@ -316,17 +316,27 @@ class Host:
         If an installed library has made the call, the message names it and its line.
         ``is_traceable`` is false if running the program under ptrace would not help.
         """
-        text, stack = describe_refusal(what, instead, is_traceable=is_traceable), None
-        for frame, line in traceback.walk_stack(sys._getframe(1)):
-            if frame.f_code is Host.call_in_context.__code__:
-                break
-            stack = TracebackType(stack, frame, frame.f_lasti, line)
+        text, stack = describe_refusal(what, instead, is_traceable=is_traceable), _program_stack()
         if lines := library_lines(stack):
             called, (file, line, _) = lines[0].package, lines[-1]
             text += f". The call is in the library {lines[-1].package}, at {file}:{line}"
             text += f", which {called} uses" if called != lines[-1].package else ""
-        self.fail_run(NotSimulatedError(text).with_traceback(stack))
+        refusal = NotSimulatedError(text)
+        refusal.traceable_feature = what.removesuffix(",") if is_traceable else ""
+        self.fail_run(refusal.with_traceback(stack))
         raise NotSimulatedError(text)
+
+    def refuse_use_by_other_host(self, what: str) -> None:
+        """End the run if another host uses an object of this one, which a shared package kept."""
+        user = running.host
+        if user is not self and user is not None and user.ctx is not None:
+            packages = dict.fromkeys(line.package for line in library_lines(_program_stack()))
+            user.raise_not_simulated(
+                f"using {what} of another node, boot or seed",
+                "a package that all of them share has kept it, so set the parameter "
+                f"`isolate: [{', '.join(packages) or 'PACKAGE'}]`",
+                is_traceable=False,  # the choice of a runtime must not depend on earlier runs
+            )
 
     @property
     def is_crash_pending(self) -> bool:
@@ -356,3 +366,13 @@ class Host:
             self.snapshot_fields_at_crash()
             self.machine.crash_after_step(self, restart_us, exited=exited)
         raise Halt
+
+
+def _program_stack() -> TracebackType | None:
+    """Return the frames from the start of the step to the caller's caller."""
+    stack = None
+    for frame, line in traceback.walk_stack(sys._getframe(2)):
+        if frame.f_code is Host.call_in_context.__code__:
+            break
+        stack = TracebackType(stack, frame, frame.f_lasti, line)
+    return stack

@@ -78,6 +78,8 @@ class Patch:
         update_wrapper(call_simulated_or_real, real, updated=())
         if isinstance(real, FunctionType) or isinstance(self.owner, type):
             return call_simulated_or_real
+        if isinstance(real, type):
+            return _BuiltinClass(call_simulated_or_real, real, simulated)
         return _Builtin(call_simulated_or_real)
 
 
@@ -101,6 +103,25 @@ class _Builtin(staticmethod):  # type: ignore[type-arg]
 
     def __deepcopy__(self, memo: object) -> _Builtin:
         return self
+
+
+class _BuiltinClass(_Builtin):
+    """Replaces a class, which programs also name in ``isinstance``, annotations and bases."""
+
+    def __init__(self, function: Callable[..., Any], real: type, simulated: object) -> None:
+        super().__init__(function)
+        self._classes = (real, simulated) if isinstance(simulated, type) else (real,)
+
+    def __instancecheck__(self, value: object) -> bool:
+        return isinstance(value, self._classes)
+
+    def __mro_entries__(self, bases: object) -> tuple[type, ...]:
+        return self._classes[:1]
+
+    def __or__(self, other: Any) -> Any:
+        return self._classes[0] | other
+
+    __ror__ = __or__
 
 
 class _Aliases:

@@ -44,6 +44,7 @@ class BaseHost(Protocol):
     def raise_not_simulated(
         self, what: str, instead: str, *, is_traceable: bool = True
     ) -> NoReturn: ...
+    def refuse_use_by_other_host(self, what: str) -> None: ...
 
 
 H = TypeVar("H", bound=BaseHost)
@@ -53,6 +54,7 @@ class Running(threading.local, Generic[H]):
     """Holds the running host, or None outside the simulation."""
 
     host: H | None = None
+    is_importing = False  # whether a host is suspended while a shared package is imported
 
 
 running: Running[BaseHost] = Running()
@@ -60,6 +62,8 @@ running: Running[BaseHost] = Running()
 
 class NotSimulatedError(RuntimeError):
     """A program used something that is not simulated, such as a thread or a subprocess."""
+
+    traceable_feature = ""  # what it used, if the tracer simulates that
 
 
 class Halt(SystemExit):

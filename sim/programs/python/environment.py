@@ -13,7 +13,7 @@ from typing import Any
 
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch, Patcher
-from splitbrain.sim.programs.host.running import outside_simulation
+from splitbrain.sim.programs.host.running import outside_simulation, running
 from splitbrain.sim.programs.monkey_patching import refuse_monkey_patching
 from splitbrain.sim.programs.python.extensions import EXTENSIONS
 from splitbrain.sim.programs.python.globals.global_variables import variables_of_host
@@ -124,6 +124,7 @@ def _import_outside_host(host: Host, name: str, *args: Any) -> Any:
     with outside_simulation():
         host.globals.restore_originals()
         try:
+            running.is_importing = True
             known = name in sys.modules
             with refuse_monkey_patching(host.raise_not_simulated):
                 module = _IMPORT.original_function(name, *args)
@@ -134,6 +135,7 @@ def _import_outside_host(host: Host, name: str, *args: Any) -> Any:
                 make_user_code_preemptible(host)
             return module
         finally:
+            running.is_importing = False
             host.globals.install_host_values()
 
 

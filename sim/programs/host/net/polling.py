@@ -6,13 +6,13 @@ import errno
 import select
 import selectors
 from collections.abc import Callable, Collection, Iterator
-from functools import partial
+from functools import partial, wraps
 from selectors import EVENT_READ, EVENT_WRITE
 from typing import Any, Self, TypeVar
 
 from splitbrain.sim.programs.host.net.sockets import SocketHost, SocketStack
 from splitbrain.sim.programs.host.patching import Patch
-from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.host.running import os_error, running
 from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
 
 T = TypeVar("T")
@@ -149,6 +149,7 @@ class Poll:
         self._masks: dict[int, int] = {}
 
     def register(self, file: Any, mask: int = _IN | _OUT) -> None:
+        self._host.refuse_use_by_other_host("a poll object")
         self._masks[_require_simulated_fd(self._host, file)] = mask
 
     def modify(self, file: Any, mask: int) -> None:
@@ -161,6 +162,7 @@ class Poll:
 
     def poll(self, timeout_ms: float | None = None) -> list[tuple[int, int]]:
         host, masks = self._host, self._masks
+        host.refuse_use_by_other_host("a poll object")
 
         def events() -> list[tuple[int, int]]:
             return [(fd, got) for fd, mask in masks.items() if (got := _poll_flags(host, fd, mask))]
@@ -190,6 +192,7 @@ class Epoll:
     def fileno(self) -> int:
         if self.closed:
             raise ValueError("I/O operation on closed epoll object")
+        self._host.refuse_use_by_other_host("an epoll object")
         return int(self._fd)
 
     def register(self, fd: Any, eventmask: int = _IN | _OUT) -> None:
@@ -237,6 +240,37 @@ class Epoll:
         return ready
 
 
+class _RealPoller:
+    """A poll or epoll object that a shared package made at import. It knows no node's sockets."""
+
+    def __init__(self, real: Any) -> None:
+        self._real = real
+
+    def __getattr__(self, name: str) -> Any:
+        if running.host is not None and name in ("register", "modify", "poll"):
+            running.host.raise_not_simulated(
+                "a poll or epoll object that an installed package created at import",
+                "list that package in the parameter `isolate`",
+            )
+        return getattr(object.__getattribute__(self, "_real"), name)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+
+class _PollerPatch(Patch):
+    def make_replacement(self, real: Any) -> Any:
+        @wraps(real, updated=())
+        def create(*args: Any, **kwargs: Any) -> Any:
+            poller = real(*args, **kwargs)
+            return _RealPoller(poller) if running.is_importing else poller
+
+        return super().make_replacement(staticmethod(create))  # like a built-in, it must not bind
+
+
 def _waiters_of(selector: Any) -> Waiters:
     waiters: Waiters = vars(selector).setdefault("_waiters", {})
     return waiters
@@ -273,8 +307,8 @@ def patches() -> Iterator[Patch]:
     so that a run does not depend on the platform's ``DefaultSelector``.
     """
     yield Patch(select, "select", select_sockets)
-    yield Patch(select, "poll", Poll)
-    yield Patch(select, "epoll", Epoll)
+    yield _PollerPatch(select, "poll", Poll)
+    yield _PollerPatch(select, "epoll", Epoll)
     for cls in filter(None, (getattr(selectors, name, None) for name in _SELECTORS.split())):
         for name in ("__init__", "unregister", "modify", "close"):
             method = getattr(_BaseSelector, name)

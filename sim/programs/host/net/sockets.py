@@ -216,6 +216,8 @@ class Socket(ABC):
 
     def _check_open(self) -> None:
         if self.fd not in self.descriptors or running.host is not self.net.host:
+            if self.fd != -1:
+                self.net.host.refuse_use_by_other_host("a socket")
             raise os_error(errno.EBADF)
 
     # -- options --------------------------------------------------------------------------

@@ -1,22 +1,51 @@
-"""``mmap`` of a simulated file. It has no buffer protocol, through which writes would go unseen."""
+"""``mmap`` of a simulated file. It refuses the buffer protocol, which would hide its writes."""
 
 from __future__ import annotations
 
 import errno
 import mmap
 import os
-from typing import Any
+import sys
+from contextlib import suppress
+from importlib.util import find_spec
+from struct import pack
+from typing import Any, NoReturn
 
 from splitbrain.sim.programs.host.disk.inodes import File
 from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.host.running import NotSimulatedError, os_error
 from splitbrain.sim.programs.python.files.descriptors import Descriptors
 from splitbrain.sim.programs.python.files.objects import is_owning_host_running
 
 _MAP_SHARED, _PROT_READ, _PROT_WRITE = 1, 1, 2  # absent from the module on Windows
+_MMAP_NAMES = dir(mmap.mmap)
 
 
-class MemoryMap:
+def _buffer_base() -> Any:
+    """Return a class whose buffer protocol calls ``__buffer__``, as any does from Python 3.12."""
+    if sys.version_info >= (3, 12) or find_spec("_ctypes") is None:
+        return object
+    import ctypes as c
+
+    def get_buffer(exporter: MemoryMap, view: int, flags: int) -> int:
+        with suppress(NotSimulatedError):  # a callback cannot raise, but the run has failed anyway
+            exporter.__buffer__(flags)
+        return -1
+
+    callback = c.PYFUNCTYPE(c.c_int, c.py_object, c.c_void_p, c.c_int)(get_buffer)
+    # The C structures PyType_Slot (Py_bf_getbuffer is 1) and PyType_Spec (Py_TPFLAGS_BASETYPE).
+    name = c.create_string_buffer(b"splitbrain.Buffer")
+    slots = c.create_string_buffer(pack("iPiP", 1, c.cast(callback, c.c_void_p).value, 0, 0))
+    spec = pack("PiiIP", c.addressof(name), 0, 0, 1 << 10, c.addressof(slots))
+    base = c.PYFUNCTYPE(c.py_object, c.c_char_p)(("PyType_FromSpec", c.pythonapi))(spec)
+    base._kept_alive = callback, name
+    return base
+
+
+_Buffer = _buffer_base()
+
+
+class MemoryMap(_Buffer):  # type: ignore[misc,valid-type]
     """A shared mapping. Each assignment is a write, and `flush` is an fsync."""
 
     def __init__(
@@ -41,6 +70,17 @@ class MemoryMap:
         if not 0 < self._length <= self.size() - offset:
             raise ValueError("cannot mmap an empty file, or beyond the end of a file")
         self._fd, self.closed = self._files.dup(fileno), False
+
+    def __buffer__(self, flags: int) -> NoReturn:
+        self._files.host.raise_not_simulated("a memory map as a buffer", "take a slice of it")
+
+    def __bytes__(self) -> Any:
+        return self[:]
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if not name.startswith("_") and name in _MMAP_NAMES:
+            self._files.host.raise_not_simulated(f"mmap.{name}()", "use slices, read() or write()")
+        raise AttributeError(f"'mmap.mmap' object has no attribute {name!r}")
 
     def __len__(self) -> int:
         if self.closed:

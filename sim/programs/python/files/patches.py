@@ -48,6 +48,7 @@ def patches() -> Iterator[Patch]:
             yield Patch(import_module("fcntl"), name, call, _is_simulated_fd)
     for name in ("readv", "preadv", "pwritev"):
         yield Patch(os, name, _make_unsupported_stub(name), _should_simulate_write)
+    yield Patch(os, "dup2", _make_unsupported_stub("dup2"), _is_simulated_fd)
     yield Patch(os, "scandir", _scandir, _is_path_or_simulated_fd)
     yield Patch(builtins, "open", open_file, _is_path_or_simulated_fd)
     yield Patch(io, "open", open_file, _is_path_or_simulated_fd)

@@ -21,6 +21,8 @@ from splitbrain.sim.programs.python.patches.guards import make_refusal_patch
 
 _SCHEDULER = "it has its own scheduler, so use asyncio or threads"
 _POSTGRES = "its I/O is in C, so replace the database with a fake"
+_STORAGE = "its I/O is in C, so use ordinary files or a fake"
+_CLIENT = "its I/O is in C, so use a client that is written in Python"
 _POOL = "use concurrent.futures.ThreadPoolExecutor"
 _MEMORY = "use threads and ordinary objects, or make each process a node"
 _REFUSALS = {  # module: its entry points, what they are called, and the advice
@@ -39,6 +41,15 @@ _REFUSALS = {  # module: its entry points, what they are called, and the advice
         _POSTGRES,
     ),
     "psycopg2": ("_connect", "psycopg2", _POSTGRES),
+    "lmdb": ("open Environment", "lmdb", _STORAGE),
+    "plyvel": ("DB", "plyvel", _STORAGE),
+    "rocksdict": ("Rdict", "rocksdict", _STORAGE),
+    "dbm.gnu": ("open", "dbm.gnu", _STORAGE),
+    "dbm.ndbm": ("open", "dbm.ndbm", _STORAGE),
+    "confluent_kafka": ("Producer Consumer", "confluent_kafka", _CLIENT),
+    "pycurl": ("Curl", "pycurl", _CLIENT),
+    "MySQLdb.connections": ("Connection.__init__", "mysqlclient", _CLIENT),
+    "pyodbc": ("connect", "pyodbc", _CLIENT),
     "multiprocessing.process": (
         "BaseProcess.start",
         "multiprocessing.Process",
@@ -122,6 +133,18 @@ def _psutil_patches() -> Iterator[Patch]:
         yield patch
 
 
+def _database_file_patches(module: str, entry: str, keyword: str) -> Iterator[Patch]:
+    """Refuse an embedded database unless it is in memory."""
+
+    def is_file(host: Any, /, *args: Any, **kwargs: Any) -> bool:
+        path = args[0] if args else kwargs.get(keyword)
+        return bool(path) and not str(path).startswith(":")
+
+    for patch in _refusal_patches(module, entry, f"a database file of {module}", _STORAGE):
+        patch.when = is_file
+        yield patch
+
+
 def _uvloop_patches() -> Iterator[Patch]:
     """Substitute asyncio's loop. The host ignores the event loop policy."""
 
@@ -138,6 +161,8 @@ LIBRARY_PATCHES: list[tuple[str, Callable[[], Iterator[Patch]]]] = [
     *((module, partial(_monkey_patch_refusals, module)) for module in monkey_patching.PATCHERS),
     ("multiprocessing", _multiprocessing_patches),
     ("multiprocessing.connection", _pipe_patches),
+    ("apsw", partial(_database_file_patches, "apsw", "Connection", "filename")),
+    ("duckdb", partial(_database_file_patches, "duckdb", "connect", "database")),
     ("psutil", _psutil_patches),
     ("uvloop", _uvloop_patches),
     ("loguru._handler", capture.loguru_patches),

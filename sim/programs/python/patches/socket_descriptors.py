@@ -15,6 +15,7 @@ from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
 from splitbrain.sim.programs.host.net.sockets import Socket
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.python.patches.guards import make_refusal_patch
 
 
 def patches() -> Iterator[Patch]:
@@ -25,6 +26,17 @@ def patches() -> Iterator[Patch]:
     yield _patch(os, "set_blocking", _set_blocking)
     with suppress(ImportError):
         yield _patch(import_module("fcntl"), "fcntl", _fcntl)
+        yield _refusal(import_module("fcntl"), "ioctl")
+    for name in ("read", "readv", "write", "writev", "close", "dup", "dup2", "fstat", "sendfile"):
+        yield _refusal(os, name)
+
+
+def _refusal(module: Any, name: str) -> Patch:
+    """Refuse a call that would pass a socket to the real kernel, which would answer EBADF."""
+    what = f"{module.__name__}.{name}() on a socket"
+    patch = make_refusal_patch(module, name, what, "use the methods of the socket")
+    patch.when = lambda host, file=None, *_, **__: _descriptor_of(file) in host.net.sockets
+    return patch
 
 
 def _patch(module: Any, name: str, simulated: Callable[..., object]) -> Patch:
