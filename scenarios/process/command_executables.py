@@ -136,15 +136,18 @@ def _parameter_sets(raw: Raw) -> Iterator[dict[str, Any]]:
     parameters = raw.get("parameters") or {}
     for kind in command_kinds(raw):
         cls = kind.protocol.cls
+        params = spec_of(cls).params
         own = {
-            **{key: getattr(cls, key, None) for key in _KEYS},
-            **_keys_in(spec_of(cls).params),
+            **_keys_in(params),
             **_keys_in(parameters),
             **_keys_in(parameters.get(kind.name) or {}),
         }
-        yield own
         overrides = [raw.get(key) for key in ("node_parameters", "faults", "draw")]
-        yield from ({**own, **override} for override in _overrides(overrides))
+        for keys in (own, *({**own, **override} for override in _overrides(overrides))):
+            # A driver's own `files` or `setup` may mean something else, and selects no runtime.
+            if any(key in keys and key not in params for key in ("files", "setup")):
+                keys = {"runtime": "ptrace", **keys}
+            yield {**{key: getattr(cls, key, None) for key in _KEYS}, **keys}
 
 
 def _keys_in(parameters: Mapping[str, Any]) -> dict[str, Any]:

@@ -7,6 +7,8 @@ loop or a child process. The cluster owns the guest, which outlives crashes as a
 
 from __future__ import annotations
 
+import platform
+import sys
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar, cast
 
@@ -41,6 +43,14 @@ def describe_refusal(what: str, instead: str, *, is_traceable: bool = True) -> s
     """Say that the host does not simulate something, and whether tracing the program would."""
     tracing = ". On Linux, the program can also run as a command with `runtime: ptrace`"
     return f"{what} is not simulated; {instead}{tracing * is_traceable}"
+
+
+def why_no_tracer() -> str:
+    """Complete the sentence "the tracer …" if this platform has none, or else return ""."""
+    if (sys.platform, platform.machine()) == ("linux", "x86_64"):
+        return ""
+    here = f"{platform.system()} {platform.machine()}"
+    return f"needs Linux x86-64, and this is {here}; use a virtual machine or WSL 2"
 
 
 class CommandExit(Exception):

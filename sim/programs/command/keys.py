@@ -96,9 +96,19 @@ def driver_default(keys: CommandKeys, name: str, kind: Any) -> Any:
 
 
 def _runtime(keys: CommandKeys) -> str:
-    if keys.command_runtime == "auto" and driver_default(keys, "runtime", str) == "ptrace":
-        return "ptrace"
-    return keys.command_runtime
+    needs_tracer = (
+        keys.command_files or keys.command_setup or driver_default(keys, "runtime", str) == "ptrace"
+    )
+    return "ptrace" if keys.command_runtime == "auto" and needs_tracer else keys.command_runtime
+
+
+def is_in_process_by_default(keys: object) -> bool:
+    """Return whether a process has ``runtime: auto``, and a command that may be a Python one."""
+    if not isinstance(keys, CommandKeys) or _runtime(keys) != "auto":
+        return False
+    words = keys.command.split() if isinstance(keys.command, str) else keys.command
+    first = str(words[0]).strip("'\"")
+    return "{" in first or is_python_program(first, keys.directory)
 
 
 def _files_and_setup(keys: CommandKeys, is_traced: bool) -> tuple[dict[str, Any], tuple[Any, ...]]:

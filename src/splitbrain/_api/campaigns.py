@@ -32,6 +32,7 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import validate_coverage_conditions
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO, check_writable
+from splitbrain.scenarios.runtime_choice import choose_runtimes
 from splitbrain.search.campaign.campaign import FAILING_VERDICTS, Campaign, Stop, run_campaign
 from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure, new_seeds
@@ -194,6 +195,8 @@ def campaign(
     stop, seed_s = Stop(stop_after, seconds(time)), seconds(seed_time)
     overrides = dotted(changes)
     scenario = load_with(wanted, overrides)
+    if runtimes := choose_runtimes(scenario, seed_s or 0):
+        scenario, overrides = load_with(scenario, runtimes), {**overrides, **runtimes}
     source: Path | Scenario
     if isinstance(wanted, str | Path):
         source, name = find(wanted).absolute(), str(wanted)

@@ -25,6 +25,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_trust import importing_for
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import RESULT, SCENARIO, read_result, read_run
+from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
 from splitbrain.sim.faults.plan import Plan
 
 
@@ -74,7 +75,7 @@ def run_inputs(source: ScenarioLike, seed: int | None, overrides: Mapping[str, A
     """Read the scenario, fault plan and seed from a run folder, a trace file or a scenario."""
     path = stored_run(source, seed, overrides)
     if path is None:
-        return RunInputs(load_with(source, overrides), None, seed)
+        return RunInputs(with_chosen_runtimes(load_with(source, overrides)), None, seed)
     if (path / SCENARIO).is_file() and (result := read_result(path)) is not None:
         pin_hash_seed(result.get("hash_seed"))
         scenario = load_with(path / SCENARIO, {})
@@ -107,7 +108,7 @@ def select_run(
         return source
     if isinstance(source, CampaignResult):
         seed = first_failing_seed(source, kind) if seed is None else seed
-        source = source.scenario
+        return RunInputs(load_with(source.scenario, overrides), None, seed)
     return run_inputs(source, seed, overrides)
 
 

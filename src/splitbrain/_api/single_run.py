@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
@@ -17,6 +18,7 @@ from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
+from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 
 
 def run(
@@ -85,11 +87,16 @@ def execute(
     raises: bool = True,
     namespaces: bool = False,
     progress: Callable[[int, int], None] | None = None,
+    has_runtimes: bool = False,
 ) -> RunResult:
-    """Run a loaded scenario. ``progress`` receives the current time and the end time in µs."""
+    """Run a loaded scenario. ``progress`` receives the current time and the end time in µs.
+
+    Pass ``has_runtimes`` if ``runtime: auto`` has already chosen.
+    """
     seed = scenario.seeds[0] if seed is None else seed
     if on == "simulator":
-        return _simulate(scenario, seed, trace, raises, progress)
+        simulate = partial(_simulate, seed=seed, trace=trace, raises=raises, progress=progress)
+        return simulate(scenario) if has_runtimes else run_with_chosen_runtimes(scenario, simulate)
     if on != "grpc":
         raise ArgumentError(f'on: expected "simulator" or "grpc", got {on!r}')
     require_grpc()

@@ -130,7 +130,7 @@ def command(
         ctx.fail("--until-failure means --stop-after 1; give only one of them")
     if new is not None and (option := given_seed_option(ctx)):
         ctx.fail(f"--new chooses the seeds; leave out {option}")
-    campaign = plan_campaign(scenario, changes, metrics=not no_metrics)
+    campaign = plan_campaign(scenario, changes, metrics=not no_metrics, seed_s=seed_us / 1e6)
     has_limit = given_seed_option(ctx) or new or time_s or until_failure or stop_after
     if not has_limit and has_traced_commands(campaign.scenario.raw):
         seeds = range(1, _TRACED_SEEDS + 1)

@@ -90,12 +90,13 @@ def command(
     """
     from splitbrain.cli.run_plots import check_plot_path
     from splitbrain.scenarios.loader import load_scenario
+    from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
     from splitbrain.search.crash_map import CrashMapError, crash_map
     from splitbrain.views.plots.crash_map import plot_crash_map
 
     if figure is not None:
         check_plot_path(figure)
-    scenario = load_scenario(name, changes)
+    scenario = with_chosen_runtimes(load_scenario(name, changes))
     try:
         found = crash_map(
             scenario, seed=seed, nodes=nodes, recover_after_us=back_us or None, crashes=crashes

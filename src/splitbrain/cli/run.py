@@ -65,6 +65,7 @@ class Settings:
     quiet: bool = False
     time_s: float | None = None
     overridden: bool = False
+    has_runtimes: bool = False
     verbose: bool = False
 
     @property
@@ -170,6 +171,10 @@ def command(
         ctx.fail(f"--plot draws one run, not {len(chosen)}; add --seed {chosen[0]}")
     if len(chosen) == 1 and settings.time_s is not None:
         ctx.fail("--time needs several seeds; for the simulated time, use --set duration=10s")
+    if settings.on == "simulator" and (check_determinism or len(chosen) > 1):
+        from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
+
+        scenario, settings = with_chosen_runtimes(scenario), replace(settings, has_runtimes=True)
     run = _run_once if len(chosen) == 1 else _run_each
     ctx.exit((_run_twice if check_determinism else run)(scenario, chosen, settings))
 
@@ -408,7 +413,10 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     with progress(label, quiet=settings.silent) as report:
         try:
             trace = not settings.no_trace
-            run = execute(scenario, seed, trace=trace, raises=False, progress=report)
+            run = execute(
+                scenario, seed, trace=trace, raises=False, progress=report,
+                has_runtimes=settings.has_runtimes,
+            )  # fmt: skip
         except Exception as error:
             raise _run_error(scenario, seed, settings) from error
     if run.error is None:

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import fields, replace
+from functools import partial
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -23,6 +24,7 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
+from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.testing.messages import (
@@ -53,10 +55,15 @@ def run(scenario: Mapping[str, Any], seed: int = 0) -> RunResult:
         ScenarioError: If the scenario is invalid.
         RunError: If the protocol raises an exception.
     """
-    result = run_scenario(load(scenario), seed, trace=False, raises=False)
+    result = _run(scenario, seed)
     if result.error is not None:
         raise explained_error(result)
     return result
+
+
+def _run(scenario: Mapping[str, Any], seed: int) -> RunResult:
+    simulate = partial(run_scenario, seed=seed, trace=False, raises=False)
+    return run_with_chosen_runtimes(load(scenario), simulate)
 
 
 def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = None) -> RunResult:
@@ -139,7 +146,7 @@ class _InconclusiveRun(RunResult):
 
 def _run_and_assert(scenario: Mapping[str, Any], seed: int, target: str | None) -> RunResult:
     __tracebackhide__ = True
-    result = run_scenario(load(scenario), seed, trace=False, raises=False)
+    result = _run(scenario, seed)
     if under_hypothesis():
         _report_to_hypothesis(result, target)
     _assert_no_failure(result)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +26,7 @@ from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scalar_fields import parse_seeds
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.search.confirmation import confirm_failure
 from splitbrain.search.model_checking import model_of_protocol, model_of_scenario
 from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, decide
@@ -62,7 +64,8 @@ class ScenarioRunner:
 
     def run_loaded(self, scenario: Scenario, seed: int, trace: bool) -> RunResult:
         """Run a loaded scenario. Re-raises an exception of the protocol."""
-        run = run_scenario(scenario, seed, trace=trace, raises=False)
+        simulate = partial(run_scenario, seed=seed, trace=trace, raises=False)
+        run = run_with_chosen_runtimes(scenario, simulate)
         if run.error is None:
             warn_of_client_queues(run)
             return run

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import platform
 import re
 import shutil
 import sys
@@ -14,6 +13,7 @@ from pathlib import Path
 from splitbrain._runtime import hash_seed
 from splitbrain.sim.programs.command.keys import DATA, Launch
 from splitbrain.sim.programs.command.python_entry import install_advice
+from splitbrain.sim.programs.lifecycle import why_no_tracer
 
 PROJECT = "/project"
 """Where a traced program sees the scenario's ``directory``."""
@@ -72,11 +72,8 @@ def find_executable(launch: Launch, words: Sequence[str] | None = None) -> Execu
         ValueError: If the executable is missing or cannot be traced.
     """
     name, *arguments = launch.words if words is None else words
-    if (sys.platform, platform.machine()) != ("linux", "x86_64"):
-        raise ValueError(
-            f"{name} would run under ptrace, which needs Linux x86-64, and this is "
-            f"{platform.system()} {platform.machine()}; use a virtual machine or WSL 2"
-        )
+    if why := why_no_tracer():
+        raise ValueError(f"{name} would run under ptrace, which {why}")
     if _is_python_script(name, launch.directory):
         name, arguments = "python", [os.path.join(launch.directory, name), *arguments]
     if name in ("python", "python3"):

@@ -50,7 +50,7 @@ _DEFERRING_SHARE = 0.5
 
 
 def plan_campaign(
-    name: str | Path, changes: Sequence[str] = (), *, metrics: bool = True
+    name: str | Path, changes: Sequence[str] = (), *, metrics: bool = True, seed_s: float = 0
 ) -> Campaign:
     """Load a scenario and create a campaign for it.
 
@@ -58,17 +58,22 @@ def plan_campaign(
         name: The name of a bundled scenario, or the path of a scenario file.
         changes: Scenario overrides, in the ``PATH=VALUE`` form of ``--set``.
         metrics: Whether to compute the scenario's metrics for each seed.
+        seed_s: The time limit of the trial run of ``runtime: auto``; 0 for the default.
 
     Raises:
         ScenarioError: If the scenario is invalid. It lists every validation error.
     """
-    from splitbrain.scenarios.loader import load_scenario
+    from splitbrain.scenarios.loader import load_scenario, scenario_of
+    from splitbrain.scenarios.reading.overrides import format_assignment
     from splitbrain.scenarios.runner import validate_coverage_conditions
+    from splitbrain.scenarios.runtime_choice import choose_runtimes
 
     scenario = load_scenario(str(name), changes)
     validate_coverage_conditions(scenario)
+    runtimes = choose_runtimes(scenario, seed_s)
+    changes = [*changes, *(format_assignment(*one) for one in runtimes.items())]
     words = [str(name), *(word for change in changes for word in ("--set", change))]
-    return Campaign(scenario, tuple(words), metrics)
+    return Campaign(scenario_of(scenario, runtimes), tuple(words), metrics)
 
 
 # -- many seeds ---------------------------------------------------------------------------------

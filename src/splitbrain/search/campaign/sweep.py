@@ -149,6 +149,9 @@ def plan_sweep(name: str | Path, vary: Sequence[Vary], seeds: Iterable[int] = ()
 
 def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()) -> Sweep:
     """Plan and validate a sweep like `plan_sweep`, for an already loaded scenario."""
+    from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
+
+    scenario = with_chosen_runtimes(scenario)
     chosen = tuple(dict.fromkeys(seeds)) or scenario.seeds
     sweep = Sweep(scenario.name, scenario.raw, tuple(vary), chosen, scenario.source)
     _check(sweep)

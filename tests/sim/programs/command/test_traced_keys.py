@@ -11,6 +11,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.api import Map
+from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import Launch, launch_of, remembering_trust
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -53,6 +54,14 @@ def test_runtime_selects_the_tracer(project, command, runtime, is_traced):
     assert launch(project, command=command, runtime=runtime).is_traced == is_traced
 
 
+@pytest.mark.parametrize("keys", [{"files": {"a": "text"}}, {"setup": "true"}])
+def test_files_or_setup_select_the_tracer(project, keys):
+    project.write({"server.py": ""})
+    scenario = sb.load(project.scenario(parameters=keys))
+    assert launch_of(scenario.maker()("n1"), str, str, "n1").is_traced
+    assert has_traced_commands(scenario.raw)
+
+
 def test_files_and_setup_are_expanded(project):
     project.write({"s.conf": "peers {peers} { x }"})
     files = Map({"etc/{name}.conf": Map({"from": "s.conf"}), TEMPORARY: "{number}"})
@@ -82,8 +91,8 @@ def test_files_and_setup_are_expanded(project):
         ("./server", {"files": {"a": {"from": "b"}}}, "does not exist"),
         ("./server", {"files": {"a": {"form": "b"}}}, "{from: FILE}"),
         ("./server", {"files": {"a": "{prot}"}}, "did you mean 'port'"),
-        ("python s.py", {"files": {"a": ""}}, "runtime: ptrace"),
-        ("python s.py", {"setup": "true"}, "runtime: ptrace"),
+        ("python s.py", {"files": {"a": ""}, "runtime": "python"}, "runtime: ptrace"),
+        ("python s.py", {"setup": "true", "runtime": "python"}, "runtime: ptrace"),
     ],
 )
 def test_invalid_traced_command_is_rejected_with_advice(project, command, keys, advice):
@@ -228,4 +237,4 @@ def test_large_executable_is_read_once(project, monkeypatch):
 def test_refusal_names_the_tracer(project, code):
     project.write({"server.py": code})
     with pytest.raises(CannotRun, match="`runtime: ptrace`"):
-        project.run()
+        project.run(parameters={"runtime": "python"})

@@ -1,0 +1,179 @@
+"""Chooses the tracer for the Python commands with ``runtime: auto`` that are refused in process.
+
+A *trial* runs the scenario's first seed. The choice is a set of ordinary overrides, so whatever
+stores or repeats the scenario afterwards uses it without another trial.
+"""
+
+from __future__ import annotations
+
+import os
+import pickle
+import select
+import signal
+import sys
+import warnings
+from collections.abc import Callable
+from contextlib import closing, suppress
+from dataclasses import replace
+from typing import NamedTuple, NoReturn, TypeVar
+
+from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_coverage_conditions
+from splitbrain.scenarios.loader import ScenarioError, scenario_of
+from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.scenarios.runner import ActiveRun, begin
+from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
+from splitbrain.sim.programs.command.keys import CommandKeys, is_in_process_by_default
+from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun, why_no_tracer
+
+T = TypeVar("T")
+_TRIAL_S = 600.0
+
+
+class _Refusal(NamedTuple):
+    """What a node's command needs that only the tracer has."""
+
+    node: str
+    what: str
+    message: str
+    place: str
+    is_app_read: bool = False
+
+
+def choose_runtimes(scenario: Scenario, limit_s: float = 0) -> dict[str, str]:
+    """Return the overrides that trace the commands that need it, and print a notice if any do.
+
+    Args:
+        scenario: A scenario as the user wrote it, not a stored one.
+        limit_s: The wall-clock limit of a trial; 0 for the default.
+
+    Raises:
+        CannotRun: If a command needs the tracer, but cannot be traced.
+    """
+    chosen: dict[str, str] = {}
+    reasons = []
+    while _may_need_tracer(scenario) and (refusal := _trial(scenario, limit_s or _TRIAL_S)):
+        if (path := _runtime_path(scenario, refusal.node)) in chosen:  # a fault overrides it
+            break
+        if refusal.is_app_read:
+            raise _untraceable(
+                refusal,
+                "the checks read its `app`, which a traced command lacks. Check what its clients "
+                "have recorded, or take its `role` from its log with `roles`",
+            )
+        try:
+            scenario = scenario_of(scenario, {path: "ptrace"})
+        except ScenarioError as error:  # for example, only the form in process is trusted
+            first = error.problems[0]
+            why = f"with `runtime: ptrace` it needs {first.allowed}; {first.hint}"
+            raise _untraceable(refusal, why) from None
+        chosen[path] = "ptrace"
+        reasons.append(f"in {refusal.node}, {refusal.what}")
+    if chosen:
+        why = f"not simulated in process: {'; '.join(reasons)}"
+        print(f"runtime: auto chose {format_settings(chosen)} ({why})", file=sys.stderr)
+    return chosen
+
+
+def with_chosen_runtimes(scenario: Scenario, limit_s: float = 0) -> Scenario:
+    """Return the scenario with the overrides of `choose_runtimes`."""
+    return scenario_of(scenario, choose_runtimes(scenario, limit_s))
+
+
+def run_with_chosen_runtimes(scenario: Scenario, run: Callable[[Scenario], T]) -> T:
+    """Return ``run(scenario)`` for one seed. Only a refusal costs a trial, and a second run."""
+    try:
+        return run(scenario)
+    except CannotRun as error:
+        refusal = _refusal_of(error)
+        if refusal is None or not _may_be_traced(scenario, refusal.node):
+            raise
+        if why := why_no_tracer():
+            raise _untraceable(refusal, f"the tracer {why}") from error.__cause__
+        if (chosen := with_chosen_runtimes(scenario)) is scenario:
+            raise
+    return run(chosen)
+
+
+def _refusal_of(error: CannotRun) -> _Refusal | None:
+    what = getattr(error.__cause__, "traceable_feature", "")
+    return _Refusal(error.node, what, str(error), error.place) if what else None
+
+
+def _untraceable(refusal: _Refusal, why: str) -> CannotRun:
+    error = CannotRun(f"{refusal.message}\n  `runtime: auto` cannot trace {refusal.node}: {why}")
+    error.node, error.place = refusal.node, refusal.place
+    return error
+
+
+def _may_need_tracer(scenario: Scenario) -> bool:
+    if not any(issubclass(cls, CommandKeys) for cls in scenario.kinds.classes) or why_no_tracer():
+        return False
+    return any(map(is_in_process_by_default, map(scenario.maker(), scenario.nodes)))
+
+
+def _may_be_traced(scenario: Scenario, node: str) -> bool:
+    return node in scenario.nodes and is_in_process_by_default(scenario.maker()(node))
+
+
+def _runtime_path(scenario: Scenario, node: str) -> str:
+    """Return the setting for the node's kind, or for the node alone if their commands differ."""
+    [kind] = scenario.kinds.at(node)
+    key = "command_runtime" if "runtime" in spec_of(kind.protocol.cls).params else "runtime"
+    own = [name for one in kind.nodes for name in scenario.node_parameters.get(one, ())]
+    if {"command", "command_runtime", key}.intersection(own):
+        return f"node_parameters.{node}.{key}"
+    return ".".join(filter(None, ("parameters", kind.name, key)))
+
+
+def _trial(scenario: Scenario, limit_s: float) -> _Refusal | None:
+    """Run the trial in a child, which keeps its imports, leaks and crashes from the first seed."""
+    reader, writer = os.pipe()
+    with warnings.catch_warnings(action="ignore"):  # the child needs none of our other threads
+        if not (child := os.fork()):
+            _report_trial(scenario, writer)
+    try:
+        os.close(writer)
+        poll = select.poll()
+        poll.register(reader)
+        data = os.read(reader, 1 << 16) if poll.poll(1000 * min(limit_s, _TRIAL_S)) else b""
+    finally:
+        os.close(reader)
+        os.kill(child, signal.SIGKILL)
+        os.waitpid(child, 0)
+    return pickle.loads(data) if data else None  # the seeds will report any other failure
+
+
+def _report_trial(scenario: Scenario, writer: int) -> NoReturn:
+    try:
+        sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
+        for fd in (1, 2):
+            os.dup2(sys.stdout.fileno(), fd)
+        os.write(writer, pickle.dumps(_first_refusal(scenario)))
+    finally:
+        os._exit(0)
+
+
+def _first_refusal(scenario: Scenario) -> _Refusal | None:
+    if scenario.nemesis == AUTO:  # its pilot could not run before the choice
+        scenario = replace(scenario, nemesis=None, draw=None)
+    run = begin(scenario, scenario.seeds[0], recorder=None, start=False)
+    with closing(run.cluster):
+        try:
+            run.cluster.start()
+            activate_coverage_conditions(run.attached.get(KEY, {}), run.cluster, run.scenario)
+            run.finish_startup()
+            run.cluster.run_until(run.end_us)
+        except CannotRun as error:
+            if (refusal := _refusal_of(error)) and _may_be_traced(run.scenario, refusal.node):
+                return refusal._replace(is_app_read=refusal.node in _nodes_read_by_checks(run))
+    return None
+
+
+def _nodes_read_by_checks(run: ActiveRun) -> set[str]:
+    for check in run.attached.values():  # some have not been evaluated yet
+        if isinstance(check, Always | EventuallyAlways | Finally):
+            with suppress(Exception):  # the program has stopped halfway
+                check.evaluate_predicate()
+    return run.cluster.get_or_create_shared_state(AppUsage).read
