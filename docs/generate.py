@@ -30,6 +30,7 @@ from splitbrain.scenarios.process.system_model import describe_crashes, describe
 from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.replicated_log import RULES
 from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS
+from splitbrain.sim.programs.linux.syscalls import table as system_calls
 from splitbrain.sim.units import format_duration
 
 DOCS = Path(__file__).resolve().parent
@@ -155,6 +156,22 @@ def liveness_table() -> str:
     return table(("left out", "because"), rows)
 
 
+def system_call_table() -> str:
+    def describe(treatment: system_calls.Action | str) -> str:
+        return "simulated" if isinstance(treatment, str) else treatment.value
+
+    rows = []
+    for subject, section in system_calls.SECTIONS.items():
+        groups: dict[tuple[str, str], list[str]] = {}
+        for row in section:
+            command = describe(row.command) + " for some arguments" * bool(row.when)
+            groups.setdefault((command, describe(row.maelstrom)), []).extend(row.calls.split())
+        for index, (columns, calls) in enumerate(groups.items()):
+            rows.append(("" if index else subject, ", ".join(f"`{c}`" for c in calls), *columns))
+    rest = ("All others", "", "refused", "kernel")
+    return table(("subject", "calls", "command", "Maelstrom node"), [*rows, rest])
+
+
 def lesson_table() -> str:
     return table(("lesson", "title"), ((f"`{lesson.name}`", lesson.title) for lesson in lessons()))
 
@@ -212,6 +229,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     },
     "reproduce.md": {"generated targets": target_table},
     "seeded-bugs.md": {"measured": list_tables},
+    "servers-reference.md": {"generated system calls": system_call_table},
 }
 """The generator of each block, by page and marker name."""
 GENERATED_PAGES = ("api.md", *BLOCKS)

@@ -10,7 +10,7 @@ An fsync blocks only its own thread, so that another thread can acknowledge a wr
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager
 
 from splitbrain.protocols.step import durable_state
@@ -29,27 +29,11 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, Storage
 from splitbrain.sim.programs.linux.setup import initial_storage
-from splitbrain.sim.programs.linux.syscalls.container import Container
-from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 from splitbrain.sim.programs.program import Unsupported
 
 _CHANGES_PER_SYNC = 10  # on a disk with a latency, this many changes take as long as an fsync
 _MAX_WARNINGS = 3  # per node
-
-
-class Files:
-    """The files of one incarnation."""
-
-    def __init__(self, host: Host, container: Container, launch: Launch) -> None:
-        self._container = container
-        storage = host.machine.get_or_create_component(NodeStorage)
-        self._mirror = storage.boot(host, container, launch)
-        FileCalls(container, storage, self._mirror)
-
-    def populate(self) -> None:
-        """Fill the mounts of the container, which has just started."""
-        self._mirror.populate(self._container.root, self._container.mounted)
 
 
 class NodeStorage(Storage):
@@ -81,14 +65,14 @@ class NodeStorage(Storage):
             self._mirror.capture_mapped(None)
         self.sync_all()
 
-    def boot(self, host: Host, container: Container, launch: Launch) -> Mirror:
+    def boot(self, host: Host, launch: Launch, hosts: Mapping[str, str]) -> Mirror:
         """Begin an incarnation. The first gets the initial files, as does one after a `wipe`."""
         self._host, self._booted_us, disk = host, self._node.cluster.now, self._node.disk
         fields = durable_state(self._node.process)
         # These two fields never change. `wipe` and undetected `corrupt` remove them.
         is_erased = disk is not None and not {"has_files", "file_changes"} <= disk.stored.keys()
         if self._initial is None or is_erased:
-            self._initial = initial_storage(launch, container.hostname, container.hosts)
+            self._initial = initial_storage(launch, host.name, hosts)
             self.disk, self.memory = self._initial.disk.copy(), self._initial.memory.copy()
             if disk is not None:
                 disk.stored.update(fields)
@@ -102,7 +86,7 @@ class NodeStorage(Storage):
             super().apply_change(mount, change)
         else:
             self.disk.apply_change(change)
-            disk.write({})  # stands for the change, which a lying disk holds back
+            disk.write({})  # an empty write represents the change, so a lying disk can delay it
             disk.sync(len(disk.unsynced))
             self._mark_changes_complete()
         self._host.observe(change_to_observation(change))

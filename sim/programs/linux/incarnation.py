@@ -1,4 +1,4 @@
-"""Runs a traced command on a node's simulated host: in its steps, and by its clocks."""
+"""Runs a traced command on a simulated host, which gives it steps, clocks, network and disk."""
 
 from __future__ import annotations
 
@@ -14,9 +14,8 @@ from splitbrain.sim.programs.host.clock import EPOCH_US
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.running import outside_simulation, running
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.programs.linux.files import Files
+from splitbrain.sim.programs.linux.files import NodeStorage
 from splitbrain.sim.programs.linux.syscalls.container import Container
-from splitbrain.sim.programs.linux.syscalls.sockets import Sockets
 from splitbrain.sim.programs.linux.tracer.executable import Executable
 from splitbrain.sim.programs.program import Unsupported
 
@@ -53,15 +52,13 @@ class Incarnation:
                 self._container.close()
 
     def _start(self) -> None:
-        container = self._container
+        host, container = self._host, self._container
         container.descriptors.on_change = self.request_step
-        Sockets(self._host, container)
-        files = Files(self._host, container, self._launch)
-        container.start()
-        files.populate()
+        storage = host.machine.get_or_create_component(NodeStorage)
+        container.start(storage.boot(host, self._launch, container.hosts), host.net)
         for delay_us, text in self._launch.stdin:
             if text:
-                self._host.loop.call_later(delay_us / 1e6, self._type, text)
+                host.loop.call_later(delay_us / 1e6, self._type, text)
         self._console.attach(self._type_soon)
         self._step()
 

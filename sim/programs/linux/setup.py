@@ -14,7 +14,6 @@ from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS, Storage
 from splitbrain.sim.programs.linux.syscalls.container import Container
-from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
 from splitbrain.sim.programs.linux.tracer.executable import PROJECT, Executable, find_executable
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.programs.program import Unsupported
@@ -62,9 +61,7 @@ def _run_command(
     seed = crc32(f"{hostname} {index}".encode())
     container = Container(executable, hostname, hosts, seed, lambda _, line: lines.append(line))
     with closing(Mirror(storage)) as mirror, closing(container):
-        FileCalls(container, storage, mirror)
-        container.start()
-        mirror.populate(container.root, container.mounted)
+        container.start(mirror)
         now_ns: int | None = 0
         while now_ns is not None and now_ns < _MAX_NS:  # the wall clock stays before the run's
             now_ns = container.run_until_idle(now_ns, EPOCH_NS - _MAX_NS)

@@ -1,4 +1,4 @@
-"""Explain why the replay of a Maelstrom program can differ from the recorded run."""
+"""Explains why the replay of a Maelstrom program can differ from the recorded run."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ class Mirror:
     """
 
     def __init__(self, storage: Storage) -> None:
-        self._storage = storage
+        self.storage = storage
         self._inodes: dict[tuple[int, int], Mirrored] = {}
         self._mounts: dict[str, int] = {}  # these descriptors outlive the program's namespace
         self._devices: dict[int, str] = {}
@@ -77,7 +77,7 @@ class Mirror:
         """Return the model of a real inode in a writable mount, and create it if it is new."""
         mount = self._devices.get(status.st_dev)
         if mount is not None and self.find_status(status) is None:
-            number = next(self._storage.volume_of(mount).inode_numbers)
+            number = next(self.storage.volume_of(mount).inode_numbers)
             inode = _KINDS.get(stat.S_IFMT(status.st_mode), Inode)(number, status.st_mode, now_ns)
             self._inodes[status.st_dev, status.st_ino] = Mirrored(inode, mount)
         return self.find_status(status)
@@ -103,7 +103,7 @@ class Mirror:
             self._mounts[mount] = os.open(f"{root}{mount}", os.O_PATH)
             self._devices[os.fstat(self._mounts[mount]).st_dev] = mount
             created: dict[Inode, str] = {}
-            for path, inode in walk(self._storage.top_directory(mount), mount):
+            for path, inode in walk(self.storage.top_directory(mount), mount):
                 real, inode.label = self.outside_path(mount, path), path
                 if path in foreign:
                     raise Unsupported(f"needs this machine's {path}, and has its own; rename one")
@@ -144,7 +144,7 @@ class Mirror:
         check_space(file.mount, fd)
         size = len(file.inode.data)
         for offset, data in _runs(_changed_pages(file.inode, fd, start, end)):
-            self._storage.apply_change(file.mount, Write(file.inode, offset, data[: size - offset]))
+            self.storage.apply_change(file.mount, Write(file.inode, offset, data[: size - offset]))
 
     def files_read(self) -> Iterator[str]:
         """Yield the files from before the boot that have been read. Reads do not stop a thread."""
@@ -161,7 +161,7 @@ class Mirror:
         """
         self.capture_mapped(None)
         for mount in self._mounts:
-            for path, inode in walk(self._storage.top_directory(mount), mount):
+            for path, inode in walk(self.storage.top_directory(mount), mount):
                 with suppress(PermissionError):  # the program has locked itself out, and us too
                     if not self._is_equal(self.outside_path(mount, path), path, inode):
                         raise Unsupported(f"has changed {path!r} in a way that is not simulated")

@@ -6,8 +6,8 @@ import ctypes
 import errno
 import os
 import re
-from struct import pack
 
+from splitbrain.sim.programs.linux.tracer.abi import OpenHow
 from splitbrain.sim.programs.linux.tracer.bindings import libc, signed
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 
@@ -33,7 +33,7 @@ def stat_in_root(root_fd: int, path: str, *, follow: bool = True) -> os.stat_res
     A plain lookup below ``/proc/PID/root`` would follow absolute symbolic links into our own tree.
     """
     flags = os.O_PATH | os.O_CLOEXEC | (0 if follow else os.O_NOFOLLOW)
-    how, long = pack("QQQ", flags, 0, _RESOLVE_IN_ROOT), ctypes.c_long
+    how, long = bytes(OpenHow(flags, resolve=_RESOLVE_IN_ROOT)), ctypes.c_long
     arguments = long(NUMBERS["openat2"]), long(root_fd), os.fsencode(path), how, long(len(how))
     # EAGAIN: a rename anywhere on this machine has raced with the lookup of a "..".
     while (fd := libc().syscall(*arguments)) < 0:

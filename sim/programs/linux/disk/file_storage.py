@@ -1,4 +1,4 @@
-"""The volumes of a traced node, on a disk that has no latency and no faults."""
+"""The model of a traced node's files: one volume for its disk, and one for its memory."""
 
 from __future__ import annotations
 

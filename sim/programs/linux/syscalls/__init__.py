@@ -1,4 +1,5 @@
-"""The system calls of a traced command: sockets, files, processes, signals and timers.
+"""The system calls of traced programs: sockets, files, processes, signals and timers.
 
-`calls` lists those that the kernel may execute, and `container` holds an incarnation's handlers.
+Start with `table`, which says what becomes of each call. `container` connects the table to the
+handlers of one incarnation of a command.
 """

@@ -1,8 +1,7 @@
-"""A traced program with its namespaces, processes, signals and timers, but no network or disk."""
+"""Starts a traced command in namespaces of its own, and connects its calls to their handlers."""
 
 from __future__ import annotations
 
-import errno
 import os
 import resource
 import select
@@ -14,16 +13,22 @@ from collections.abc import Callable, Mapping
 from contextlib import ExitStack, suppress
 from math import inf
 from pathlib import Path
-from struct import pack
 
 from splitbrain._runtime.watchdog import progress
-from splitbrain.sim.programs.linux.syscalls import calls, processes
+from splitbrain.sim.programs.host.net.stack import Net
+from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
+from splitbrain.sim.programs.linux.disk.file_storage import Storage
+from splitbrain.sim.programs.linux.syscalls import calls, processes, table
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
+from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
+from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
 from splitbrain.sim.programs.linux.syscalls.signals import Signals
+from splitbrain.sim.programs.linux.syscalls.sockets import Sockets
 from splitbrain.sim.programs.linux.syscalls.streams import Streams
 from splitbrain.sim.programs.linux.syscalls.timers import Timers
-from splitbrain.sim.programs.linux.tracer import bindings, core_calls, namespaces
-from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, numbers_of
+from splitbrain.sim.programs.linux.tracer import bindings, namespaces
+from splitbrain.sim.programs.linux.tracer.abi import Sigaction, SockFprog, Utsname
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.child import ChildSetup
 from splitbrain.sim.programs.linux.tracer.core_calls import Handler, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.executable import Executable
@@ -34,10 +39,9 @@ from splitbrain.sim.programs.program import Unsupported
 SPIN_S = 10.0
 """The CPU seconds that a program may use before all its threads wait again."""
 _CLONE_PARENT, _PR_SET_TSC, _PR_TSC_SIGSEGV, _SET_MODE_FILTER = 0x8000, 26, 2, 1
-_LEFT_TO_KERNEL = numbers_of("getpid clone fork vfork")  # a Maelstrom node has no pid namespace
 _SYSTEM_ADVICE = (
     "A traced command needs Linux 5.12 or later with ptrace and unprivileged user namespaces. On "
-    "Ubuntu, run `sudo sysctl bindings.apparmor_restrict_unprivileged_userns=0`; start a Docker "
+    "Ubuntu, run `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`; start a Docker "
     "container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
 )
 
@@ -54,7 +58,6 @@ class Container:
         preemption: The probability that another thread runs after a system call.
 
     Attributes:
-        handlers: The handler of each call, by its number.
         root: The path under which we see its root directory, once it has started.
         mounted: The real, read-only entries in its writable directories.
         exit_status: None while it runs. As in a shell, a fatal signal gives 128 plus its number.
@@ -73,53 +76,43 @@ class Container:
         self.root, self.mounted = "", namespaces.hidden_entries(_paths_in(executable))
         self.exit_status: int | None = None
         self._cleanup = ExitStack()
-        self.handlers: dict[int, Handler] = defaultdict(lambda: calls.refuse_call)
-        self._conditions: dict[int, bindings.When] = {}
+        self._handlers: dict[int, Handler] = defaultdict(lambda: calls.refuse_call)
         self.descriptors = Descriptors()
         self._cleanup.callback(self.descriptors.close)
         self.streams = Streams(self.descriptors, on_line, self._cleanup)
-        self.tracer = tracer = Tracer(seed, self.handlers, preemption)
-        tracer.exchange, tracer.on_exec, tracer.on_exit = (
-            self._exchange,
-            self._on_exec,
-            self._on_exit,
-        )
+        self.tracer = tracer = Tracer(seed, self._handlers, preemption)
+        tracer.exchange = self._exchange
+        tracer.on_exec, tracer.on_exit = self._on_exec, self._on_exit
         tracer.after_handler, tracer.hides_rdrand = self.descriptors.after_handler, True
         self.signals = Signals(tracer, self.descriptors)
         self._timers = Timers(self.signals, self.descriptors)
         self._hangs = HangDetector(tracer, SPIN_S, _spin_error)
         self._main: SystemCalls | None = None
-        self.add_handlers(
-            {n: one for n, one in core_calls.HANDLERS.items() if n not in _LEFT_TO_KERNEL}
-        )
-        self.add_handlers({NUMBERS["socket"]: lambda *_: -errno.EAFNOSUPPORT})
-        self.add_handlers(calls.machine_handlers(hostname))
-        self.add_handlers(processes.HANDLERS, processes.CONDITIONS)
-        for part in (self.streams, self.signals, self._timers):
-            self.add_handlers(part.handlers())
-
-    def add_handlers(
-        self, handlers: Mapping[int, Handler], conditions: Mapping[int, bindings.When] | None = None
-    ) -> None:
-        """Add or replace handlers before the start. A call with a condition stops only then."""
-        self.handlers.update(handlers)
-        self._conditions.update(conditions or {})
 
     # -- lifecycle ------------------------------------------------------------------------
 
-    def start(self) -> None:
+    def start(self, mirror: Mirror | None = None, net: Net | None = None) -> None:
         """Start the program, which stops before its first instruction. Call `close` in any case.
+
+        Args:
+            mirror: Supplies its files and records their changes. By default its disk is empty.
+            net: Its network. A ``setup`` command has none.
 
         Raises:
             Unsupported: If it cannot be started.
         """
+        if mirror is None:
+            mirror = Mirror(Storage.from_templates({}))
+            self._cleanup.callback(mirror.close)
+        policy = table.SETUP if net is None else table.COMMAND
+        self._connect_handlers(policy, mirror, net)
         with suppress(ValueError, OSError):  # we hold a descriptor for each of its sockets
             hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         self._cleanup.callback(self.tracer.close)
         # The first process is still outside its pid namespace, and the second is that one's init,
         # to which default signal actions do not apply. Neither ever runs.
-        init = self.tracer.clone_at_start(self._spawn(), _CLONE_PARENT | signal.SIGCHLD)
+        init = self.tracer.clone_at_start(self._spawn(policy), _CLONE_PARENT | signal.SIGCHLD)
         self.root = f"/proc/{init.id}/root"
         self.descriptors.listen(init)
         self.tracer.execute(init, NUMBERS["prctl"], _PR_SET_TSC, _PR_TSC_SIGSEGV)  # traps rdtsc
@@ -127,20 +120,37 @@ class Container:
         main = self.tracer.clone_at_start(init, signal.SIGCHLD)
         self._main = main.process
         self._main.group = self._main.session = self._main.inner_pid
-        with init.process.memory.borrow(pack("4Q", signal.SIG_IGN, 0, 0, 0)) as ignore:
+        with init.process.memory.borrow(Sigaction(handler=signal.SIG_IGN)) as ignore:
             # This makes the kernel reap orphans.
             self.tracer.execute(init, NUMBERS["rt_sigaction"], signal.SIGCHLD, ignore, 0, 8)
         self._cleanup.enter_context(MONITOR.poll_in_background(self._check_for_hang))
+        mirror.populate(self.root, self.mounted)
+
+    def _connect_handlers(self, policy: table.Policy, mirror: Mirror, net: Net | None) -> None:
+        sockets = None if net is None else Sockets(net, self)
+        file_calls = FileCalls(mirror, calls.refuse_call if sockets is None else sockets.bind)
+        self.streams.write_file = file_calls.write_at_position
+        self._handlers |= policy.handlers(
+            calls=calls,
+            container=self,
+            core_calls=SystemCalls,
+            file_calls=file_calls,
+            file_status=FileStatus(mirror),
+            processes=processes,
+            signals=self.signals,
+            sockets=sockets,
+            streams=self.streams,
+            timers=self._timers,
+        )
 
     def _stop_before_exec_and_exit(self, init: Thread) -> None:
         """Also trace exec and exit. The first filter must allow them, to start the program."""
-        self.add_handlers(dict.fromkeys(LAST_CALLS, _save_clock))
         code, memory = bindings.build_filter(LAST_CALLS), init.process.memory
         with memory.borrow(code) as at:
-            memory.write(program := at + len(code), pack("HP", len(code) // 8, at))
+            memory.write(program := at + len(code), SockFprog(len(code) // 8, at))
             self.tracer.execute(init, NUMBERS["seccomp"], _SET_MODE_FILTER, 0, program)
 
-    def _spawn(self) -> Thread:
+    def _spawn(self, policy: table.Policy) -> Thread:
         executable, (stdin, stdout, stderr) = self.executable, self.streams.standard
         hosts = "".join(f"{ip} {name}\n" for name, ip in self.hosts.items())
         files = {
@@ -148,15 +158,10 @@ class Container:
             "/etc/hostname": f"{self.hostname}\n",
         }
         reasons, report = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        traced = [number for number in self._handlers if number not in LAST_CALLS]
+        absent, allowed = policy.calls(table.ABSENT), policy.calls(table.KERNEL) + LAST_CALLS
         setup = ChildSetup(
-            executable,
-            files,
-            self.mounted,
-            [*self.handlers],
-            calls.ABSENT,
-            calls.ALLOWED,
-            self._conditions,
-            report,
+            executable, files, self.mounted, traced, absent, allowed, policy.conditions, report
         )
         try:
             return self.tracer.start(
@@ -230,6 +235,11 @@ class Container:
         wake_ns = min(wake_ns, self._timers.next_deadline_ns())
         return None if wake_ns == inf or self.exit_status is not None else int(wake_ns)
 
+    def uname(self, process: SystemCalls, thread: Thread, out: int, *_: int) -> int:
+        names = "Linux", self.hostname, "6.1.0", "#1 SMP", "x86_64", "(none)"
+        process.memory.write(out, Utsname(*(name.encode()[:64] for name in names)))
+        return 0
+
     def _exchange(self) -> bool:
         self._timers.expire_due(self.tracer.now)
         has_interrupted = self.signals.interrupt_waits()
@@ -241,11 +251,6 @@ class Container:
             # The watchdog counts wall-clock time, which a loaded machine would exceed.
             progress.has_stepped = True
             self._hangs.check()
-
-
-def _save_clock(process: SystemCalls, *_: object) -> None:
-    """Read the clock while its address space exists, or the latest readings would be undone."""
-    process.now()
 
 
 def _spin_error() -> Unsupported:

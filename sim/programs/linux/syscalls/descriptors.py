@@ -14,11 +14,13 @@ import stat
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from ctypes import sizeof
 from dataclasses import dataclass
 from errno import EINVAL
 from math import inf
-from struct import iter_unpack
+from socket import AF_UNIX, SOCK_STREAM
 
+from splitbrain.sim.programs.linux.tracer.abi import Iovec, unpack_array
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
 
@@ -41,7 +43,8 @@ class Transfer:
         """Read an array of ``struct iovec``."""
         if not 0 <= count <= _MAX_VECTORS:
             raise OSError(EINVAL, os.strerror(EINVAL))
-        return cls(process, thread, list(iter_unpack("qq", process.memory.read(array, 16 * count))))
+        vectors = unpack_array(Iovec, process.memory.read(array, sizeof(Iovec) * count))
+        return cls(process, thread, [(one.base, one.len) for one in vectors])
 
     @property
     def size(self) -> int:
@@ -170,7 +173,7 @@ class Descriptors:
         It must be in the node's network namespace, so ``thread``, which never runs, creates it.
         """
         process = thread.process
-        number = process.tracer.execute(thread, NUMBERS["socket"], 1, socket.SOCK_STREAM, 0)
+        number = process.tracer.execute(thread, NUMBERS["socket"], AF_UNIX, SOCK_STREAM, 0)
         self._listener = socket.socket(fileno=os.dup(process.copy_descriptor(thread, number)))
         self._listener.bind(PROXY_ADDRESS)
         self._listener.listen()
@@ -180,13 +183,13 @@ class Descriptors:
     def open(self, process: SystemCalls, thread: Thread, emulated: Emulated, flags: int) -> int:
         """Give the program a descriptor, with the flags SOCK_NONBLOCK and SOCK_CLOEXEC."""
         assert self._listener is not None
-        kind = socket.SOCK_STREAM | flags & _FLAGS
-        number: int = process.tracer.execute(thread, NUMBERS["socket"], socket.AF_UNIX, kind, 0)
+        kind = SOCK_STREAM | flags & _FLAGS
+        number = process.tracer.execute(thread, NUMBERS["socket"], AF_UNIX, kind, 0)
         if number < 0:
             emulated.close()
             return number
         copy = process.copy_descriptor(thread, number)
-        theirs = socket.SocketType(socket.AF_UNIX, socket.SOCK_STREAM, 0, copy)
+        theirs = socket.SocketType(AF_UNIX, SOCK_STREAM, 0, copy)
         try:
             theirs.setblocking(not flags & socket.SOCK_NONBLOCK)  # despite a default timeout
             theirs.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 0)  # the minimum, for _PLUG

@@ -9,25 +9,21 @@ import os
 import socket
 import stat
 from collections.abc import Callable, Sequence
-from functools import partial
 from pathlib import Path
-from struct import unpack
 
 from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, SparseFile, Symlink, Write
 from splitbrain.sim.programs.host.disk.volume import Relink, Sync
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror, Mirrored, check_space, walk
 from splitbrain.sim.programs.linux.disk.file_paths import AT_FDCWD, absolute_path
-from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, Storage
-from splitbrain.sim.programs.linux.syscalls.container import Container
+from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY
 from splitbrain.sim.programs.linux.syscalls.descriptors import Transfer
-from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
-from splitbrain.sim.programs.linux.tracer.bindings import R9, When, signed
-from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer import abi
+from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, R9, signed
+from splitbrain.sim.programs.linux.tracer.call_names import NAMES, NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
 from splitbrain.sim.programs.program import Unsupported
 
 _OPENAT, _FTRUNCATE = NUMBERS["openat"], NUMBERS["ftruncate"]
-_CHANGING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_DIRECT
 _AT_SYMLINK_NOFOLLOW, _MS_SYNC, _KEEP_SIZE = 0x100, 4, 1
 _RWF_DSYNC_OR_SYNC, _RWF_APPEND = 0x6, 0x10
 _UTIME_NOW, _UTIME_OMIT = (1 << 30) - 1, (1 << 30) - 2
@@ -43,52 +39,25 @@ _NAME_CHANGES: dict[str, tuple[tuple[int | None, int], ...]] = {
     "linkat": ((2, 3),),
     "symlinkat": ((1, 2),),
 }
-_XATTR_CALLS = range(NUMBERS["setxattr"], NUMBERS["fremovexattr"] + 1)
 _REMOVALS = ("rename", "rmdir", "unlink")
 
 
 class FileCalls:
     """Handles the file system calls of one container."""
 
-    def __init__(self, container: Container, storage: Storage, mirror: Mirror) -> None:
-        self._storage, self._mirror = storage, mirror
-        self._bind_other_address = container.handlers[NUMBERS["bind"]]
-        container.streams.write_file = self._write_at_position
-        creat_flags = os.O_CREAT | os.O_WRONLY | os.O_TRUNC
-        handlers: dict[str, Handler] = {
-            **{call: partial(self._change_names_at, call) for call in _NAME_CHANGES},
-            "open": lambda p, t, *rest: self._openat(p, t, AT_FDCWD, *rest),
-            "creat": lambda p, t, *a: self._openat(p, t, AT_FDCWD, a[0], creat_flags, a[1]),
-            "openat": self._openat,
-            "bind": self._bind,
-            "pwrite64": self._pwrite,
-            "pwritev": self._pwritev,
-            "pwritev2": self._pwritev2,
-            "truncate": self._truncate,
-            "ftruncate": self._ftruncate,
-            "fallocate": self._fallocate,
-            "mmap": self._mmap,
-            **dict.fromkeys(("fsync", "fdatasync"), self._fsync),
-            **dict.fromkeys(("sync", "syncfs"), self._sync_all),
-            "sync_file_range": lambda *_: 0,  # it makes nothing durable
-            "msync": self._msync,
-            "chmod": lambda p, t, path, *_: self._fchmodat(p, t, AT_FDCWD, path),
-            "fchmod": lambda p, t, fd, *_: self._fchmodat(p, t, fd, 0),
-            "fchmodat": self._fchmodat,
-            "utimensat": self._utimensat,
-        }
-        conditions = {
-            NUMBERS["open"]: When(1, any_bits=_CHANGING_FLAGS),
-            NUMBERS["openat"]: When(2, any_bits=_CHANGING_FLAGS),
-            NUMBERS["mmap"]: When(3, any_bits=mmap.MAP_SHARED),
-        }
-        container.add_handlers({NUMBERS[call]: one for call, one in handlers.items()}, conditions)
-        container.add_handlers(dict.fromkeys(_XATTR_CALLS, lambda *_: -errno.ENOTSUP))
-        container.add_handlers(FileStatus(storage, mirror).handlers())
+    def __init__(self, mirror: Mirror, bind_other_address: Handler) -> None:
+        self._storage, self._mirror = mirror.storage, mirror
+        self._bind_other_address = bind_other_address
 
     # -- names ----------------------------------------------------------------------------
 
-    def _openat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def open(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        return self.openat(process, thread, AT_FDCWD, *arguments)
+
+    def creat(self, process: SystemCalls, thread: Thread, path: int, mode: int, *_: int) -> Result:
+        return self.open(process, thread, path, os.O_CREAT | os.O_WRONLY | os.O_TRUNC, mode)
+
+    def openat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         at, address, flags, mode = arguments[:4]
         path = _read_path(process, thread, at, address)
         if flags & os.O_CREAT and self._lacks_space_for(path):
@@ -96,9 +65,7 @@ class FileCalls:
         self._mirror.forget_deleted_files(process.tracer.processes)
         with self._storage.crash_point():
             # Direct I/O bypasses only the page cache, and older kernels refuse it on tmpfs.
-            fd: int = process.tracer.execute(
-                thread, _OPENAT, at, address, flags & ~os.O_DIRECT, mode
-            )
+            fd = process.tracer.execute(thread, _OPENAT, at, address, flags & ~os.O_DIRECT, mode)
             if fd < 0:
                 return self._explain(fd, path)
             link = f"/proc/{thread.id}/fd/{fd}"
@@ -116,16 +83,16 @@ class FileCalls:
                 return fd
         return self._take_time(process, thread, file.mount, lambda: fd)
 
-    def _change_names_at(
-        self, call: str, process: SystemCalls, thread: Thread, *arguments: int
-    ) -> Result:
+    def change_names(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        call = NAMES[thread.registers[ORIG_RAX]]
         paths = [
             _read_path(process, thread, AT_FDCWD if at is None else arguments[at], arguments[path])
             for at, path in _NAME_CHANGES[call]
         ]
         return self._change_names(process, thread, call.removesuffix("2").removesuffix("at"), paths)
 
-    def _bind(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def bind(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        """Record the file that a Unix socket creates. `Sockets` binds all other addresses."""
         address = process.memory.read(arguments[1], min(arguments[2] & 0xFFFFFFFF, 128))
         name = address[2:].partition(b"\0")[0]
         if name and int.from_bytes(address[:2], "little") == socket.AF_UNIX:
@@ -141,7 +108,7 @@ class FileCalls:
             return -errno.ENOSPC
         places = [self._locate(path) for path in paths]  # a rename may change where a path leads
         with self._storage.crash_point():
-            result: int = process.tracer.execute(thread)
+            result = process.tracer.execute(thread)
             if result < 0:
                 if verb not in _REMOVALS or self._mirror.stat(paths[0], follow=False):
                     self._explain(result, paths[-1])
@@ -189,16 +156,16 @@ class FileCalls:
 
     # -- contents -------------------------------------------------------------------------
 
-    def _pwrite(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def pwrite(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         fd, address, size, offset, _ = arguments
         return self._write_at_offset(Transfer(process, thread, [(address, size)]), fd, offset, 0)
 
-    def _pwritev(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def pwritev(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         fd, vectors, count, offset, _ = arguments
         transfer = Transfer.of_vectors(process, thread, vectors, count)
         return self._write_at_offset(transfer, fd, offset, 0)
 
-    def _pwritev2(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def pwritev2(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         fd, vectors, count, offset, _ = arguments
         transfer, flags = Transfer.of_vectors(process, thread, vectors, count), thread.registers[R9]
         if offset != -1:
@@ -211,7 +178,7 @@ class FileCalls:
         copy, file = self._find_open(transfer.process, transfer.thread, fd)
         return None if file is None else self._write(transfer, copy, file, offset, flags)
 
-    def _write_at_position(
+    def write_at_position(
         self, transfer: Transfer, fd: int, copy: int, status: os.stat_result
     ) -> Result:
         file = self._mirror.find_status(status)
@@ -250,7 +217,7 @@ class FileCalls:
         if data or offset != file.inode.size():
             self._storage.apply_change(file.mount, Write(file.inode, offset, data))
 
-    def _truncate(
+    def truncate(
         self, process: SystemCalls, thread: Thread, address: int, size: int, *_: int
     ) -> Result:
         path = _read_path(process, thread, AT_FDCWD, address)
@@ -258,7 +225,7 @@ class FileCalls:
             return self._explain(process.tracer.execute(thread), path)
         return self._resize(process, thread, file, size)
 
-    def _ftruncate(
+    def ftruncate(
         self, process: SystemCalls, thread: Thread, fd: int, size: int, *_: int
     ) -> Result:
         file = self._find_open(process, thread, fd)[1]
@@ -268,13 +235,13 @@ class FileCalls:
         self, process: SystemCalls, thread: Thread, file: Mirrored, size: int, *call: int
     ) -> Result:
         with self._storage.crash_point():
-            result: int = process.tracer.execute(thread, *call)
+            result = process.tracer.execute(thread, *call)
             if result < 0:
                 return result
             self._record_write(process, file, size, None)
         return self._take_time(process, thread, file.mount, lambda: 0)
 
-    def _fallocate(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def fallocate(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         fd, mode, start, size, _ = arguments
         copy, file = self._find_open(process, thread, fd)
         is_writable = fcntl.fcntl(copy, fcntl.F_GETFL) & (os.O_WRONLY | os.O_RDWR)
@@ -282,7 +249,7 @@ class FileCalls:
             return None
         if mode & ~_KEEP_SIZE:  # of the other modes, tmpfs supports only punching holes
             with self._storage.crash_point(), open(f"/proc/self/fd/{copy}", "rb", 0) as reader:
-                result: int = process.tracer.execute(thread)
+                result = process.tracer.execute(thread)
                 self._mirror.capture(file, reader.fileno(), start, start + size)
             return result
         if start + size <= file.inode.size():
@@ -303,7 +270,7 @@ class FileCalls:
         file = self._mirror.find_status(os.fstat(copy))
         return copy, file if file and isinstance(file.inode, SparseFile) else None
 
-    def _mmap(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def mmap(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         access, flags, fd = arguments[2:]
         if access & mmap.PROT_WRITE and not flags & mmap.MAP_ANONYMOUS:
             copy, file = self._find_open(process, thread, fd)
@@ -313,7 +280,7 @@ class FileCalls:
 
     # -- syncing --------------------------------------------------------------------------
 
-    def _fsync(self, process: SystemCalls, thread: Thread, fd: int, *_: int) -> Result:
+    def fsync(self, process: SystemCalls, thread: Thread, fd: int, *_: int) -> Result:
         status = os.fstat(process.copy_descriptor(thread, fd))
         if not (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
             return None
@@ -323,12 +290,12 @@ class FileCalls:
             self._mirror.capture_mapped(file)
         return self._sync(process, thread, file)
 
-    def _sync_all(self, process: SystemCalls, thread: Thread, *_: int) -> Result:
+    def sync(self, process: SystemCalls, thread: Thread, *_: int) -> Result:
         with self._storage.crash_point():
             self._mirror.capture_mapped(None)
         return self._sync(process, thread, None)
 
-    def _msync(
+    def msync(
         self, process: SystemCalls, thread: Thread, address: int, size: int, flags: int, *_: int
     ) -> Result:
         if not flags & _MS_SYNC or address % mmap.PAGESIZE:  # on Linux, MS_ASYNC does nothing
@@ -399,27 +366,34 @@ class FileCalls:
 
     # -- attributes, which are always durable ---------------------------------------------
 
-    def _fchmodat(
+    def chmod(self, process: SystemCalls, thread: Thread, path: int, *_: int) -> Result:
+        return self.fchmodat(process, thread, AT_FDCWD, path)
+
+    def fchmod(self, process: SystemCalls, thread: Thread, fd: int, *_: int) -> Result:
+        return self.fchmodat(process, thread, fd, 0)
+
+    def fchmodat(
         self, process: SystemCalls, thread: Thread, at: int, address: int, *_: int
     ) -> Result:
-        result: int = process.tracer.execute(thread)
+        result = process.tracer.execute(thread)
         if result == 0:
             status = self._stat_at(process, thread, at, address)
             if status and (file := self._mirror.find_status(status)):
                 file.inode.mode = status.st_mode
         return result
 
-    def _utimensat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+    def utimensat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         at, address, times, flags, _ = arguments
-        result: int = process.tracer.execute(thread)
+        result = process.tracer.execute(thread)
         if result < 0:
             return result
         status = self._stat_at(process, thread, at, address, not flags & _AT_SYMLINK_NOFOLLOW)
         if file := self._mirror.find_status(status):
-            given = unpack("4q", process.memory.read(times, 32)) if times else (0, _UTIME_NOW) * 2
-            for name, (seconds, ns) in (("atime_ns", given[:2]), ("mtime_ns", given[2:])):
-                if ns != _UTIME_OMIT:
-                    time_ns = _wall_ns(process) if ns == _UTIME_NOW else seconds * 10**9 + ns
+            now = bytes(abi.Timespec(0, _UTIME_NOW)) * 2
+            given = abi.unpack_array(abi.Timespec, process.memory.read(times, 32) if times else now)
+            for name, time in zip(("atime_ns", "mtime_ns"), given, strict=True):
+                if (ns := time.fraction) != _UTIME_OMIT:
+                    time_ns = _wall_ns(process) if ns == _UTIME_NOW else time.seconds * 10**9 + ns
                     setattr(file.inode, name, time_ns)
         return 0
 

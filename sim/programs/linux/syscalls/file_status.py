@@ -2,132 +2,92 @@
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import os
 import stat
 from bisect import bisect_right
 from contextlib import suppress
-from functools import partial
-from struct import Struct, pack, unpack
-from typing import NamedTuple
 from zlib import crc32
 
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
-from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS, Storage
-from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, numbers_of
-from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
+from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS
+from splitbrain.sim.programs.linux.tracer import abi
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 
 _NEWFSTATAT = NUMBERS["newfstatat"]
-_STAT = Struct("QQQIII4xQqqqqqqqqq")
-_STATX = Struct("IIQIIIH2xQQQ8x" + "qI4x" * 4 + "IIII112x")
+_COMMON_FIELDS = [name for name, *_ in abi.Stat._fields_ if hasattr(abi.Statx, name)]
 _STATX_BASIC_STATS, _STATX_SYNC_TYPE = 0x7FF, 0x6000
 _BLOCK_BYTES, _DISK_BLOCKS = 4096, 1 << 24  # 64 GiB
 _EXT4_MAGIC, _ST_VALID = 0xEF53, 0x20
 
 
-class _Status(NamedTuple):
-    """The fields of ``struct stat``."""
-
-    device: int
-    number: int
-    links: int
-    mode: int
-    uid: int
-    gid: int
-    rdev: int
-    size: int
-    block_size: int
-    blocks: int
-    atime: int
-    atime_ns: int
-    mtime: int
-    mtime_ns: int
-    ctime: int
-    ctime_ns: int
-
-
 class FileStatus:
     """Handles the calls of one container that describe files."""
 
-    def __init__(self, storage: Storage, mirror: Mirror) -> None:
-        self._storage, self._mirror = storage, mirror
+    def __init__(self, mirror: Mirror) -> None:
+        self._mirror = mirror
         self._numbers: dict[tuple[int, int], int] = {}  # of the inodes that have no model
         self._names: list[bytes] = [b""]  # a directory's offset is the index of its last name here
         self._name_indexes: dict[bytes, int] = {}
 
-    def handlers(self) -> dict[int, Handler]:
-        """Return the handlers."""
-        return {
-            **dict.fromkeys(numbers_of("stat fstat lstat"), partial(self._stat, 1)),
-            **dict.fromkeys(numbers_of("statfs fstatfs"), self._statfs),
-            _NEWFSTATAT: partial(self._stat, 2),
-            NUMBERS["statx"]: self._statx,
-            NUMBERS["getdents64"]: self._getdents64,
-        }
-
-    def _stat(self, position: int, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
-        result: int = process.tracer.execute(thread)
+    def stat(self, process: SystemCalls, thread: Thread, path: int, out: int, *_: int) -> Result:
+        result = process.tracer.execute(thread)
         if result == 0:
-            address = arguments[position]
-            process.memory.write(address, _STAT.pack(*self._virtual_status(process, address)))
+            process.memory.write(out, self._virtual_status(process, out))
         return result
 
-    def _statx(
-        self,
-        process: SystemCalls,
-        thread: Thread,
-        at: int,
-        path: int,
-        flags: int,
-        _: int,
-        address: int,
-    ) -> Result:
-        flags &= ~_STATX_SYNC_TYPE
-        result: int = process.tracer.execute(thread, _NEWFSTATAT, at, path, address, flags)
+    def newfstatat(self, process: SystemCalls, thread: Thread, at: int, *rest: int) -> Result:
+        return self.stat(process, thread, *rest)
+
+    def statx(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        at, path, flags, _, out = arguments
+        result = process.tracer.execute(
+            thread, _NEWFSTATAT, at, path, out, flags & ~_STATX_SYNC_TYPE
+        )
         if result == 0:
-            s = self._virtual_status(process, address)
-            fields = (_STATX_BASIC_STATS, s.block_size, 0, s.links, s.uid, s.gid, s.mode, s.number)
-            times = (s.atime, s.atime_ns, 0, 0, s.ctime, s.ctime_ns, s.mtime, s.mtime_ns)
-            devices = (os.major(s.rdev), os.minor(s.rdev), 0, s.device)
-            process.memory.write(address, _STATX.pack(*fields, s.size, s.blocks, *times, *devices))
+            status = self._virtual_status(process, out)
+            extended = abi.Statx(_STATX_BASIC_STATS, dev_minor=status.dev)
+            extended.rdev_major, extended.rdev_minor = os.major(status.rdev), os.minor(status.rdev)
+            for name in _COMMON_FIELDS:
+                setattr(extended, name, getattr(status, name))
+            process.memory.write(out, extended)
         return result
 
-    def _virtual_status(self, process: SystemCalls, address: int) -> _Status:
-        real = _Status(*_STAT.unpack(process.memory.read(address, _STAT.size)))
-        is_directory, links = stat.S_ISDIR(real.mode), real.links
-        size = _BLOCK_BYTES if is_directory else real.size
-        if (found := self._mirror.find(real.device, real.number)) is not None:
-            device, number = 2 + WRITABLE.index(found.mount), found.inode.number
-            atime_ns, mtime_ns = found.inode.atime_ns, found.inode.mtime_ns
+    def _virtual_status(self, process: SystemCalls, address: int) -> ctypes.Structure:
+        """Read the ``struct stat`` that the kernel has written, and replace what would vary."""
+        status = process.memory.load(abi.Stat, address)
+        real, is_directory = (status.dev, status.ino), stat.S_ISDIR(status.mode)
+        if (found := self._mirror.find(*real)) is not None:
+            status.dev, status.ino = 2 + WRITABLE.index(found.mount), found.inode.number
+            status.mtime = abi.timespec(found.inode.mtime_ns)
         else:
-            device, number = 1, self._numbers.setdefault(real[:2], 1 + len(self._numbers))
-            links = 1 if is_directory else links
-            atime_ns = mtime_ns = EPOCH_NS
-            # Python validates its bytecode files by the time of their sources.
-            if (
-                stat.S_ISREG(real.mode)
-                and links
-                and real.device not in self._mirror.generated_devices
-            ):
-                atime_ns = mtime_ns = real.mtime * 10**9 + real.mtime_ns
-        times = (*divmod(atime_ns, 10**9), *divmod(mtime_ns, 10**9) * 2)
-        blocks = -(-size // _BLOCK_BYTES) * (_BLOCK_BYTES // 512)
-        return _Status(device, number, links, *real[3:7], size, _BLOCK_BYTES, blocks, *times)
+            # Other files keep their time, because Python validates its bytecode files by it.
+            is_generated = status.dev in self._mirror.generated_devices
+            if is_generated or not status.nlink or not stat.S_ISREG(status.mode):
+                status.mtime = abi.timespec(EPOCH_NS)
+            status.dev, status.ino = 1, self._numbers.setdefault(real, 1 + len(self._numbers))
+            status.nlink = 1 if is_directory else status.nlink
+        status.atime = status.mtime if found is None else abi.timespec(found.inode.atime_ns)
+        status.ctime, status.blksize = status.mtime, _BLOCK_BYTES
+        status.size = _BLOCK_BYTES if is_directory else status.size
+        status.blocks = -(-status.size // _BLOCK_BYTES) * (_BLOCK_BYTES // 512)
+        return status
 
-    def _statfs(
-        self, process: SystemCalls, thread: Thread, _: int, address: int, *__: int
-    ) -> Result:
-        result: int = process.tracer.execute(thread)
+    def statfs(self, process: SystemCalls, thread: Thread, path: int, out: int, *_: int) -> Result:
+        result = process.tracer.execute(thread)
         if result == 0:
-            read_only = unpack("q", process.memory.read(address + 80, 8))[0] & os.ST_RDONLY
-            free = 0 if self._storage.is_full() else _DISK_BLOCKS
-            counts = (_BLOCK_BYTES, _DISK_BLOCKS, free, free, _DISK_BLOCKS, _DISK_BLOCKS)
-            limits = (255, _BLOCK_BYTES, _ST_VALID | read_only)
-            process.memory.write(address, pack("7q8x3q32x", _EXT4_MAGIC, *counts, *limits))
+            read_only = process.memory.load(abi.Statfs, out).flags & os.ST_RDONLY
+            disk = abi.Statfs(_EXT4_MAGIC, namelen=255, flags=_ST_VALID | read_only)
+            disk.bsize = disk.frsize = _BLOCK_BYTES
+            disk.blocks = disk.files = disk.ffree = _DISK_BLOCKS
+            disk.bfree = disk.bavail = 0 if self._mirror.storage.is_full() else _DISK_BLOCKS
+            process.memory.write(out, disk)
         return result
 
-    def _getdents64(
+    def getdents64(
         self, process: SystemCalls, thread: Thread, fd: int, address: int, size: int, *_: int
     ) -> Result:
         """List a directory in sorted order. The kernel's order depends on its version."""
@@ -164,5 +124,5 @@ class FileStatus:
             kind = stat.S_IFMT(status.st_mode) >> 12
             if found := self._mirror.find_status(status):
                 number = found.inode.number
-        length = (19 + len(name) + 1 + 7) & -8
-        return (pack("=QqHB", number, offset, length, kind) + name).ljust(length, b"\0")
+        length = (abi.Dirent.name.offset + len(name) + 1 + 7) & -8
+        return bytes(abi.Dirent(number, offset, length, kind, name))[:length]

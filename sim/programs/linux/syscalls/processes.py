@@ -1,4 +1,4 @@
-"""Waiting for child processes and for file locks, process groups, and the exit of a thread."""
+"""The calls that wait for a child or a file lock, end a thread, or manage process groups."""
 
 from __future__ import annotations
 
@@ -9,21 +9,15 @@ from collections.abc import Callable
 from functools import partial
 from math import inf
 
-from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, When, signed
+from splitbrain.sim.programs.linux.tracer import abi
+from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, signed
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
-from splitbrain.sim.programs.linux.tracer.core_calls import (
-    EXIT,
-    Handler,
-    Result,
-    SystemCalls,
-    Thread,
-)
+from splitbrain.sim.programs.linux.tracer.core_calls import EXIT, Result, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
 
 _WAIT4, _WAITID = NUMBERS["wait4"], NUMBERS["waitid"]
-_RUSAGE_BYTES = 144
 _LOCK_RETRY_NS = 1_000_000
-_LOCKS_WITHOUT_WAITING = {7: 6, 38: 37}  # F_SETLKW to F_SETLK, and F_OFD_SETLKW to F_OFD_SETLK
+_LOCKS_WITHOUT_WAITING = {abi.F_SETLKW: abi.F_SETLK, abi.F_OFD_SETLKW: abi.F_OFD_SETLK}
 
 
 def wake_waiting_parents(tracer: Tracer) -> None:
@@ -33,12 +27,12 @@ def wake_waiting_parents(tracer: Tracer) -> None:
             thread.deadline_ns = 0
 
 
-def _wait4(process: SystemCalls, thread: Thread, pid: int, status: int, *rest: int) -> Result:
+def wait4(process: SystemCalls, thread: Thread, pid: int, status: int, *rest: int) -> Result:
     options, usage = rest[:2]
     pid = signed(pid)
 
     def attempt(child: int = pid) -> int | None:
-        found: int = process.tracer.execute(thread, _WAIT4, child, status, options | os.WNOHANG, 0)
+        found = process.tracer.execute(thread, _WAIT4, child, status, options | os.WNOHANG, 0)
         process.children.pop(found, None)
         return found or None
 
@@ -48,14 +42,14 @@ def _wait4(process: SystemCalls, thread: Thread, pid: int, status: int, *rest: i
     return _wait_for_child(process, thread, attempt, options, usage)
 
 
-def _waitid(process: SystemCalls, thread: Thread, kind: int, id: int, *rest: int) -> Result:
+def waitid(process: SystemCalls, thread: Thread, kind: int, id: int, *rest: int) -> Result:
     info, options, usage = rest[:3]
     is_group = signed(kind) == os.P_PGID
     kind = os.P_PID if is_group else kind
 
     def attempt(child: int = id) -> int | None:
-        with process.memory.borrow(bytes(128)) as out:
-            result: int = process.tracer.execute(
+        with process.memory.borrow(abi.Siginfo()) as out:
+            result = process.tracer.execute(
                 thread, _WAITID, kind, child, out, options | os.WNOHANG, 0
             )
             found = process.memory.read(out, 28)  # up to si_status; the real CPU times follow
@@ -90,7 +84,7 @@ def _wait_for_child(
 ) -> Result:
     if (result := attempt()) is not None:
         if usage and result >= 0:
-            process.memory.write(usage, bytes(_RUSAGE_BYTES))
+            process.memory.write(usage, abi.Rusage())
         return result
     if options & os.WNOHANG:
         return process.sleep(thread, 0)
@@ -98,7 +92,12 @@ def _wait_for_child(
     return partial(_wait_for_child, process, thread, attempt, options, usage)
 
 
-def _exit(process: SystemCalls, thread: Thread, code: int, *_: int) -> Result:
+def save_clock(process: SystemCalls, *_: object) -> None:
+    """Read the clock before exec or exit frees its memory, or the latest ticks would be lost."""
+    process.now()
+
+
+def exit_thread(process: SystemCalls, thread: Thread, code: int, *_: int) -> Result:
     main = process.threads[0]
     if thread is main and len(process.threads) > 1:
         # The kernel would not report the main thread's exit before that of all others.
@@ -108,56 +107,54 @@ def _exit(process: SystemCalls, thread: Thread, code: int, *_: int) -> Result:
     return None
 
 
-# The tracer waits for one real process group, so the program's groups and sessions are ours.
+# All processes stay in the one real group that the tracer waits for. So the groups and sessions
+# that the program sees are simulated.
 
 
 def _find_process(process: SystemCalls, pid: int) -> SystemCalls:
     for one in process.tracer.processes.values():
         if one.inner_pid == (signed(pid) or process.inner_pid):
-            return one  # type: ignore[no-any-return]
+            return one
     raise OSError(errno.ESRCH, os.strerror(errno.ESRCH))
 
 
-def _setpgid(process: SystemCalls, thread: Thread, pid: int, group: int, *_: int) -> int:
+def setpgid(process: SystemCalls, thread: Thread, pid: int, group: int, *_: int) -> int:
     target = _find_process(process, pid)
     target.group = signed(group) or target.inner_pid
     return 0
 
 
-def _setsid(process: SystemCalls, *_: object) -> int:
+def getpgid(process: SystemCalls, thread: Thread, pid: int, *_: int) -> int:
+    return _find_process(process, pid).group
+
+
+def getpgrp(process: SystemCalls, *_: object) -> int:
+    return process.group
+
+
+def getsid(process: SystemCalls, thread: Thread, pid: int, *_: int) -> int:
+    return _find_process(process, pid).session
+
+
+def setsid(process: SystemCalls, *_: object) -> int:
     process.group = process.session = process.inner_pid
     return process.session
 
 
 def _retry_lock(process: SystemCalls, thread: Thread, *call: int) -> Result:
-    result: int = process.tracer.execute(thread, *call)
+    result = process.tracer.execute(thread, *call)
     if result != -errno.EAGAIN:
         return result
     process.sleep(thread, _LOCK_RETRY_NS)
     return partial(_retry_lock, process, thread, *call)
 
 
-def _flock(process: SystemCalls, thread: Thread, descriptor: int, how: int, *_: int) -> Result:
+def flock(process: SystemCalls, thread: Thread, descriptor: int, how: int, *_: int) -> Result:
     if how & fcntl.LOCK_NB:
         return None
     return _retry_lock(process, thread, NUMBERS["flock"], descriptor, how | fcntl.LOCK_NB)
 
 
-def _fcntl(process: SystemCalls, thread: Thread, descriptor: int, *rest: int) -> Result:
+def lock_range(process: SystemCalls, thread: Thread, descriptor: int, *rest: int) -> Result:
     command = _LOCKS_WITHOUT_WAITING[signed(rest[0])]
     return _retry_lock(process, thread, NUMBERS["fcntl"], descriptor, command, rest[1])
-
-
-HANDLERS: dict[int, Handler] = {
-    _WAIT4: _wait4,
-    _WAITID: _waitid,
-    EXIT: _exit,
-    NUMBERS["setpgid"]: _setpgid,
-    NUMBERS["setsid"]: _setsid,
-    NUMBERS["getpgrp"]: lambda process, *_: process.group,
-    NUMBERS["getpgid"]: lambda process, thread, pid, *_: _find_process(process, pid).group,
-    NUMBERS["getsid"]: lambda process, thread, pid, *_: _find_process(process, pid).session,
-    NUMBERS["flock"]: _flock,
-    NUMBERS["fcntl"]: _fcntl,
-}
-CONDITIONS = {NUMBERS["fcntl"]: When(1, values=tuple(_LOCKS_WITHOUT_WAITING))}

@@ -8,13 +8,13 @@ import signal
 from collections.abc import Callable
 from functools import partial
 from math import inf
-from struct import pack, unpack
 
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Emulated, Transfer
 from splitbrain.sim.programs.linux.tracer import bindings
+from splitbrain.sim.programs.linux.tracer.abi import ULONG, Siginfo, SignalfdSiginfo
 from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, R8, R9, R10, RDI, signed
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, numbers_of
-from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
+from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.scheduler import RESTART, Tracer
 from splitbrain.sim.programs.program import Unsupported
 
@@ -41,18 +41,6 @@ class Signals:
         self._signalled: dict[SystemCalls, None] = {}  # those that may have a signal pending
         self._signalfds: dict[_SignalFd, None] = {}
 
-    def handlers(self) -> dict[int, Handler]:
-        """Return the handlers."""
-        return {
-            NUMBERS["kill"]: self._kill,
-            NUMBERS["tkill"]: partial(self._send_directly, 1),
-            NUMBERS["rt_sigqueueinfo"]: partial(self._send_directly, 1),
-            NUMBERS["tgkill"]: partial(self._send_directly, 2),
-            NUMBERS["rt_tgsigqueueinfo"]: partial(self._send_directly, 2),
-            _SIGTIMEDWAIT: _sigtimedwait,
-            NUMBERS["signalfd4"]: self._signalfd,
-        }
-
     def send(self, process: SystemCalls, number: int, thread: Thread) -> None:
         """Send a signal that the thread's own call has caused, such as SIGPIPE."""
         bindings.libc().syscall(NUMBERS["tgkill"], process.pid, thread.id, number)
@@ -62,7 +50,7 @@ class Signals:
         self, process: SystemCalls, number: int, value: int = 0, thread: Thread | None = None
     ) -> None:
         """Send the signal of a timer, whose handler gets ``value`` as ``si_value``."""
-        info, syscall = pack("3i12xq96x", number, 0, _SI_TIMER, value), bindings.libc().syscall
+        info, syscall = bytes(Siginfo(number, code=_SI_TIMER, value=value)), bindings.libc().syscall
         if thread is None:
             syscall(NUMBERS["rt_sigqueueinfo"], process.pid, number, info)
         else:
@@ -73,7 +61,13 @@ class Signals:
         """Note that the kernel may have sent a signal to any process, as it does after an exit."""
         self._signalled.update(dict.fromkeys(self._tracer.processes.values()))
 
-    def _kill(self, process: SystemCalls, thread: Thread, pid: int, number: int, *_: int) -> int:
+    def tkill(self, process: SystemCalls, thread: Thread, *arguments: int) -> int:
+        return self._send_directly(1, process, thread, *arguments)
+
+    def tgkill(self, process: SystemCalls, thread: Thread, *arguments: int) -> int:
+        return self._send_directly(2, process, thread, *arguments)
+
+    def kill(self, process: SystemCalls, thread: Thread, pid: int, number: int, *_: int) -> int:
         pid, everyone = signed(pid), list(self._tracer.processes.values())
         if pid > 0:
             return self._send_directly(1, process, thread, pid, number)
@@ -127,7 +121,25 @@ class Signals:
                 del self._signalled[process]
         return any(thread.deadline_ns == 0 for thread in self._tracer.threads)
 
-    def _signalfd(self, process: SystemCalls, thread: Thread, descriptor: int, *rest: int) -> int:
+    def sigtimedwait(
+        self, process: SystemCalls, thread: Thread, signals: int, *rest: int
+    ) -> Result:
+        out, timeout_ns = rest[0], process.read_duration(rest[1])
+        deadline_ns = process.now() + timeout_ns
+
+        def attempt() -> Result:
+            if (info := _take_signal(process, thread, _read_mask(process, signals))) is not None:
+                if out:
+                    process.memory.write(out, info)
+                return info[0]
+            if (left_ns := deadline_ns - process.now()) <= 0:
+                return process.sleep(thread, 0) or -errno.EAGAIN
+            process.sleep(thread, left_ns)
+            return attempt
+
+        return attempt()
+
+    def signalfd(self, process: SystemCalls, thread: Thread, descriptor: int, *rest: int) -> int:
         mask, flags = _read_mask(process, rest[0]), rest[2]
         if signed(descriptor) < 0:
             new = _SignalFd(process, mask, self._descriptors, self._signalfds.pop)
@@ -184,31 +196,14 @@ def _interrupt(process: SystemCalls, thread: Thread, status: dict[str, str]) -> 
 
 def _take_signal(process: SystemCalls, thread: Thread, mask: int) -> bytes | None:
     """Dequeue one of these signals, and return its siginfo without the real CPU times."""
-    with process.memory.borrow(pack("Q16x", mask)) as at:  # and a timeout of zero
+    with process.memory.borrow(ULONG.pack(mask) + bytes(16)) as at:  # and a timeout of zero
         number = process.tracer.execute(thread, _SIGTIMEDWAIT, at, at + 24, at + 8, 8)
         info = process.memory.read(at + 24, 32)
     return info.ljust(128, b"\0") if number > 0 else None
 
 
-def _sigtimedwait(process: SystemCalls, thread: Thread, signals: int, *rest: int) -> Result:
-    out, timeout_ns = rest[0], process.read_duration(rest[1])
-    deadline_ns = process.now() + timeout_ns
-
-    def attempt() -> Result:
-        if (info := _take_signal(process, thread, _read_mask(process, signals))) is not None:
-            if out:
-                process.memory.write(out, info)
-            return info[0]
-        if (left_ns := deadline_ns - process.now()) <= 0:
-            return process.sleep(thread, 0) or -errno.EAGAIN
-        process.sleep(thread, left_ns)
-        return attempt
-
-    return attempt()
-
-
 class _SignalFd(Emulated):
-    """A real one would show *our* signals whenever we poll the program's epoll descriptor."""
+    """A signalfd. A real one would report the tracer's own signals when the tracer polls it."""
 
     def __init__(
         self,
@@ -235,8 +230,10 @@ class _SignalFd(Emulated):
         if transfer.size < 128:
             return -errno.EINVAL
         if (info := _take_signal(process, thread, self.mask)) is not None:
-            head, value = unpack("3i4x2i", info[:24]), info[24:32]  # si_status is also here
-            return transfer.scatter(pack("5i20x4s4s8s72x", *head, value, value, value))
+            taken = Siginfo.from_buffer_copy(info)
+            record = SignalfdSiginfo(taken.signo, taken.errno, taken.code, taken.pid, taken.uid)
+            record.status = record.int = record.ptr = taken.value
+            return transfer.scatter(bytes(record))
         if not self._descriptors.is_blocking(thread):
             return process.sleep(thread, 0) or -errno.EAGAIN
         self._descriptors.wait(process, thread, select.POLLIN, inf)

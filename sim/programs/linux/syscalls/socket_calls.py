@@ -14,19 +14,26 @@ from collections.abc import Generator
 from functools import partial
 from math import inf
 from select import POLLIN
-from struct import pack, unpack_from
-from typing import TypeAlias, TypeVar
+from typing import Protocol, TypeAlias, TypeVar
 
 from splitbrain.sim.programs.host.running import os_error
-from splitbrain.sim.programs.linux.syscalls.container import Container
-from splitbrain.sim.programs.linux.syscalls.descriptors import Emulated, Transfer
+from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Emulated, Transfer
+from splitbrain.sim.programs.linux.syscalls.signals import Signals
+from splitbrain.sim.programs.linux.tracer.abi import INT, Timespec, timeval_ns
 from splitbrain.sim.programs.linux.tracer.core_calls import Result
 
 T = TypeVar("T")
 Steps: TypeAlias = Generator[None, None, T]
-TIMEVAL_BYTES = 16
-# As plain numbers: an operator on the socket module's flags takes a microsecond.
+# These are plain numbers, because an operator on the socket module's flags takes a microsecond.
 PEEK, TRUNC, DONTWAIT, WAITALL, NOSIGNAL = 0x2, 0x20, 0x40, 0x100, 0x4000
+
+
+class SocketOwner(Protocol):
+    """What sockets need of their `Container`."""
+
+    descriptors: Descriptors
+    signals: Signals
+    root: str
 
 
 def run_steps(steps: Steps[int]) -> Result:
@@ -38,9 +45,9 @@ def run_steps(steps: Steps[int]) -> Result:
     return partial(run_steps, steps)
 
 
-def timeout_option(events: int) -> tuple[int, int]:
-    """Return the level and the name of the option that limits a wait for these poll events."""
-    return socket.SOL_SOCKET, socket.SO_RCVTIMEO if events & POLLIN else socket.SO_SNDTIMEO
+def timeout_option(events: int) -> int:
+    """Return the socket option that limits a wait for these poll events."""
+    return socket.SO_RCVTIMEO if events & POLLIN else socket.SO_SNDTIMEO
 
 
 class Call:
@@ -67,8 +74,7 @@ class Call:
             raise os_error(errno.EAGAIN)
         now_ns = process.now()
         if not self._deadline_ns:
-            seconds, microseconds = unpack_from("qq", timeval)
-            self._deadline_ns = now_ns + (seconds * 10**9 + microseconds * 1000 or inf)
+            self._deadline_ns = now_ns + (timeval_ns(timeval) or inf)
         if now_ns >= self._deadline_ns:
             raise os_error(errno.EAGAIN)
         # After a signal the call would start again, and transfer its first part twice.
@@ -93,15 +99,15 @@ class Call:
 class EmulatedSocket(Emulated):
     """A socket that exists only in the tracer. Addresses and options are in their C form."""
 
-    def __init__(self, container: Container, family: int, kind: int, protocol: int) -> None:
+    def __init__(self, container: SocketOwner, family: int, kind: int, protocol: int) -> None:
         self.container, self.family = container, family
         self.options: dict[tuple[int, int], bytes] = {
-            (socket.SOL_SOCKET, socket.SO_DOMAIN): pack("i", family),
-            (socket.SOL_SOCKET, socket.SO_TYPE): pack("i", kind),
-            (socket.SOL_SOCKET, socket.SO_PROTOCOL): pack("i", protocol),
+            (socket.SOL_SOCKET, socket.SO_DOMAIN): INT.pack(family),
+            (socket.SOL_SOCKET, socket.SO_TYPE): INT.pack(kind),
+            (socket.SOL_SOCKET, socket.SO_PROTOCOL): INT.pack(protocol),
             (socket.SOL_SOCKET, socket.SO_LINGER): bytes(8),
-            (socket.SOL_SOCKET, socket.SO_RCVTIMEO): bytes(TIMEVAL_BYTES),
-            (socket.SOL_SOCKET, socket.SO_SNDTIMEO): bytes(TIMEVAL_BYTES),
+            (socket.SOL_SOCKET, socket.SO_RCVTIMEO): bytes(Timespec()),
+            (socket.SOL_SOCKET, socket.SO_SNDTIMEO): bytes(Timespec()),
         }
 
     def read(self, transfer: Transfer) -> Result:
@@ -115,7 +121,7 @@ class EmulatedSocket(Emulated):
 
     def wait(self, call: Call, events: int) -> Steps[None]:
         """Wait for poll events. Raise EAGAIN if the call must not block, or its time is up."""
-        timeout_ns = call.begin_wait(self.options[timeout_option(events)])
+        timeout_ns = call.begin_wait(self.options[socket.SOL_SOCKET, timeout_option(events)])
         self.container.descriptors.wait(call.process, call.thread, events, timeout_ns)
         yield
 

@@ -11,7 +11,6 @@ from collections.abc import Callable
 from functools import partial
 from select import POLLHUP, POLLIN, POLLOUT, POLLRDHUP
 from selectors import EVENT_READ, EVENT_WRITE
-from struct import pack
 from typing import Any, Generic, TypeVar
 from zlib import crc32
 
@@ -21,7 +20,6 @@ from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
 from splitbrain.sim.programs.host.running import os_error, running
-from splitbrain.sim.programs.linux.syscalls.container import Container
 from splitbrain.sim.programs.linux.syscalls.socket_calls import (
     NOSIGNAL,
     PEEK,
@@ -29,14 +27,16 @@ from splitbrain.sim.programs.linux.syscalls.socket_calls import (
     WAITALL,
     Call,
     EmulatedSocket,
+    SocketOwner,
     Steps,
 )
+from splitbrain.sim.programs.linux.tracer.abi import INT, SockaddrIn, SockaddrIn6, TcpInfo
 from splitbrain.sim.programs.program import Unsupported
 
 T = TypeVar("T")
 S = TypeVar("S", TcpSocket, UdpSocket)
 _SOCKET, _IP, _TCP, _IPV6 = socket.SOL_SOCKET, socket.SOL_IP, socket.SOL_TCP, socket.IPPROTO_IPV6
-_MAX_DATAGRAM = 1 << 16
+_MAX_DATAGRAM, _MSS = 1 << 16, 1460
 _IPV6_NAMES = {bytes(16): ANY, bytes(15) + b"\1": LOOPBACK}
 _IPV6_MAPPED = bytes(10) + b"\xff\xff"
 _RESP_LENGTH = re.compile(rb"[*$]\d+\r\n")
@@ -46,7 +46,7 @@ _KEEPALIVE = {
     (_TCP, socket.TCP_KEEPINTVL): 75,
     (_TCP, socket.TCP_KEEPCNT): 9,
 }
-_DEFAULTS = {**_KEEPALIVE, (_TCP, socket.TCP_MAXSEG): 1460, (_IP, socket.IP_TTL): 64}
+_DEFAULTS = {**_KEEPALIVE, (_TCP, socket.TCP_MAXSEG): _MSS, (_IP, socket.IP_TTL): 64}
 # IP_ADD_MEMBERSHIP, IPV6_JOIN_GROUP and MCAST_JOIN_GROUP
 _MULTICAST = (_IP, 35), (_IPV6, 20), (_IP, 42), (_IPV6, 42)
 # Programs probe for these, and would rely on them: SO_ZEROCOPY, TCP_ULP, UDP_SEGMENT and UDP_GRO.
@@ -70,7 +70,7 @@ class InetSocket(EmulatedSocket, Generic[S]):
     # The host has one loopback address. A socket reports it in the notation that it was last given.
     _names_ipv6_loopback = False
 
-    def __init__(self, container: Container, sock: S, family: int) -> None:
+    def __init__(self, container: SocketOwner, sock: S, family: int) -> None:
         protocol = socket.IPPROTO_TCP if sock.type == socket.SOCK_STREAM else socket.IPPROTO_UDP
         super().__init__(container, family, sock.type, protocol)
         self.sock: S = sock
@@ -116,12 +116,12 @@ class InetSocket(EmulatedSocket, Generic[S]):
         return _IPV6_NAMES[ip], port
 
     def _encode_address(self, address: tuple[Any, ...]) -> bytes:
-        ip, port = address[0], address[1].to_bytes(2)
+        ip, port = address[0], socket.htons(address[1])
         if self.family == socket.AF_INET:
-            return pack("H2s4s8x", socket.AF_INET, port, socket.inet_aton(ip))
+            return bytes(SockaddrIn(self.family, port, tuple(socket.inet_aton(ip))))
         if ip == "::1" and not self._names_ipv6_loopback:
             ip = MAPPED_PREFIX + LOOPBACK
-        return pack("H2s4x16s4x", socket.AF_INET6, port, socket.inet_pton(socket.AF_INET6, ip))
+        return bytes(SockaddrIn6(self.family, port, addr=tuple(socket.inet_pton(self.family, ip))))
 
     def bind(self, address: bytes) -> None:
         self.in_host(self.sock.bind, self._decode_address(address, is_local=True))
@@ -144,11 +144,11 @@ class InetSocket(EmulatedSocket, Generic[S]):
         if key in self.options:
             return self.options[key]
         if key == (_SOCKET, socket.SO_ACCEPTCONN):
-            return pack("i", self.sock.listening)
+            return INT.pack(self.sock.listening)
         if key == (_IP, socket.IP_OPTIONS):
             return b""
         value = self.in_host(self.sock.getsockopt, level, option) or _DEFAULTS.get(key, 0)
-        return pack("i", value) if isinstance(value, int) else value
+        return INT.pack(value) if isinstance(value, int) else value
 
     def set_option(self, level: int, option: int, value: bytes) -> None:
         key = level, option
@@ -202,7 +202,7 @@ class StreamSocket(InetSocket[TcpSocket]):
             state = (
                 _CLOSE_WAIT if connection.eof else _FIN_WAIT2 if connection.shut else _ESTABLISHED
             )
-        return pack("B15xII208x", state, *[_DEFAULTS[_TCP, socket.TCP_MAXSEG]] * 2)
+        return bytes(TcpInfo(state, snd_mss=_MSS, rcv_mss=_MSS))
 
     def connect(self, call: Call) -> Steps[int]:
         address = self._decode_address(call.address)
@@ -235,7 +235,7 @@ class StreamSocket(InetSocket[TcpSocket]):
                 if call.done and sock.connection and sock.connection.ended:
                     return call.done  # the next call reports the error
                 data = transfer.gather(call.done, BUFFER_BYTES)
-                # Answers to a Python program's TLS records differ between replays as those do.
+                # A Python peer's TLS records differ in every run, and so do the answers to them.
                 sock.encrypted = bool(sock.connection and sock.connection.has_received_tls)
                 sock.label = "" if sock.encrypted else label_payload(data)
                 call.done += self.in_host(sock.send, data)

@@ -2,24 +2,22 @@
 
 from __future__ import annotations
 
-import ctypes
 import errno
 import os
 import socket
 from select import POLLIN, POLLOUT
-from struct import pack
 
 from splitbrain.sim.programs.host.running import os_error
 from splitbrain.sim.programs.linux.syscalls.descriptors import PROXY_ADDRESS
 from splitbrain.sim.programs.linux.syscalls.socket_calls import (
     PEEK,
-    TIMEVAL_BYTES,
     WAITALL,
     Call,
     Steps,
     timeout_option,
 )
-from splitbrain.sim.programs.linux.tracer.bindings import libc
+from splitbrain.sim.programs.linux.tracer.abi import INT
+from splitbrain.sim.programs.linux.tracer.bindings import get_socket_option
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 
@@ -41,13 +39,13 @@ def execute_when_ready(call: Call, root: str, events: int, *replacement: int) ->
         _check_destination(call, root)
         was_blocking = os.get_blocking(copy)
         os.set_blocking(copy, False)
-        result: int = process.tracer.execute(thread, *replacement)
+        result = process.tracer.execute(thread, *replacement)
         os.set_blocking(copy, was_blocking)
         if result >= 0:
             return result
         if result != -errno.EAGAIN:
             raise os_error(-result)
-        timeout_ns = call.begin_wait(_get_option(copy, *timeout_option(events), TIMEVAL_BYTES))
+        timeout_ns = call.begin_wait(get_socket_option(copy, timeout_option(events)))
         if call.address:  # poll does not tell when a named receiver has room again
             process.sleep(thread, min(timeout_ns, _RETRY_NS))
         else:
@@ -59,8 +57,8 @@ def transfer_all(call: Call, root: str, events: int, *first: int) -> Steps[int]:
     """Execute the call ``first``, and then send or receive what a blocking call must add to it."""
     call.done = yield from execute_when_ready(call, root, events, *first)
     if events == POLLIN:
-        kind = _get_option(call.thread.descriptors[0], socket.SOL_SOCKET, socket.SO_TYPE, 4)
-        if call.flags & (WAITALL | PEEK) != WAITALL or kind != pack("i", socket.SOCK_STREAM):
+        kind = get_socket_option(call.thread.descriptors[0], socket.SO_TYPE)
+        if call.flags & (WAITALL | PEEK) != WAITALL or kind != INT.pack(socket.SOCK_STREAM):
             return call.done
     number, count = NUMBERS["sendto" if events == POLLOUT else "recvfrom"], call.done
     try:
@@ -93,9 +91,3 @@ def _check_destination(call: Call, root: str) -> None:
     process.tracer.execute(thread, NUMBERS["close"], number)
     if all(device != os.stat(root + folder).st_dev for folder in WRITABLE):
         raise os_error(errno.ENOENT)
-
-
-def _get_option(copy: int, level: int, option: int, size: int) -> bytes:
-    value = ctypes.create_string_buffer(size)
-    libc().getsockopt(copy, level, option, value, ctypes.byref(ctypes.c_int(size)))
-    return value.raw

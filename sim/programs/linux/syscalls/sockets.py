@@ -6,30 +6,28 @@ sockets are real, and other families do not exist.
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import os
 import socket
 import stat
-import termios
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from select import POLLIN, POLLOUT
-from struct import pack, unpack, unpack_from
-from typing import Any
 
-from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
 from splitbrain.sim.programs.host.running import os_error
 from splitbrain.sim.programs.linux.syscalls import socket_interfaces, socket_unix
-from splitbrain.sim.programs.linux.syscalls.container import Container
 from splitbrain.sim.programs.linux.syscalls.descriptors import Transfer
 from splitbrain.sim.programs.linux.syscalls.socket_calls import (
     DONTWAIT,
     TRUNC,
     Call,
     EmulatedSocket,
+    SocketOwner,
     Steps,
     run_steps,
 )
@@ -38,7 +36,9 @@ from splitbrain.sim.programs.linux.syscalls.socket_inet import (
     InetSocket,
     StreamSocket,
 )
-from splitbrain.sim.programs.linux.tracer.bindings import R9, When, signed
+from splitbrain.sim.programs.linux.tracer import abi
+from splitbrain.sim.programs.linux.tracer.abi import INT, LONG, Mmsghdr, Msghdr
+from splitbrain.sim.programs.linux.tracer.bindings import R9, signed
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
 from splitbrain.sim.programs.program import Unsupported
@@ -46,76 +46,48 @@ from splitbrain.sim.programs.program import Unsupported
 _TYPE_BITS, _FLAG_BITS = 0xF, int(socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
 _OOB, _ERRQUEUE, _WAITFORONE, _FASTOPEN = 0x1, 0x2000, 0x10000, 0x20000000
 _MAX_ADDRESS, _MAX_OPTION, _MAX_MESSAGES = 128, 4096, 1024
-# The offsets of fields in a ``struct mmsghdr``, which begins with a ``struct msghdr``.
-_NAME_LENGTH, _CONTROL_LENGTH, _MESSAGE_LENGTH, _MMSGHDR_BYTES = 8, 40, 56, 64
 _SENDTO, _RECVFROM = NUMBERS["sendto"], NUMBERS["recvfrom"]
 
 
-class Sockets:
-    """Adds the handlers of the socket calls to a container."""
+def _find(sockets: Sockets, process: SystemCalls, thread: Thread, fd: int) -> EmulatedSocket | None:
+    """Return the emulated socket of a descriptor, or None if the descriptor is real."""
+    found = sockets.descriptors.find(process, thread, fd)
+    if found is None or isinstance(found, EmulatedSocket):
+        return found
+    raise os_error(errno.ENOTSOCK)
 
-    def __init__(self, host: Host, container: Container) -> None:
-        self._net, self._container, self._descriptors = host.net, container, container.descriptors
-        may_block: dict[str, Callable[..., Steps[int]]] = {
-            "connect": self._connect,
-            "accept": lambda sock, call, *rest: self._accept(sock, call, *rest[:3], 0),
-            "accept4": self._accept,
-            "sendto": self._sendto,
-            "recvfrom": self._recvfrom,
-            "sendfile": _sendfile,
-            "sendmsg": partial(self._transfer_message, POLLOUT),
-            "recvmsg": partial(self._transfer_message, POLLIN),
-            "sendmmsg": partial(self._transfer_messages, POLLOUT),
-            "recvmmsg": partial(self._transfer_messages, POLLIN),
-        }
-        never_block: dict[str, Callable[..., None]] = {
-            "bind": self._bind,
-            "listen": self._listen,
-            "shutdown": _shutdown,
-            "getsockname": _getsockname,
-            "getpeername": _getpeername,
-            "getsockopt": _getsockopt,
-            "setsockopt": _setsockopt,
-        }
-        handlers: dict[str, Handler] = {
-            **{name: partial(self._start_call, one) for name, one in may_block.items()},
-            **{name: partial(self._emulate_call, one) for name, one in never_block.items()},
-            "socket": self._socket,
-            "socketpair": _socketpair,
-            "ioctl": self._ioctl,
-        }
-        requests = termios.FIONREAD, termios.TIOCOUTQ, *socket_interfaces.IOCTLS
-        container.add_handlers(
-            {NUMBERS[name]: handler for name, handler in handlers.items()},
-            {NUMBERS["ioctl"]: When(1, values=requests)},
-        )
 
-    # -- dispatch -------------------------------------------------------------------------
+def _may_block(method: Callable[..., Steps[int]]) -> Handler:
+    """Make a handler of a method that takes the result of `_find`, a `Call` and all arguments."""
 
-    def _find(self, process: SystemCalls, thread: Thread, descriptor: int) -> EmulatedSocket | None:
-        """Return the emulated socket of a descriptor, or None if the descriptor is real."""
-        found = self._descriptors.find(process, thread, descriptor)
-        if found is None or isinstance(found, EmulatedSocket):
-            return found
-        raise os_error(errno.ENOTSOCK)
+    def handler(self: Sockets, process: SystemCalls, thread: Thread, *rest: int) -> Result:
+        sock = _find(self, process, thread, rest[0])
+        return run_steps(method(self, sock, Call(Transfer(process, thread, ())), *rest))
 
-    def _start_call(
-        self, steps: Callable[..., Steps[int]], process: SystemCalls, thread: Thread, *rest: int
-    ) -> Result:
-        sock = self._find(process, thread, rest[0])
-        return run_steps(steps(sock, Call(Transfer(process, thread, ())), *rest))
+    return handler
 
-    def _emulate_call(
-        self, action: Callable[..., None], process: SystemCalls, thread: Thread, *rest: int
-    ) -> int | None:
-        if (sock := self._find(process, thread, rest[0])) is None:
+
+def _if_emulated(method: Callable[..., None]) -> Handler:
+    """Make a handler of a method that never blocks. The kernel handles the call on real sockets."""
+
+    def handler(self: Sockets, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        if (sock := _find(self, process, thread, fd)) is None:
             return None
-        action(sock, process, *rest[1:])
+        method(self, sock, process, *rest)
         return 0
+
+    return handler
+
+
+class Sockets:
+    """Handles the socket calls of one container."""
+
+    def __init__(self, net: Net, container: SocketOwner) -> None:
+        self._net, self._container, self.descriptors = net, container, container.descriptors
 
     # -- creating and connecting ----------------------------------------------------------
 
-    def _socket(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
+    def socket(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
         family, flags, protocol = map(signed, arguments[:3])
         kind, container = flags & _TYPE_BITS, self._container
         new: EmulatedSocket
@@ -133,18 +105,24 @@ class Sockets:
             new = DatagramSocket(container, UdpSocket(self._net), family)
         else:
             return -errno.EPERM if kind == socket.SOCK_RAW else -errno.EPROTONOSUPPORT
-        return self._descriptors.open(process, thread, new, flags)
+        return self.descriptors.open(process, thread, new, flags)
 
-    def _bind(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-        self._descriptors.collect_closed()  # a close does not stop, but it may have freed the port
+    def socketpair(self, process: SystemCalls, thread: Thread, family: int, *_: int) -> int | None:
+        return None if signed(family) == socket.AF_UNIX else -errno.EOPNOTSUPP
+
+    @_if_emulated
+    def bind(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+        self.descriptors.collect_closed()  # a close does not stop, but it may have freed the port
         sock.bind(_read_address(process, rest[0], rest[1]))
 
-    def _listen(self, sock: EmulatedSocket, *_: object) -> None:
-        self._descriptors.collect_closed()
+    @_if_emulated
+    def listen(self, sock: EmulatedSocket, *_: object) -> None:
+        self.descriptors.collect_closed()
         inet = _require_inet(sock)
         inet.in_host(inet.sock.listen)
 
-    def _connect(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+    @_may_block
+    def connect(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
         call.address = _read_address(call.process, rest[1], rest[2])
         if sock is None:
             return socket_unix.execute_when_ready(call, self._container.root, POLLOUT)
@@ -156,10 +134,16 @@ class Sockets:
         if not isinstance(sock, StreamSocket):
             return -errno.EOPNOTSUPP
         accepted = yield from sock.accept(call)
-        number = self._descriptors.open(call.process, call.thread, accepted, rest[3])
+        number = self.descriptors.open(call.process, call.thread, accepted, rest[3])
         if number >= 0 and rest[1]:
             _write_address(call.process, accepted.peer_address(), rest[1], rest[2])
         return number
+
+    accept4 = _may_block(_accept)
+
+    @_may_block
+    def accept(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+        return self._accept(sock, call, *rest[:3], 0)
 
     # -- sending and receiving ------------------------------------------------------------
 
@@ -174,13 +158,15 @@ class Sockets:
             raise os_error(errno.EAGAIN if events == POLLIN else errno.EOPNOTSUPP)
         return sock.receive(call) if events == POLLIN else sock.send(call)
 
-    def _sendto(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+    @_may_block
+    def sendto(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
         (_, buffer, size, call.flags, address), length = rest, call.thread.registers[R9]
         call.transfer = Transfer(call.process, call.thread, [(buffer, size)])
         call.address = _read_address(call.process, address, length)
         return self._transfer(sock, call, POLLOUT, _SENDTO, *rest, length)
 
-    def _recvfrom(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+    @_may_block
+    def recvfrom(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
         (_, buffer, size, call.flags, out), length = rest, call.thread.registers[R9]
         call.transfer = Transfer(call.process, call.thread, [(buffer, size)])
         count = yield from self._transfer(sock, call, POLLIN, _RECVFROM, *rest, length)
@@ -189,25 +175,26 @@ class Sockets:
         return count
 
     def _transfer_message(
-        self, events: int, sock: EmulatedSocket | None, call: Call, *rest: int
+        self, sock: EmulatedSocket | None, call: Call, *rest: int, events: int
     ) -> Steps[int]:
         """Handle ``sendmsg`` or ``recvmsg``. An emulated socket has no ancillary data."""
         (descriptor, header, flags), process = rest[:3], call.process
-        name, length, vectors, count = unpack("PiPq", process.memory.read(header, 32))
-        transfer = Transfer.of_vectors(process, call.thread, vectors, count)
+        message = process.memory.load(Msghdr, header)
+        transfer = Transfer.of_vectors(process, call.thread, message.iov, message.iovlen)
         call = Call(transfer, flags, can_restart=not call.done)
         if events == POLLOUT:
-            call.address = _read_address(process, name, min(length, _MAX_ADDRESS))
+            call.address = _read_address(process, message.name, min(message.namelen, _MAX_ADDRESS))
         number = NUMBERS["sendmsg" if events == POLLOUT else "recvmsg"]
         size = yield from self._transfer(sock, call, events, number, descriptor, header, flags)
         if sock is not None and events == POLLIN:
-            if name:
-                _write_address(process, call.address, name, header + _NAME_LENGTH)
-            process.memory.write(header + _CONTROL_LENGTH, pack("Qi", 0, call.is_truncated * TRUNC))
+            if message.name:
+                _write_address(process, call.address, message.name, header + Msghdr.namelen.offset)
+            control_and_flags = LONG.pack(0) + INT.pack(call.is_truncated * TRUNC)
+            process.memory.write(header + Msghdr.controllen.offset, control_and_flags)
         return size
 
     def _transfer_messages(
-        self, events: int, sock: EmulatedSocket | None, call: Call, *rest: int
+        self, sock: EmulatedSocket | None, call: Call, *rest: int, events: int
     ) -> Steps[int]:
         """Handle ``sendmmsg`` or ``recvmmsg``. As on Linux, a timeout does not end a wait."""
         (descriptor, header, count, flags), process = rest[:4], call.process
@@ -215,9 +202,9 @@ class Sockets:
         try:
             while call.done < min(count & 0xFFFFFFFF, _MAX_MESSAGES):
                 arguments = descriptor, header, flags & ~_WAITFORONE
-                size = yield from self._transfer_message(events, sock, call, *arguments)
-                process.memory.write(header + _MESSAGE_LENGTH, pack("I", size))
-                call.done, header = call.done + 1, header + _MMSGHDR_BYTES
+                size = yield from self._transfer_message(sock, call, *arguments, events=events)
+                process.memory.write(header + Mmsghdr.len.offset, INT.pack(size))
+                call.done, header = call.done + 1, header + ctypes.sizeof(Mmsghdr)
                 flags |= DONTWAIT if flags & _WAITFORONE else 0
                 if process.now() >= deadline_ns:
                     break
@@ -225,21 +212,77 @@ class Sockets:
             return call.result_after(error)
         return call.done
 
-    def _ioctl(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
+    sendmsg = _may_block(partial(_transfer_message, events=POLLOUT))
+    recvmsg = _may_block(partial(_transfer_message, events=POLLIN))
+    sendmmsg = _may_block(partial(_transfer_messages, events=POLLOUT))
+    recvmmsg = _may_block(partial(_transfer_messages, events=POLLIN))
+
+    @_may_block
+    def sendfile(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
+        (_, source, position, count, _), process = rest, call.process
+        file = process.copy_descriptor(call.thread, source)
+        if not isinstance(sock, StreamSocket) or not stat.S_ISREG(
+            (status := os.fstat(file)).st_mode
+        ):
+            return -errno.EINVAL  # which makes programs fall back on read and write
+        if position:
+            (start,) = LONG.unpack(process.memory.read(position, 8))
+        else:
+            start = os.lseek(file, 0, os.SEEK_CUR)
+        if (size := min(count % (1 << 64), status.st_size - start)) <= 0:
+            return 0
+        sent = yield from sock.send(
+            Call(_FileTransfer(process, call.thread, [(start, size)], file))
+        )
+        if position:
+            process.memory.write(position, LONG.pack(start + sent))
+        else:
+            os.lseek(file, sent, os.SEEK_CUR)
+        return sent
+
+    # -- state and options ----------------------------------------------------------------
+
+    @_if_emulated
+    def shutdown(self, sock: EmulatedSocket, process: SystemCalls, how: int, *_: int) -> None:
+        inet = _require_inet(sock)
+        inet.in_host(inet.sock.shutdown, signed(how))
+
+    @_if_emulated
+    def getsockname(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+        _write_address(process, sock.local_address(), rest[0], rest[1])
+
+    @_if_emulated
+    def getpeername(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+        _write_address(process, _require_inet(sock).peer_address(), rest[0], rest[1])
+
+    @_if_emulated
+    def getsockopt(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+        level, option, out, length = rest
+        value = sock.get_option(signed(level), signed(option))[: _read_length(process, length)]
+        process.memory.write(out, value)
+        process.memory.write(length, INT.pack(len(value)))
+
+    @_if_emulated
+    def setsockopt(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
+        level, option, value, size = rest
+        data = process.memory.read(value, min(size & 0xFFFFFFFF, _MAX_OPTION))
+        sock.set_option(signed(level), signed(option), data)
+
+    def ioctl(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
         descriptor, request, out = arguments[0], signed(arguments[1]), arguments[2]
-        sock = self._descriptors.find(process, thread, descriptor)
-        if request in socket_interfaces.IOCTLS:  # any socket will do for these
+        sock = self.descriptors.find(process, thread, descriptor)
+        if request in abi.INTERFACE_IOCTLS:  # any socket will do for these
             return socket_interfaces.answer_ioctl(self._net.ip, process.memory, request, out)
         if sock is None:
             return None
         if not isinstance(sock, InetSocket):
             return -errno.ENOTTY
-        process.memory.write(out, pack("i", sock.queued_bytes(request == termios.FIONREAD)))
+        process.memory.write(out, INT.pack(sock.queued_bytes(request == abi.FIONREAD)))
         return 0
 
 
-def _require_inet(sock: EmulatedSocket) -> InetSocket[Any]:
-    if not isinstance(sock, InetSocket):
+def _require_inet(sock: EmulatedSocket) -> StreamSocket | DatagramSocket:
+    if not isinstance(sock, StreamSocket | DatagramSocket):
         raise os_error(errno.EOPNOTSUPP)
     return sock
 
@@ -254,57 +297,8 @@ class _FileTransfer(Transfer):
         return b"".join(os.pread(self.file, size, at) for at, size in self.ranges(start, limit))
 
 
-def _sendfile(sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
-    (_, source, position, count, _), process = rest, call.process
-    file = process.copy_descriptor(call.thread, source)
-    if not isinstance(sock, StreamSocket) or not stat.S_ISREG((status := os.fstat(file)).st_mode):
-        return -errno.EINVAL  # which makes programs fall back on read and write
-    if position:
-        (start,) = unpack("q", process.memory.read(position, 8))
-    else:
-        start = os.lseek(file, 0, os.SEEK_CUR)
-    if (size := min(count % (1 << 64), status.st_size - start)) <= 0:
-        return 0
-    sent = yield from sock.send(Call(_FileTransfer(process, call.thread, [(start, size)], file)))
-    if position:
-        process.memory.write(position, pack("q", start + sent))
-    else:
-        os.lseek(file, sent, os.SEEK_CUR)
-    return sent
-
-
-def _socketpair(process: SystemCalls, thread: Thread, family: int, *_: int) -> int | None:
-    return None if signed(family) == socket.AF_UNIX else -errno.EOPNOTSUPP
-
-
-def _shutdown(sock: EmulatedSocket, process: SystemCalls, how: int, *_: int) -> None:
-    inet = _require_inet(sock)
-    inet.in_host(inet.sock.shutdown, signed(how))
-
-
-def _getsockname(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-    _write_address(process, sock.local_address(), rest[0], rest[1])
-
-
-def _getpeername(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-    _write_address(process, _require_inet(sock).peer_address(), rest[0], rest[1])
-
-
-def _getsockopt(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-    level, option, out, length = rest
-    value = sock.get_option(signed(level), signed(option))[: _read_length(process, length)]
-    process.memory.write(out, value)
-    process.memory.write(length, pack("i", len(value)))
-
-
-def _setsockopt(sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-    level, option, value, size = rest
-    data = process.memory.read(value, min(size & 0xFFFFFFFF, _MAX_OPTION))
-    sock.set_option(signed(level), signed(option), data)
-
-
 def _read_length(process: SystemCalls, address: int) -> int:
-    length: int = unpack_from("i", process.memory.read(address, 4))[0]
+    length: int = INT.unpack(process.memory.read(address, 4))[0]
     if length < 0:
         raise os_error(errno.EINVAL)
     return length
@@ -319,4 +313,4 @@ def _read_address(process: SystemCalls, address: int, length: int) -> bytes:
 def _write_address(process: SystemCalls, address: bytes, out: int, length: int) -> None:
     """Store as much of an address as fits, and its full length."""
     process.memory.write(out, address[: _read_length(process, length)])
-    process.memory.write(length, pack("i", len(address)))
+    process.memory.write(length, INT.pack(len(address)))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 import errno
 import fcntl
 import os
@@ -16,11 +15,10 @@ from functools import partial
 from math import inf
 
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Transfer
-from splitbrain.sim.programs.linux.tracer.bindings import libc
-from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.abi import timeval_ns
+from splitbrain.sim.programs.linux.tracer.bindings import get_socket_option
 from splitbrain.sim.programs.linux.tracer.core_calls import (
     RANDOM_DEVICES,
-    Handler,
     Result,
     SystemCalls,
     Thread,
@@ -56,14 +54,17 @@ class Streams:
         self._outputs = {os.fstat(stdout).st_ino: "stdout", os.fstat(stderr).st_ino: "stderr"}
         self._unfinished = dict.fromkeys(self._outputs.values(), b"")
 
-    def handlers(self) -> dict[int, Handler]:
-        """Return the handlers."""
-        return {
-            NUMBERS["read"]: partial(_with_buffer, self._read),
-            NUMBERS["readv"]: partial(_with_vectors, self._read),
-            NUMBERS["write"]: partial(_with_buffer, self._write),
-            NUMBERS["writev"]: partial(_with_vectors, self._write),
-        }
+    def read(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        return self._read(Transfer(process, thread, [(rest[0], rest[1])]), fd)
+
+    def readv(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        return self._read(Transfer.of_vectors(process, thread, rest[0], rest[1]), fd)
+
+    def write(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        return self._write(Transfer(process, thread, [(rest[0], rest[1])]), fd)
+
+    def writev(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        return self._write(Transfer.of_vectors(process, thread, rest[0], rest[1]), fd)
 
     def feed_stdin(self) -> bool:
         """Pass on as much input as the pipe takes, and return whether that was any."""
@@ -90,7 +91,9 @@ class Streams:
             return None
         if fcntl.fcntl(copy, fcntl.F_GETFL) & os.O_WRONLY:  # it would never become readable
             return -errno.EBADF
-        timeout_ns = _receive_timeout_ns(copy) if stat.S_ISSOCK(status.st_mode) else inf
+        timeout_ns = inf
+        if stat.S_ISSOCK(status.st_mode):
+            timeout_ns = timeval_ns(get_socket_option(copy, socket.SO_RCVTIMEO)) or inf
         thread.wake(None)
         return process.block_unless_readable(thread, descriptor, timeout_ns=timeout_ns)
 
@@ -115,27 +118,6 @@ class Streams:
         self._unfinished[stream] = rest
         for line in lines:
             self._on_line(stream, line.decode(errors="backslashreplace").removesuffix("\r"))
-
-
-_Transferring = Callable[[Transfer, int], Result]
-
-
-def _with_buffer(
-    call: _Transferring, process: SystemCalls, thread: Thread, descriptor: int, *rest: int
-) -> Result:
-    return call(Transfer(process, thread, [(rest[0], rest[1])]), descriptor)
-
-
-def _with_vectors(
-    call: _Transferring, process: SystemCalls, thread: Thread, descriptor: int, *rest: int
-) -> Result:
-    return call(Transfer.of_vectors(process, thread, rest[0], rest[1]), descriptor)
-
-
-def _receive_timeout_ns(copy: int) -> float:
-    value, size = (ctypes.c_long * 2)(), ctypes.c_int(16)  # a timeval
-    libc().getsockopt(copy, socket.SOL_SOCKET, socket.SO_RCVTIMEO, value, ctypes.byref(size))
-    return int(value[0] * 10**9 + value[1] * 1000) or inf
 
 
 def _write_without_blocking(transfer: Transfer, copy: int, done: int) -> Result:

@@ -10,13 +10,12 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import count
 from math import inf
-from struct import pack, unpack
 
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Emulated, Transfer
 from splitbrain.sim.programs.linux.syscalls.signals import Signals
+from splitbrain.sim.programs.linux.tracer.abi import INT, ULONG, Itimerspec, Sigevent, timespec
 from splitbrain.sim.programs.linux.tracer.bindings import read_task_status, signed
-from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
-from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, SystemCalls, Thread
+from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS
 
 _NS = 10**9
@@ -39,26 +38,6 @@ class Timers:
         self._signals, self._descriptors = signals, descriptors
         self._armed: dict[_Timer, None] = {}
         self._of_process: dict[SystemCalls, dict[int, _Timer]] = {}  # by id; negative for itimers
-
-    def handlers(self) -> dict[int, Handler]:
-        """Return the handlers."""
-        return {
-            NUMBERS["alarm"]: self._alarm,
-            NUMBERS["setitimer"]: self._setitimer,
-            NUMBERS["getitimer"]: lambda p, t, kind, out, *_: self._setitimer(p, t, kind, 0, out),
-            NUMBERS["timer_create"]: self._timer_create,
-            NUMBERS["timer_delete"]: self._timer_delete,
-            NUMBERS["timer_getoverrun"]: lambda *_: 0,
-            NUMBERS["timer_settime"]: self._timer_settime,
-            NUMBERS["timer_gettime"]: lambda p, t, timer_id, out, *_: self._timer_settime(
-                p, t, timer_id, 0, 0, out
-            ),
-            NUMBERS["timerfd_create"]: self._timerfd_create,
-            NUMBERS["timerfd_settime"]: self._timerfd_settime,
-            NUMBERS["timerfd_gettime"]: lambda p, t, fd, out, *_: self._timerfd_settime(
-                p, t, fd, 0, 0, out
-            ),
-        }
 
     def next_deadline_ns(self) -> float:
         """Return the time of the next expiration, which may be inf."""
@@ -105,9 +84,8 @@ class Timers:
         setting = [process.read_duration(at, unit_ns) for at in (new, new + 16)] if new else None
         if old:
             left_ns = 0 if timer.deadline_ns == inf else max(unit_ns, timer.deadline_ns - now_ns)
-            durations = (int(one) // unit_ns for one in (timer.interval_ns, left_ns))
-            fields = (part for one in durations for part in divmod(one, _NS // unit_ns))
-            process.memory.write(old, pack("4q", *fields))
+            durations = (timespec(int(one), unit_ns) for one in (timer.interval_ns, left_ns))
+            process.memory.write(old, Itimerspec(*durations))
         if setting:
             timer.interval_ns, value_ns = int(setting[0]), setting[1]
             start_ns, is_absolute = now_ns, bool(flags & 1)  # TIMER_ABSTIME
@@ -122,7 +100,7 @@ class Timers:
         new = _Timer(clock, lambda _: self._signals.send_timer_signal(process, signal.SIGALRM))
         return self._of_process.setdefault(process, {}).setdefault(-1 - kind, new)
 
-    def _alarm(self, process: SystemCalls, thread: Thread, seconds: int, *_: int) -> int:
+    def alarm(self, process: SystemCalls, thread: Thread, seconds: int, *_: int) -> int:
         timer, now_ns = self._itimer(process, signal.ITIMER_REAL), process.now()
         left_s = (
             0 if timer.deadline_ns == inf else max(1, round((timer.deadline_ns - now_ns) / _NS))
@@ -131,52 +109,55 @@ class Timers:
         self._arm(timer, now_ns + ((seconds & 0xFFFFFFFF) * _NS or inf))
         return left_s
 
-    def _setitimer(self, process: SystemCalls, thread: Thread, kind: int, *rest: int) -> int:
+    def setitimer(self, process: SystemCalls, thread: Thread, kind: int, *rest: int) -> int:
         return self._set(process, self._itimer(process, signed(kind)), 0, rest[0], rest[1], 1000)
 
-    def _timer_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
-        event, out = rest[:2]
-        value, number, how, inner_id = (
-            unpack("q3i", process.memory.read(event, 20)) if event else (0, signal.SIGALRM, 0, 0)
-        )
+    def getitimer(self, process: SystemCalls, thread: Thread, kind: int, out: int, *_: int) -> int:
+        return self.setitimer(process, thread, kind, 0, out)
+
+    def timer_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
+        address, out = rest[:2]
+        event = process.memory.load(Sigevent, address) if address else Sigevent(0, signal.SIGALRM)
 
         def expire(times: int) -> None:
-            if how == _SIGEV_THREAD_ID:
+            if event.notify == _SIGEV_THREAD_ID:
                 for one in process.threads:
-                    if read_task_status(one.id)["NSpid"].split()[-1] == str(inner_id):
-                        self._signals.send_timer_signal(process, number, value, one)
-            elif how != _SIGEV_NONE:
-                self._signals.send_timer_signal(process, number, value)
+                    if read_task_status(one.id)["NSpid"].split()[-1] == str(event.thread_id):
+                        self._signals.send_timer_signal(process, event.signo, event.value, one)
+            elif event.notify != _SIGEV_NONE:
+                self._signals.send_timer_signal(process, event.signo, event.value)
 
         timers = self._of_process.setdefault(process, {})
         timer_id = next(one for one in count() if one not in timers)
         timers[timer_id] = _Timer(signed(clock), expire)
-        process.memory.write(out, pack("i", timer_id))
+        process.memory.write(out, INT.pack(timer_id))
         return 0
 
     def _posix_timer(self, process: SystemCalls, timer_id: int) -> _Timer:
-        if (
-            signed(timer_id) < 0
-            or (timer := self._of_process.get(process, {}).get(signed(timer_id))) is None
-        ):
+        timer = self._of_process.get(process, {}).get(signed(timer_id))
+        if timer is None or signed(timer_id) < 0:
             raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
         return timer
 
-    def _timer_delete(self, process: SystemCalls, thread: Thread, timer_id: int, *_: int) -> int:
+    def timer_delete(self, process: SystemCalls, thread: Thread, timer_id: int, *_: int) -> int:
         self._arm(self._posix_timer(process, timer_id), inf)
         del self._of_process[process][signed(timer_id)]
         return 0
 
-    def _timer_settime(
-        self, process: SystemCalls, thread: Thread, timer_id: int, *rest: int
-    ) -> int:
+    def timer_settime(self, process: SystemCalls, thread: Thread, timer_id: int, *rest: int) -> int:
         return self._set(process, self._posix_timer(process, timer_id), *rest[:3])
 
-    def _timerfd_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
+    def timer_gettime(self, process: SystemCalls, thread: Thread, timer_id: int, *rest: int) -> int:
+        return self.timer_settime(process, thread, timer_id, 0, 0, rest[0])
+
+    def timerfd_gettime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
+        return self.timerfd_settime(process, thread, fd, 0, 0, rest[0])
+
+    def timerfd_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
         new = _TimerFd(signed(clock), self._descriptors, partial(self._arm, deadline_ns=inf))
         return self._descriptors.open(process, thread, new, rest[0])
 
-    def _timerfd_settime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
+    def timerfd_settime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
         if not isinstance(found := self._descriptors.find(process, thread, fd), _TimerFd):
             return -errno.EINVAL
         self._set(process, found.timer, *rest[:3])
@@ -204,7 +185,7 @@ class _TimerFd(Emulated):
             return -errno.EINVAL
         if self.expirations:
             times, self.expirations = self.expirations, 0
-            return transfer.scatter(pack("Q", times))
+            return transfer.scatter(ULONG.pack(times))
         if not self._descriptors.is_blocking(transfer.thread):
             return transfer.process.sleep(transfer.thread, 0) or -errno.EAGAIN
         self._descriptors.wait(transfer.process, transfer.thread, select.POLLIN)

@@ -8,9 +8,11 @@ import os
 import signal
 from collections.abc import Callable, Collection, Mapping
 from functools import cache
-from struct import pack
+from socket import SOL_SOCKET
 from typing import NamedTuple
 
+from splitbrain.sim.programs.linux.tracer.abi import SockFilter, SockFprog
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.program import Unsupported
 
 TRACEME, CONT, GETREGS, SETREGS, SETOPTIONS, GETEVENTMSG = 0, 7, 12, 13, 0x4200, 0x4201
@@ -32,7 +34,7 @@ _RET_ALLOW, _RET_TRACE, _RET_ERRNO = 0x7FFF0000, 0x7FF00000, 0x50000
 _PR_SET_PDEATHSIG, _PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS, _MODE_FILTER = 1, 22, 38, 2
 _ADDR_NO_RANDOMIZE = 0x40000
 _STICKY_TIMEOUTS = 0x4000000  # or select would subtract real time from its timeout argument
-_PIDFD_OPEN, _PIDFD_GETFD = 434, 438
+_PIDFD_GETFD = NUMBERS["pidfd_getfd"]
 
 
 @cache
@@ -57,7 +59,7 @@ def ptrace(request: int, thread: int, data: object, address: int | None = None) 
 
 def open_pidfd(pid: int) -> int:
     """Open a pidfd. Python builds for old C libraries lack ``os.pidfd_open``."""
-    pidfd: int = libc().syscall(_PIDFD_OPEN, pid, 0)
+    pidfd: int = libc().syscall(NUMBERS["pidfd_open"], pid, 0)
     if pidfd < 0:
         raise _unsupported_error("pidfd_open")
     return pidfd
@@ -69,6 +71,13 @@ def duplicate_child_fd(pidfd: int, descriptor: int) -> int | None:
     if copy < 0 and ctypes.get_errno() != errno.EBADF:
         raise _unsupported_error("pidfd_getfd")
     return copy if copy >= 0 else None
+
+
+def get_socket_option(descriptor: int, option: int) -> bytes:
+    """Read an option of up to 16 bytes at the level SOL_SOCKET, without a socket object."""
+    value, size = ctypes.create_string_buffer(16), ctypes.c_int(16)
+    libc().getsockopt(descriptor, SOL_SOCKET, option, value, ctypes.byref(size))
+    return value.raw[: size.value]
 
 
 def signed(register: int) -> int:
@@ -83,7 +92,7 @@ def read_task_status(thread: int) -> dict[str, str]:
 
 
 class When(NamedTuple):
-    """A condition on a system call: its argument has one of ``any_bits`` or of ``values``."""
+    """A condition on an argument of a call: it has one of ``any_bits``, or is in ``values``."""
 
     argument: int
     any_bits: int = 0
@@ -121,7 +130,7 @@ def build_filter(
 ) -> bytes:
     """Build the code of a seccomp filter. The arguments are those of `child_setup`."""
     rules = _filter_rules(traced, absent, allowed, conditions or {})
-    return b"".join(pack("HBBI", *rule) for rule in rules)
+    return b"".join(bytes(SockFilter(*rule)) for rule in rules)
 
 
 def child_setup(
@@ -140,7 +149,7 @@ def child_setup(
     personality, trace, prctl = libc().personality, libc().ptrace, libc().prctl
 
     def enable_tracing_in_child() -> None:
-        program = pack("HP", len(code) // 8, ctypes.addressof(code))
+        program = bytes(SockFprog(len(code) // 8, ctypes.addressof(code)))
         if (
             prctl(_PR_SET_PDEATHSIG, int(signal.SIGKILL), 0, 0, 0)
             or personality(_ADDR_NO_RANDOMIZE | _STICKY_TIMEOUTS) < 0

@@ -47,8 +47,8 @@ landlock_restrict_self memfd_secret process_mrelease futex_waitv set_mempolicy_h
 fchmodat2 map_shadow_stack futex_wake futex_wait futex_requeue statmount listmount lsm_get_self_attr
 lsm_set_self_attr lsm_list_modules mseal
 """
-_NAMES = dict(enumerate(_FROM_0.split())) | dict(enumerate(_FROM_424.split(), 424))
-NUMBERS = {name: number for number, name in _NAMES.items()}
+NAMES = dict(enumerate(_FROM_0.split())) | dict(enumerate(_FROM_424.split(), 424))
+NUMBERS = {name: number for number, name in NAMES.items()}
 
 
 def numbers_of(names: str) -> list[int]:
@@ -58,4 +58,4 @@ def numbers_of(names: str) -> list[int]:
 
 def name_of_call(number: int) -> str:
     """Describe a call for a message, as in ``1 (write)``."""
-    return f"{number} ({_NAMES[number]})" if number in _NAMES else str(number)
+    return f"{number} ({NAMES[number]})" if number in NAMES else str(number)

@@ -1,4 +1,4 @@
-"""The system calls that involve time, waiting or randomness.
+"""Traced threads and processes, and their system calls that involve time, waiting or randomness.
 
 A handler gets the thread and the call's first five arguments. It returns the result, or None to
 let the kernel execute the call. If it makes the thread wait, the result is that of a timeout, or a
@@ -7,6 +7,7 @@ let the kernel execute the call. If it makes the thread wait, the result is that
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import os
 import posix
@@ -18,10 +19,11 @@ from contextlib import suppress
 from math import inf
 from operator import attrgetter
 from random import Random
-from struct import iter_unpack, pack, unpack
-from typing import Any, TypeAlias
+from typing import Protocol, TypeAlias
 
+from splitbrain.sim.programs.linux.tracer import abi
 from splitbrain.sim.programs.linux.tracer.bindings import R9, Registers, duplicate_child_fd, signed
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS, Memory
 from splitbrain.sim.programs.program import (
     CLOCK_TICK_NS,
@@ -31,6 +33,7 @@ from splitbrain.sim.programs.program import (
     random_bytes,
 )
 
+EXIT = NUMBERS["exit"]
 _NS, _INT = 10**9, 0xFFFFFFFF
 _CPU_MASK = 0b1111  # with one CPU, a pool whose worker blocks on stdin would starve
 RANDOM_DEVICES = (0x108, 0x109)  # /dev/random and /dev/urandom
@@ -41,6 +44,15 @@ _ARRIVAL = attrgetter("futex_ticket")
 
 Result: TypeAlias = "int | Callable[[], Result] | None"
 Handler = Callable[..., Result]
+
+
+class ProcessTree(Protocol):
+    """What handlers need of the `Tracer`."""
+
+    processes: dict[int, SystemCalls]
+
+    def now(self) -> int: ...
+    def execute(self, thread: Thread, number: int = -1, *arguments: int) -> int: ...
 
 
 class Thread:
@@ -68,9 +80,9 @@ class Thread:
         """Store the remaining time of a wait that ends early, as select and nanosleep do."""
         address, unit_ns = self.time_left
         if address:
-            left = max(0, int(self.deadline_ns) - self.process.tracer.now()) // unit_ns
+            left_ns = max(0, int(self.deadline_ns) - self.process.tracer.now())
             with suppress(OSError):  # the kernel also tolerates read-only memory
-                self.process.memory.write(address, pack("qq", *divmod(left, _NS // unit_ns)))
+                self.process.memory.write(address, abi.timespec(left_ns, unit_ns))
 
     def wake(self, result: Result) -> None:
         """End the wait."""
@@ -95,7 +107,7 @@ class SystemCalls:
     memory: Memory
     pid: int
     pidfd: int
-    tracer: Any  # a Tracer, whose module imports this one
+    tracer: ProcessTree
     inner_pid = group = session = 0
     vfork_parent: Thread | None = None
 
@@ -129,7 +141,8 @@ class SystemCalls:
         """
         if not address:
             return inf
-        seconds, fraction = unpack("qq", self.memory.read(address, 16))
+        value = self.memory.load(abi.Timespec, address)
+        seconds, fraction = value.seconds, value.fraction
         if seconds < 0 or fraction < 0 or (fraction * unit_ns >= _NS and not normalize):
             raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
         return int(seconds * _NS + fraction * unit_ns)
@@ -151,27 +164,27 @@ class SystemCalls:
         return 0
 
     def clock_gettime(self, thread: Thread, clock: int, out: int, *_: int) -> int:
-        self.memory.write(out, pack("qq", *divmod(self.tick_and_read_clock(clock), _NS)))
+        self.memory.write(out, abi.timespec(self.tick_and_read_clock(clock)))
         return 0
 
     def gettimeofday(self, thread: Thread, out: int, *_: int) -> int:
         if out:
-            self.memory.write(out, pack("qq", *divmod(self.tick_and_read_clock(0) // 1000, 10**6)))
+            self.memory.write(out, abi.timespec(self.tick_and_read_clock(0), 1000))
         return 0
 
     def time(self, thread: Thread, out: int, *_: int) -> int:
         seconds = self.tick_and_read_clock(0) // _NS
         if out:
-            self.memory.write(out, pack("q", seconds))
+            self.memory.write(out, abi.LONG.pack(seconds))
         return seconds
 
     def times(self, thread: Thread, out: int, *_: int) -> int:
         if out:
-            self.memory.write(out, bytes(32))
+            self.memory.write(out, abi.Tms())
         return self.tick_and_read_clock(1) // 10**7
 
     def getrusage(self, thread: Thread, who: int, out: int, *_: int) -> int:
-        self.memory.write(out, bytes(144))
+        self.memory.write(out, abi.Rusage())
         return 0
 
     def nanosleep(self, thread: Thread, duration: int, left: int, *_: int) -> int:
@@ -253,7 +266,8 @@ class SystemCalls:
         return result
 
     def readv(self, thread: Thread, descriptor: int, vectors: int, *_: int) -> int | None:
-        return self.read(thread, descriptor, *unpack("qq", self.memory.read(vectors, 16)))
+        first = self.memory.load(abi.Iovec, vectors)
+        return self.read(thread, descriptor, first.base, first.len)
 
     def recvfrom(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
         return self.block_unless_readable(thread, descriptor, flags=rest[2])
@@ -269,11 +283,11 @@ class SystemCalls:
     def _poll_pollfd_array(
         self, thread: Thread, array: int, count: int, timeout_ns: float
     ) -> int | None:
-        entries = iter_unpack("iH2x", self.memory.read(array, 8 * count))
-        revents = [(array + 8 * index + 6, 2) for index in range(count)]
-        return self._block_unless_fds_ready(
-            thread, [one for one in entries if one[0] >= 0], timeout_ns, revents
-        )
+        size, field = ctypes.sizeof(abi.PollFd), abi.PollFd.revents
+        entries = abi.unpack_array(abi.PollFd, self.memory.read(array, size * count))
+        wanted = [(one.fd, one.events) for one in entries if one.fd >= 0]
+        revents = [(array + size * index + field.offset, field.size) for index in range(count)]
+        return self._block_unless_fds_ready(thread, wanted, timeout_ns, revents)
 
     def poll(self, thread: Thread, array: int, count: int, timeout: int, *_: int) -> int | None:
         return self._poll_pollfd_array(thread, array, count, _timeout_ms_to_ns(timeout))
@@ -323,9 +337,9 @@ class SystemCalls:
         if operation not in (_WAIT, _WAIT_BITSET):
             raise Unsupported(f"uses futex operation {operation}")
         timeout_ns = self.read_duration(arg)
-        if self.memory.read(word, 4) != pack("I", value):
+        if self.memory.read(word, 4) != abi.UINT.pack(value):
             return -errno.EAGAIN
-        thread.futex, thread.futex_value, thread.futex_bits = word, pack("I", value), bits
+        thread.futex, thread.futex_value, thread.futex_bits = word, abi.UINT.pack(value), bits
         thread.futex_ticket = self._tickets = self._tickets + 1
         if operation == _WAIT or not arg:
             self.sleep(thread, timeout_ns)
@@ -377,10 +391,10 @@ class SystemCalls:
         return 0
 
     def sched_getaffinity(self, thread: Thread, pid: int, size: int, out: int, *_: int) -> int:
-        self.memory.write(out, pack("Q", _CPU_MASK))
+        self.memory.write(out, abi.ULONG.pack(_CPU_MASK))
         return 8
 
-    # -- calls that would escape virtual time ---------------------------------------------
+    # -- calls with which a Maelstrom node would escape virtual time -----------------------
 
     def fork(self, thread: Thread, *_: int) -> None:
         raise Unsupported(
@@ -409,7 +423,7 @@ class SystemCalls:
             raise Unsupported("sets a signal timer or timerfd")
 
     def setitimer(self, thread: Thread, which: int, setting: int, *_: int) -> None:
-        self.alarm(thread, setting and any(self.memory.read(setting + 16, 16)))  # it_value
+        self.alarm(thread, setting and any(bytes(self.memory.load(abi.Itimerspec, setting).value)))
 
     def timer_settime(self, thread: Thread, timer: int, *rest: int) -> None:
         self.setitimer(thread, *rest)
@@ -417,49 +431,3 @@ class SystemCalls:
 
 def _timeout_ms_to_ns(timeout: int) -> float:
     return inf if timeout & 1 << 31 else (timeout & _INT) * 10**6
-
-
-EXIT = 60
-# Filtered calls fail until exec has succeeded, so write, execve and exit_group cannot be listed.
-HANDLERS: dict[int, Handler] = {
-    0: SystemCalls.read,
-    7: SystemCalls.poll,
-    19: SystemCalls.readv,
-    23: SystemCalls.select,
-    24: SystemCalls.sched_yield,
-    34: SystemCalls.pause,
-    35: SystemCalls.nanosleep,
-    37: SystemCalls.alarm,
-    38: SystemCalls.setitimer,
-    39: SystemCalls.getpid,
-    41: SystemCalls.socket,
-    45: SystemCalls.recvfrom,
-    47: SystemCalls.recvmsg,
-    56: SystemCalls.clone,
-    57: SystemCalls.fork,
-    58: SystemCalls.fork,  # vfork
-    EXIT: SystemCalls.exit,
-    62: SystemCalls.kill,
-    96: SystemCalls.gettimeofday,
-    98: SystemCalls.getrusage,
-    100: SystemCalls.times,
-    128: SystemCalls.sigtimedwait,
-    130: SystemCalls.pause,  # rt_sigsuspend
-    200: SystemCalls.kill,  # tkill
-    201: SystemCalls.time,
-    202: SystemCalls.futex,
-    204: SystemCalls.sched_getaffinity,
-    223: SystemCalls.timer_settime,
-    228: SystemCalls.clock_gettime,
-    230: SystemCalls.clock_nanosleep,
-    232: SystemCalls.epoll_wait,
-    234: SystemCalls.tgkill,
-    270: SystemCalls.pselect,
-    271: SystemCalls.ppoll,
-    281: SystemCalls.epoll_wait,  # epoll_pwait
-    286: SystemCalls.timer_settime,  # timerfd_settime
-    309: SystemCalls.getcpu,
-    318: SystemCalls.getrandom,
-}
-ABSENT = (334, 425, 435, 441, 449, 454, 455, 456)
-"""rseq, io_uring, clone3, epoll_pwait2 and futex2: libraries fall back to the calls above."""

@@ -15,10 +15,11 @@ from struct import pack
 
 from splitbrain.sim.programs.linux.tracer import bindings
 from splitbrain.sim.programs.linux.tracer.bindings import RAX, RBX, RCX, RDX, RIP, ptrace
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
 
 _RDTSC, _RDTSCP, _CPUID = b"\x0f\x31", b"\x0f\x01\xf9", b"\x0f\xa2"
-_ARCH_PRCTL, _ARCH_SET_CPUID = 158, 0x1012
+_ARCH_PRCTL, _ARCH_SET_CPUID = NUMBERS["arch_prctl"], 0x1012
 _ALL = 0xFFFFFFFF
 _HIDDEN_BITS = {
     0x1: (0, 0xFF << 24, 1 << 30, 0),  # the core's APIC id, and RDRAND

@@ -15,9 +15,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
-from struct import iter_unpack, pack, unpack
+from struct import pack
 
+from splitbrain.sim.programs.linux.tracer.abi import LONG, AuxvEntry, ElfHeader, unpack_array
 from splitbrain.sim.programs.linux.tracer.bindings import libc
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.program import CLOCK_TICK_NS, Unsupported
 
 WALL_CLOCKS = (0, 5, 11)  # CLOCK_REALTIME, CLOCK_REALTIME_COARSE and CLOCK_TAI
@@ -34,7 +36,8 @@ class Memory:
     """
 
     def __init__(self, pid: int) -> None:
-        self._auxv = dict(iter_unpack("QQ", Path(f"/proc/{pid}/auxv").read_bytes()))
+        entries = unpack_array(AuxvEntry, Path(f"/proc/{pid}/auxv").read_bytes())
+        self._auxv = {entry.type: entry.value for entry in entries}
         self._file = os.open(f"/proc/{pid}/mem", os.O_RDWR)
         self.wall_offset_ns = 0
 
@@ -45,11 +48,15 @@ class Memory:
         except OSError:
             raise OSError(errno.EFAULT, os.strerror(errno.EFAULT)) from None
 
+    def load(self, kind: type[ctypes.Structure], address: int) -> ctypes.Structure:
+        """Read a structure."""
+        return kind.from_buffer_copy(self.read(address, ctypes.sizeof(kind)))
+
     def read_string(self, address: int) -> bytes:
         """Read a C string, such as a path."""
         return self.read(address, _PAGE).partition(b"\0")[0]  # the read ends at unmapped memory
 
-    def write(self, address: int, data: bytes) -> None:
+    def write(self, address: int, data: bytes | ctypes.Structure) -> None:
         """Write the child's memory."""
         try:
             posix.pwrite(self._file, data, address)
@@ -57,7 +64,7 @@ class Memory:
             raise OSError(errno.EFAULT, os.strerror(errno.EFAULT)) from None
 
     @contextmanager
-    def borrow(self, data: bytes) -> Iterator[int]:
+    def borrow(self, data: bytes | ctypes.Structure) -> Iterator[int]:
         """Put up to 256 bytes on top of the stack for an injected call, and give their address."""
         address = self._counter - _BORROWED
         saved = self.read(address, _BORROWED)
@@ -87,17 +94,17 @@ class Memory:
             raise Unsupported("has an unknown memory layout")
         # Loaders use program headers, so the vDSO's section headers can be overwritten.
         base = self._auxv[_AT_SYSINFO_EHDR]
-        table, entry_size, entries = unpack("<40xQ10xHH", self.read(base, 62))
-        self._offset = base + table
+        header = self.load(ElfHeader, base)
+        self._offset = base + header.shoff
         functions = _vdso_replacements(self._counter, self._offset)
-        if entry_size * entries < 8 + _SLOT * (len(functions) + 1):
+        if header.shentsize * header.shnum < 8 + _SLOT * (len(functions) + 1):
             raise Unsupported("has a vDSO with no space for a virtual clock")
         self.write(self._offset, bytes(8))
         self.syscall_address = self._offset + 8 + _SLOT * len(functions)
         self.write(self.syscall_address, b"\x0f\x05")
         for index, (symbol, code) in enumerate(functions.items()):
             if entry := _vdso_offset(symbol):
-                slot = table + 8 + _SLOT * index
+                slot = header.shoff + 8 + _SLOT * index
                 self.write(base + slot, code)
                 self.write(base + entry, b"\xe9" + pack("i", slot - entry - 5))  # jmp slot
 
@@ -113,10 +120,10 @@ class Memory:
 
     def set_clock(self, now_ns: int, wall_offset_ns: int) -> None:
         """Set the monotonic clock and the wall clock's offset from it."""
-        self.write(self._counter, pack("q", now_ns))
+        self.write(self._counter, LONG.pack(now_ns))
         if wall_offset_ns != self.wall_offset_ns:
             self.wall_offset_ns = wall_offset_ns
-            self.write(self._offset, pack("q", wall_offset_ns))
+            self.write(self._offset, LONG.pack(wall_offset_ns))
 
 
 def _vdso_replacements(counter: int, offset: int) -> dict[str, bytes]:
@@ -152,7 +159,7 @@ def _vdso_replacements(counter: int, offset: int) -> dict[str, bytes]:
         "getrandom": b"\x48\xc7\xc0\xda\xff\xff\xff\xc3",  # mov rax, -ENOSYS; ret
         "gettimeofday": b"".join(gettimeofday),
         "time": b"".join(time),
-        "getcpu": _system_call_stub(309),
+        "getcpu": _system_call_stub(NUMBERS["getcpu"]),
     }
 
 

@@ -15,7 +15,7 @@ from splitbrain.sim.programs.program import Misbehaviour, Unsupported
 
 INTERVAL_S = 0.02
 _BLOCKED_S = 1.0
-_STOP_COST_S = 20e-6  # the tracer's share of a loop of system calls
+_STOP_COST_S = 20e-6  # the tracer's CPU time for one stop, which also counts as spinning
 
 
 class _Monitor:

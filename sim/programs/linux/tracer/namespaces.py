@@ -13,9 +13,9 @@ import signal
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import PurePosixPath
-from struct import pack
 
 from splitbrain.sim.programs.command.keys import DATA
+from splitbrain.sim.programs.linux.tracer.abi import MountAttr
 from splitbrain.sim.programs.linux.tracer.bindings import libc
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.executable import PROJECT
@@ -94,7 +94,8 @@ def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable
     os.mkdir(f"/tmp{OUTSIDE}")
     _call("pivot_root", "/tmp", f"/tmp{OUTSIDE}")
     _build_root(directory, _FIXED_FILES | dict(files))
-    _call("mount_setattr", _AT_FDCWD, "/", _AT_RECURSIVE, pack("4Q", _READ_ONLY, 0, 0, 0), 32)
+    read_only = bytes(MountAttr(attr_set=_READ_ONLY))
+    _call("mount_setattr", _AT_FDCWD, "/", _AT_RECURSIVE, read_only, len(read_only))
     for folder in WRITABLE:
         _mount_tmpfs(folder, "mode=700" if folder == DATA else "mode=1777")
     for entry in mounted:

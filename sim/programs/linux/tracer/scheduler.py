@@ -1,4 +1,9 @@
-"""Starts a program under ptrace, and schedules the threads of all its processes."""
+"""Starts a program under ptrace, and schedules the threads of all its processes.
+
+Every thread is stopped at a system call, except for the one that is running. A step repeatedly
+chooses a thread that is ready, gives it the result of its call, runs it up to its next call, and
+passes that to its handler. The step ends when all threads wait.
+"""
 
 from __future__ import annotations
 
@@ -11,24 +16,15 @@ import subprocess
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from math import inf
-from operator import attrgetter
+from operator import attrgetter, itemgetter
 from random import Random
 from typing import Any
 
 from splitbrain._runtime.watchdog import deferred_interrupt, start_watchdog
 from splitbrain.sim.programs.linux.tracer import bindings
 from splitbrain.sim.programs.linux.tracer.affinity import CorePin
-from splitbrain.sim.programs.linux.tracer.bindings import (
-    ORIG_RAX,
-    R8,
-    R10,
-    RAX,
-    RDI,
-    RDX,
-    RIP,
-    RSI,
-    ptrace,
-)
+from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, RAX, RIP, ptrace
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, numbers_of
 from splitbrain.sim.programs.linux.tracer.core_calls import (
     EXIT,
     Handler,
@@ -45,13 +41,15 @@ from splitbrain.sim.programs.program import Unsupported, random_bytes
 
 RESTART = -512
 """The result of a call that a signal interrupts: it starts again if the handler has SA_RESTART."""
-LAST_CALLS = (59, 231, 322)
-"""execve, exit_group and execveat, which end an address space."""
+LAST_CALLS = numbers_of("execve execveat exit_group")
+"""The calls that end an address space."""
 _SLACK_NS = 50_000  # a shorter sleep ends within the same step
 _SYSCALL_STOP = signal.SIGTRAP | 0x80
-_GETPID = 39
 _DEADLINE = attrgetter("deadline_ns")
-_SLICE_CALLS, _STEP_STOPS, _MAX_SLICE_MS = 200, 2000, 5
+_FIVE_ARGUMENTS = itemgetter(*bindings.ARGUMENTS[:5])
+_SLICE_CALLS = 200  # a thread sleeps after this many calls without a wait,
+_STEP_STOPS = 2000  # or when its node has made this many calls without being idle
+_MAX_SLICE_MS = 5
 
 
 class _ThreadEnded(Exception):
@@ -110,7 +108,7 @@ class Tracer:
 
         Args:
             argv: The command.
-            options: For `subprocess.Popen`. The ``preexec_fn`` must call `bindings.child_setup`'s.
+            options: For `subprocess.Popen`. Its ``preexec_fn`` comes from `bindings.child_setup`.
 
         Raises:
             OSError: If the file cannot be executed.
@@ -134,7 +132,7 @@ class Tracer:
 
     def clone_at_start(self, parent: Thread, flags: int) -> Thread:
         """Fork a process that has not run yet. The child runs instead of the parent."""
-        self.execute(parent, 56, flags, 0, 0, 0, 0)
+        self.execute(parent, NUMBERS["clone"], flags, 0, 0, 0, 0)
         child = self.threads[-1]
         if child is parent:
             raise Unsupported("cannot be started, because the system refuses another process")
@@ -313,8 +311,7 @@ class Tracer:
             elif self._complete_call(thread, result):
                 ptrace(bindings.GETREGS, thread.id, r)
                 handler = self._handlers[r[ORIG_RAX]]
-                arguments = process, thread, r[RDI], r[RSI], r[RDX], r[R10], r[R8]
-                self._call_handler(thread, handler, *arguments)
+                self._call_handler(thread, handler, process, thread, *_FIVE_ARGUMENTS(r))
                 if self._preemption is not None:
                     self._end_time_slice_if_due(thread)
         except _ThreadEnded:
@@ -351,7 +348,7 @@ class Tracer:
             if result != RESTART:
                 r[ORIG_RAX] = -1  # the kernel skips this call number
             elif not thread.has_executed:  # only a call that has not been skipped can restart
-                self.execute(thread, _GETPID)
+                self.execute(thread, NUMBERS["getpid"])
             r[RAX] = result
             ptrace(bindings.SETREGS, thread.id, r)
         thread.has_executed = False
@@ -378,7 +375,7 @@ class Tracer:
         ptrace(bindings.GETREGS, thread.id, r)
         return int(r[RAX])
 
-    def _enter_injected_call(self, thread: Thread, r: Any) -> None:
+    def _enter_injected_call(self, thread: Thread, r: ctypes.Array[ctypes.c_long]) -> None:
         r[RAX], r[ORIG_RAX], r[RIP] = r[ORIG_RAX], -1, thread.process.memory.syscall_address
         ptrace(bindings.SETREGS, thread.id, r)
         # On the way through user mode, a signal handler would run with these registers.

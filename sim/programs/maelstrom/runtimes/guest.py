@@ -1,4 +1,8 @@
-"""The guest of a node that runs an executable: incarnations, clocks, budgets and errors."""
+"""Runs a Maelstrom node's executable in the chosen runtime, one step at a time.
+
+It starts the program again after a crash, gives it the node's clock, enforces the limits on CPU
+time and output, and turns its misbehaviour into errors that quote its output.
+"""
 
 from __future__ import annotations
 

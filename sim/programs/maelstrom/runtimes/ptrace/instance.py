@@ -8,12 +8,13 @@ import subprocess
 from contextlib import ExitStack, suppress
 from math import inf
 from pathlib import Path
-from struct import unpack
 
 from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.children import CHUNK, process_cpu_s
+from splitbrain.sim.programs.linux.syscalls.table import ABSENT, MAELSTROM
 from splitbrain.sim.programs.linux.tracer import bindings
-from splitbrain.sim.programs.linux.tracer.core_calls import ABSENT, HANDLERS, SystemCalls
+from splitbrain.sim.programs.linux.tracer.abi import ElfHeader, ElfSection
+from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls
 from splitbrain.sim.programs.linux.tracer.monitor import HangDetector
 from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
 from splitbrain.sim.programs.program import (
@@ -24,13 +25,15 @@ from splitbrain.sim.programs.program import (
     reproducible_env_vars,
 )
 
+_HANDLERS = MAELSTROM.handlers(core_calls=SystemCalls)
+
 
 class TracedInstance(Instance):
     """A child process in virtual time. Only the thread that started it may advance it."""
 
     def __init__(self, program: Program, seed: int) -> None:
         super().__init__(program)
-        self._tracer = tracer = Tracer(seed, HANDLERS)
+        self._tracer = tracer = Tracer(seed, _HANDLERS)
         tracer.exchange = self._exchange
         tracer.on_exec, tracer.on_exit = _check_program, _raise_exit
         self._hangs = HangDetector(tracer, program.spin_s, self._spin_error, self._drain_output)
@@ -54,7 +57,7 @@ class TracedInstance(Instance):
                     stdout=stdout,
                     stderr=stderr,
                     env=_child_environment(),
-                    preexec_fn=bindings.child_setup(HANDLERS, ABSENT),
+                    preexec_fn=bindings.child_setup(_HANDLERS, MAELSTROM.calls(ABSENT)),
                 ).id
             except subprocess.SubprocessError:
                 why = "is denied ptrace, seccomp or personality by this system"
@@ -141,10 +144,11 @@ def _child_environment() -> dict[str, str]:
 
 def _read_elf_section_names(executable: Path) -> bytes:
     with executable.open("rb") as file:
-        bits, table, entry_size, index = unpack("<4xB35xQ10xH2xH", file.read(64))
-        if bits != 2:  # ELFCLASS64
+        header, section = ElfHeader(), ElfSection()
+        file.readinto(header)
+        if header.word_size != 2:  # ELFCLASS64
             raise Unsupported("is a 32-bit executable")
-        file.seek(table + entry_size * index)
-        offset, size = unpack("<24xQQ", file.read(40).ljust(40, b"\0"))
-        file.seek(offset)
-        return file.read(min(size, CHUNK))
+        file.seek(header.shoff + header.shentsize * header.shstrndx)
+        file.readinto(section)
+        file.seek(section.offset)
+        return file.read(min(section.size, CHUNK))

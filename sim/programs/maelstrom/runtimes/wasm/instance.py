@@ -1,4 +1,4 @@
-"""Runs a wasip1 module in wasmtime, on a thread that only serves as a coroutine."""
+"""Runs a wasip1 module in wasmtime. It has a thread of its own so that it can be suspended."""
 
 from __future__ import annotations
 
