@@ -218,6 +218,38 @@ def test_orderings_by_hash_are_seen(program: str, orderings: int) -> None:
 
 # --- verdicts ---------------------------------------------------------------------------------
 
+OWNER = re.compile(r"(\w*_)?(host|machine|net|network|node|tracer)")
+
+
+def owners_typed_any(tree: ast.AST) -> Iterator[str]:
+    for node in ast.walk(tree):
+        if isinstance(node, ast.arg | ast.AnnAssign) and node.annotation is not None:
+            name = node.arg if isinstance(node, ast.arg) else ast.unparse(node.target)
+            if OWNER.fullmatch(name.rpartition(".")[2]):
+                alternatives = ast.unparse(node.annotation).strip("'").split(" | ")
+                if {"Any", "typing.Any"} & set(alternatives):
+                    yield f"line {node.lineno}: {name}"
+
+
+@each_file_of("sim/programs")
+def test_no_owner_is_typed_any(path: Path) -> None:
+    """Any hides a cycle from the import contracts. The lower part declares a Protocol instead."""
+    assert not list(owners_typed_any(parse(path)))
+
+
+@pytest.mark.parametrize(
+    ("program", "found"),
+    [
+        ("def f(host: Any): ...", True),
+        ("self._net: Any | None = None", True),
+        ("peer_node: 'Any'", True),
+        ("def f(host: Host, ghost: Any, node: Node[Any]): ...", False),
+    ],
+)
+def test_owners_typed_any_are_seen(program: str, found: bool) -> None:
+    assert bool(list(owners_typed_any(ast.parse(program)))) == found
+
+
 RESULTS = ("Ok", "Unknown", "Violated", "build_violation")
 TEXT_METHODS = ("startswith", "endswith", "removeprefix", "partition", "split", "find")
 

@@ -136,7 +136,7 @@ def _psutil_patches() -> Iterator[Patch]:
 def _database_file_patches(module: str, entry: str, keyword: str) -> Iterator[Patch]:
     """Refuse an embedded database unless it is in memory."""
 
-    def is_file(host: Any, /, *args: Any, **kwargs: Any) -> bool:
+    def is_file(host: Host, /, *args: Any, **kwargs: Any) -> bool:
         path = args[0] if args else kwargs.get(keyword)
         return bool(path) and not str(path).startswith(":")
 
