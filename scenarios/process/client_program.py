@@ -67,7 +67,9 @@ class _Calls:
             "timeout": settings.timeout_us / 1e6,
             "kinds": dict(sorted(process._kinds.items())),
             "choice": process.members.index(process.me) if settings.is_pinned else drawn,
+            "reconnect": process.me in settings.reconnecting,
         }
+        settings.reconnecting.discard(process.me)
         self._unanswered.append((number, command))
         self._console.type_line(json.dumps(request))
 

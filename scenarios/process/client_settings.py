@@ -21,7 +21,9 @@ class ClientSettings:
     Attributes:
         timeout_us: The limit for one operation, and separately for connecting.
         is_pinned: Whether each client keeps to one server.
+        reconnecting: The clients whose next operation must not use an earlier connection.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.timeout_us, self.is_pinned = 0, False
+        self.reconnecting: set[str] = set()

@@ -8,6 +8,7 @@ from typing import Any
 
 from splitbrain.protocols.machines import kv
 from splitbrain.protocols.values import MS, NodeId
+from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.traffic.spec import ScriptedCall, Traffic
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.faults.plan import Plan
@@ -76,6 +77,8 @@ class FinalReads:
 
     def _read(self, client: NodeId) -> None:
         assert self._reads is not None
+        if not self._positions[client]:  # an old connection may lead to a deposed primary
+            self._cluster.get_or_create_shared_state(ClientSettings).reconnecting.add(client)
         if self._cluster.nodes[client].up:
             self.operations.add(len(self._cluster.history))
             self._cluster.invoke(client, self._reads[self._positions[client]])

@@ -126,9 +126,10 @@ class _Connection:
                 self._replies.put(call() or ("ok", None))
             except Exception as error:
                 self._replies.put(_reply_to_error(name, error))
-        with suppress(Exception):  # it is broken already
-            close = getattr(self.value, "aclose", None) or self.value.close
-            self.script.call(close, self.timeout, self.script.is_async)
+        for part in self.value if isinstance(self.value, tuple) else (self.value,):
+            with suppress(Exception):  # it may be broken, or have nothing to close
+                close = getattr(part, "aclose", None) or part.close
+                self.script.call(close, self.timeout, self.script.is_async)
 
 
 def _plain(value: Any) -> Any:
@@ -167,6 +168,8 @@ def _is_library(file: str) -> bool:
 
 
 def _answer(script: _Script, connections: dict[str, _Connection], request: dict[str, Any]) -> Reply:
+    while request["reconnect"] and connections:
+        connections.popitem()[1].abandon()
     arguments = script.connect_arguments(request["kinds"], request["choice"])
     if (connection := connections.pop(key := repr(arguments), None)) is None:
         connection = _Connection(script, request["timeout"])

@@ -317,6 +317,8 @@ class Host:
         ``is_traceable`` is false if running the program under ptrace would not help.
         """
         text, stack = describe_refusal(what, instead, is_traceable=is_traceable), _program_stack()
+        if is_traceable and not self.process._has_own_streams:  # a command cannot call node.record
+            text += ", or with `protocol: client` if it records operations"
         if lines := library_lines(stack):
             called, (file, line, _) = lines[0].package, lines[-1]
             text += f". The call is in the library {lines[-1].package}, at {file}:{line}"

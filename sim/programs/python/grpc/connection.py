@@ -19,6 +19,7 @@ from splitbrain.sim.programs.python.grpc.frames import (
     Frame,
     Metadata,
     encode_frame,
+    is_http2,
     pop_complete_frames,
 )
 from splitbrain.sim.programs.python.grpc.keepalive import TOO_MANY_PINGS, Keepalive
@@ -122,6 +123,11 @@ class Connection(asyncio.Protocol):
         try:
             frames = pop_complete_frames(self._input)
         except DecodeError:
+            if is_http2(self._input):
+                self._options.environment.refuse(
+                    "gRPC with a peer that speaks HTTP/2",
+                    "a traced server needs a traced client, and a traced client a traced server",
+                )
             self.close("the peer does not speak gRPC")
             return
         self._keepalive.on_read(frames)

@@ -61,6 +61,11 @@ def pop_complete_frames(buffer: bytearray) -> list[Frame]:
     return frames
 
 
+def is_http2(data: bytes | bytearray) -> bool:
+    """Return whether a stream begins with a client's preface or a server's SETTINGS (RFC 9113)."""
+    return data.startswith(b"PRI * ") or (data[:1] == b"\0" and data[3:6] == b"\4\0\0")
+
+
 def describe_frames(frames: list[Frame]) -> str:
     """Summarize the frames of one write for the trace."""
     streams: dict[int, list[Frame]] = {}

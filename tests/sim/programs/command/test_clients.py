@@ -1,5 +1,7 @@
 """``protocol: client``: the user writes the operations, and splitbrain supplies the rest."""
 
+import sqlite3
+
 import pytest
 
 import splitbrain as sb
@@ -65,6 +67,33 @@ async def get(streams, key):
 
 def put(streams, key, value):
     return get(streams, f"{key} {value}")
+"""
+GRPC = """
+import grpc
+
+def connect(server):
+    return grpc.insecure_channel(f"{server}:7000").unary_unary("/Store/Call")
+
+def put(call, key, value):
+    call(value.encode())
+
+def get(call, key):
+    return call(b"") or None
+
+if __name__ == "__main__":
+    from concurrent.futures import ThreadPoolExecutor
+
+    def handle(value, context, values=[b""]):
+        values += [value] if value else []
+        return values[-1]
+
+    methods = {"Call": grpc.unary_unary_rpc_method_handler(handle)}
+    handlers = [grpc.method_handlers_generic_handler("Store", methods)]
+    server = grpc.server(ThreadPoolExecutor(1), handlers)
+    server.add_insecure_port("0.0.0.0:7000")
+    server.start()
+    print("ready")
+    server.wait_for_termination()
 """
 CRASH = [{"at": "500ms", "for": "100ms", "crash": "server"}]
 traced = [pytest.mark.slow, pytest.mark.skipif(bool(why_no_containers()), reason="needs ptrace")]
@@ -174,7 +203,35 @@ def test_bug_in_the_client_gives_no_verdict(scenario, code, message):
 def test_clients_use_every_server_unless_they_are_pinned(scenario, project, pinned):
     client = CLIENT.replace("def connect(server):", "def connect(server):\n    print(server)")
     run = sb.run(scenario(client, servers=2, traffic={"pinned": pinned, "think": "50ms"}))
-    assert sorted(project.output(run, node="n4")) == (["n2"] if pinned else ["n1", "n2"])
+    assert set(project.output(run, node="n4")) == ({"n2"} if pinned else {"n1", "n2"})
+
+
+def test_final_reads_do_not_trust_an_old_connection(scenario):
+    # Each connection has a store of its own, like a primary that does not know it was deposed.
+    client = "def connect(): return []\ndef add(own, value): own.append(value)\nread = list"
+    traffic = {"workload": "set", "mix": {"add": "100%"}}
+    run = sb.run(scenario(client, traffic=traffic), nodes__client=1)
+    assert run.verdict.verdict == "violated"
+
+
+def database_client(node):
+    node.record("get", "x", call=lambda: sqlite3.connect("/data/a.db"))
+
+
+def test_recording_function_is_told_how_to_run_traced():
+    with pytest.raises(CannotRun, match="`protocol: client`"):
+        sb.run({"protocol": database_client, "nodes": 1, "duration": "1s"})
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(bool(why_no_containers()), reason="needs ptrace")
+def test_grpc_client_of_a_traced_server_is_traced_too(scenario, project):
+    pytest.importorskip("grpc")
+    raw = scenario(GRPC, "auto", traffic={"keys": 1})
+    raw["parameters"]["server"] |= {"command": "python client.py", "runtime": "ptrace"}
+    with pytest.raises(CannotRun, match="a traced server needs a traced client"):
+        sb.run(raw, parameters__client__runtime="python")
+    assert sb.run(raw, nodes__client=1).passed
 
 
 def test_crashed_client_resumes(scenario):
