@@ -83,7 +83,7 @@ class Machine:
         if cluster.recorder is not None and isinstance(packet, Tcp | Udp):
             key = cluster.now, self.node.id, dst, getattr(packet, "seq", None), packet.text
             text = printable_part(packet)
-            if text and self.details.payloads.setdefault(key, text) != text:
+            if text is not None and self.details.payloads.setdefault(key, text) != text:
                 self.details.payloads[key] = ""  # the trace cannot tell the two packets apart
 
     def continue_after_pause(self, ctx: Context) -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import socket
 from pathlib import Path
 
 import pytest
@@ -60,6 +61,41 @@ def test_slow_network_is_not_taken_for_a_backlog(service):
     assert "backlog" not in str(found) and "delayed by 700ms" in str(found)
 
 
+@pytest.mark.parametrize(
+    ("fault", "service"),
+    [
+        ({"for": "1s", "pause": "n1"}, {"service": "10ms"}),
+        ({"slow": "n1", "factor": 50}, {}),
+    ],
+)
+def test_backlog_names_a_pause_or_the_slowdown_of_an_instant_server(fault, service):
+    found = requests({"at": "1s", **fault}, **service)
+    assert len(found.faults) == 1 and "backlog" in found.notes[0]
+
+
+def test_backlog_that_ended_in_a_crash_does_not_explain_later_timeouts():
+    slow = {"at": "1s", "for": "1s", "slow": "n1", "factor": 10}
+    found = requests(slow, {"at": "1500ms", "crash": "n1"}, service="2ms")
+    assert "backlog" not in str(found) and "n1 crashes at 1.5s" in found.faults
+
+
+def test_distant_clients_are_not_taken_for_a_backlog():
+    matrix = {"names": ["a", "b"], "rtt": [["1ms", "160ms"], ["160ms", "1ms"]]}
+    place = dict.fromkeys(("n1", "n2", "n3"), "a")
+    scenario = {
+        "protocol": "raft",
+        "nodes": 3,
+        "service": "10us",
+        "topology": {"regions": {"matrix": matrix, "place": place, "clients": ["b"]}},
+        "traffic": {"clients": 3, "mix": {"get": "100%"}},
+        "faults": [{"at": "2s", "crash": ["n1", "n2"]}],
+        "checks": [{"progress": {"bound": "5s", "from": "3s"}}],
+        "duration": "20s",
+    }
+    found = sb.explain(sb.run(scenario, seed=1))
+    assert "backlog" not in str(found) and found.faults == ("n1 and n2 crash at 2s",)
+
+
 def test_operation_that_timed_out_is_followed_to_the_drop_of_its_response():
     found = requests(
         {"at": "3s", "link": {"from": "n1", "to": CLIENTS}, "both": False, "loss": "100%"}
@@ -116,7 +152,9 @@ def test_lost_job_is_followed_to_the_worker_that_took_it_and_crashed():
 
 async def many_files(node):
     if Path("/data/started").exists():
-        assert Path("/data/z").read_text() == "x"
+        Path("/data/a").open("a+").close()
+        with Path("/data/z").open("r+") as file:
+            assert file.read() == "x"
     for name in ("started", *"abcdefgz"):
         Path("/data", name).touch()
     os.sync()
@@ -126,7 +164,7 @@ async def many_files(node):
 
 
 MANY_FILES = """
-[ -f started ] && { cat z; exit 2; }
+[ -f started ] && { touch a; rm b; echo new > b; cat z; exit 2; }
 touch started a b c d e f g z; echo up; sleep 0.1
 for name in a b c d e f g z; do printf x > $name; done
 sleep 10
@@ -146,14 +184,12 @@ def test_damaged_file_that_the_server_read_comes_first(runtime, tmp_path):
         "faults": [{"at": "1s", "for": "1s", "crash": "n1"}],
         "duration": "3s",
     }
-    (crash,) = (
-        s
-        for s in sb.explain(sb.run(scenario, seed=1, raises=False)).steps
-        if s.effects[:1] and s.kind == "crash"
-    )
+    found = sb.explain(sb.run(scenario, seed=1, raises=False))
+    (crash,) = (step for step in found.steps if step.effects and step.kind == "crash")
     read, others = crash.effects
     assert read.startswith("power loss: /data/z: ") and read.endswith("(read later)")
     assert "/data/z" not in others and "read later" not in others
+    assert any("/data/z" in line and "(read later)" in line for line in found.brief_lines())
 
 
 async def binary(node):
@@ -176,6 +212,26 @@ def test_binary_message_shows_its_printable_part_but_the_trace_does_not(tmp_path
     assert 'receives "16 bytes: DROP table" from n2' in str(sb.explain(run))
     events = read_trace(tmp_path / "trace.jsonl.gz").events
     assert "'16 bytes'" in str(events) and "DROP" not in str(events)
+
+
+async def datagrams(node):
+    loop = asyncio.get_running_loop()
+    with socket.socket(type=socket.SOCK_DGRAM) as udp:
+        udp.bind(("", 5000))
+        udp.setblocking(False)
+        while node.name == "n1":
+            assert any(await loop.sock_recv(udp, 100))
+        for batch in ([b"12 bytes stored"], [b"\0DROP all", bytes(9)]):
+            await asyncio.sleep(0.1)
+            for data in batch:
+                udp.sendto(data, ("n1", 5000))
+
+
+def test_printable_part_is_not_added_to_a_text_or_to_another_packet_of_the_same_size():
+    scenario = {"protocol": f"{__name__}:datagrams", "nodes": 2, "duration": "1s"}
+    found = sb.explain(sb.run(scenario, seed=1, raises=False))
+    assert found.steps[-1].action == 'receives "9 bytes" from n2'
+    assert '"12 bytes stored"' in str(found)
 
 
 async def chatty(node):
@@ -246,3 +302,42 @@ def test_message_that_the_link_lost_is_named_instead_of_an_unrelated_fault():
     found = next(filter(None, (sb.explain(sb.run(scenario, seed=seed)) for seed in range(20))))
     assert ", after the link lost Decide from n1 to n" in found.happened
     assert not found.faults
+
+
+async def sends_twice(node):
+    if node.name == "n1":
+        node.app = {"jobs": 0}
+
+        async def serve(reader, writer):
+            while await reader.readline():
+                node.app["jobs"] += 1
+
+        await (await asyncio.start_server(serve, port=5000)).serve_forever()
+    await asyncio.sleep(0.1)
+    _, writer = await asyncio.open_connection("n1", 5000)
+    while True:
+        writer.write(b"job-7\n")
+        await asyncio.sleep(2)
+
+
+def runs_once(state):
+    return (state.processes[0].app or {}).get("jobs", 0) < 2 or "job-7 ran twice"
+
+
+def test_lost_segment_that_tcp_sent_again_is_not_blamed():
+    scenario = {
+        "protocol": f"{__name__}:sends_twice",
+        "nodes": 2,
+        "link": {"latency": "1ms", "loss": "20%"},
+        "checks": [{"always": {"that": runs_once}}],
+        "duration": "8s",
+    }
+    explanations = filter(None, (sb.explain(sb.run(scenario, seed=seed)) for seed in range(20)))
+    found = next(one for one in explanations if '"job-7" from n2 to n1 is dropped' in str(one))
+    assert found.happened == "job-7 ran twice"
+
+
+def test_lost_message_that_only_shares_the_key_is_not_blamed():
+    found = sb.explain(sb.run("abd-rolling-restarts", mistake="copies-not-durable", seed=1))
+    assert any(step.kind == "drop" for step in found.steps)
+    assert "the link lost" not in found.happened

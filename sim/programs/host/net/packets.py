@@ -65,10 +65,13 @@ def summarize_payload(data: bytes) -> str:
     return _text_prefix_or_size(data)
 
 
-def printable_part(packet: Tcp | Udp) -> str:
-    """Return the text within a packet that the trace describes only by its size, or else ""."""
+def printable_part(packet: Tcp | Udp) -> str | None:
+    """Return the text within a packet, or None unless the trace describes it only by its size."""
     data = packet.body[6 if isinstance(packet, Tcp) else 2]
-    if not _SIZE_ONLY.match(packet.text) or _TLS_RECORD.match(data):
+    size = _SIZE_ONLY.match(packet.text)
+    if size is None or data.startswith(size[0].encode()):  # a text may begin with such words
+        return None
+    if _TLS_RECORD.match(data):
         return ""
     return b" ".join(_PRINTABLE.findall(data, 0, _SCANNED_BYTES)).decode().strip()[:_PREVIEW]
 

@@ -45,7 +45,8 @@ class Mirror:
         self._mapped: dict[Mirrored, int] = {}  # files with writable mappings, opened for reading
         self._root, self._next_sweep = -1, _SWEEP_INTERVAL
         self._foreign: Collection[str] = ()
-        self._initial_files: dict[str, str] = {}  # the outside path of each path at boot
+        # The path, outside path, model and access time of each file at boot.
+        self._initial_files: list[tuple[str, str, Inode, int]] = []
         self.generated_devices: Collection[int] = ()
 
     def close(self) -> None:
@@ -113,7 +114,7 @@ class Mirror:
                     _create(real, inode)
                 if isinstance(inode, SparseFile):
                     os.utime(real, (0, 0))  # the program sees the model's times
-                    self._initial_files[path] = real
+                    self._initial_files.append((path, real, inode, inode.atime_ns))
                 created.setdefault(inode, real)
             for inode, real in reversed(created.items()):  # a directory may deny access
                 status = os.lstat(real)
@@ -148,9 +149,11 @@ class Mirror:
 
     def files_read(self) -> Iterator[str]:
         """Yield the files from before the boot that have been read. Reads do not stop a thread."""
-        for path, real in self._initial_files.items() if self._mounts else ():
+        for path, real, inode, atime_ns in self._initial_files if self._mounts else ():
             with suppress(OSError):  # the program has removed it
-                if os.lstat(real).st_atime:
+                file = self.find_status(status := os.lstat(real))
+                # A file that was replaced or touched also has a new access time.
+                if status.st_atime and file and file.inode is inode and inode.atime_ns == atime_ns:
                     yield path
 
     def finish(self) -> None:

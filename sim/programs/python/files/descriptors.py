@@ -103,6 +103,7 @@ class Descriptors:
         if isinstance(inode, Directory):
             raise os_error(errno.EISDIR)
         if isinstance(inode, File):
+            self.host.machine.record_read(inode.label, self.host.cluster.now)
             return bytes(inode.data[offset : offset + size])
         if inode.real.endswith("random"):
             return os.urandom(size)  # seeded by the host

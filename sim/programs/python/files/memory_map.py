@@ -70,6 +70,7 @@ class MemoryMap(_Buffer):  # type: ignore[misc,valid-type]
         if not 0 < self._length <= self.size() - offset:
             raise ValueError("cannot mmap an empty file, or beyond the end of a file")
         self._fd, self.closed = self._files.dup(fileno), False
+        host.machine.record_read(file.inode.label, host.cluster.now)
 
     def __buffer__(self, flags: int) -> NoReturn:
         self._files.host.raise_not_simulated("a memory map as a buffer", "take a slice of it")

@@ -146,7 +146,7 @@ class FileSystem:
         at = self._resolve_path(
             os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW)
         )
-        if not flags & (os.O_WRONLY | os.O_TRUNC):
+        if not flags & (os.O_WRONLY | os.O_RDWR | os.O_TRUNC):  # even if it is missing
             host = self._host
             host.machine.record_read(self._format_path_for_trace(at), host.cluster.now)
         if at.inode is None and flags & os.O_CREAT:

@@ -18,6 +18,7 @@ from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
+from splitbrain.report.explanation.leads import was_missed
 from splitbrain.report.explanation.locations import with_locations
 from splitbrain.report.explanation.model import Explanation, Step
 from splitbrain.report.explanation.payloads import add_printable_parts
@@ -180,7 +181,8 @@ def _with_steps(
         causes += [one for one in found.faults.began if found.faults.is_clock_fault(one)]
     notes = explanation.notes
     if found.backlog:
-        causes += found.faults.slowdowns(found.backlog.first)
+        first = found.backlog.first
+        causes += found.faults.slowdowns(first, events[first["cause"]]["t"])
         notes += (found.backlog.note,)
     faults = [*witness.clocks]
     faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
@@ -197,10 +199,10 @@ def _with_steps(
 
 
 def _link_loss(found: Candidates, steps: tuple[Step, ...]) -> str:
-    """Name the last message about the subject that a lossy link dropped, since no fault did."""
+    """Name the last message that a node missed because of a lossy link, since no fault shows it."""
     for step in reversed(steps):
         one = found.pool.get(step.event)
-        if one and one.event.get("reason") == _LINK_LOSS and found.mentions_subject(one):
+        if one and one.event.get("reason") == _LINK_LOSS and was_missed(found, one):
             what = one.trigger or "a message"
             return f", after the link lost {what} from {step.sender} to {step.nodes[0]}"
     return ""

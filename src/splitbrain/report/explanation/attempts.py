@@ -84,11 +84,13 @@ def find_backlog(witness: Witness, events: LazyEvents, attempts: list[int]) -> B
     servers = {effect["send"] for effect in effects if "send" in effect} or {*witness.queueing}
     nodes = [node for node in witness.queueing if node in servers and attempts]
     backlogs = (_backlog_at(node, events, _last_event(witness, events)) for node in nodes)
-    return next(filter(None, backlogs), None)
+    # A server that has handled nothing since the first attempt is down or cut off, not overloaded.
+    return next((one for one in backlogs if one and one.last["id"] > attempts[0]), None)
 
 
 def _backlog_at(server: str, events: LazyEvents, last: int) -> Backlog | None:
     normal: list[int] = []
+    fastest: dict[str, int] = {}  # by sender, because a distant sender's messages are always slow
     recent: deque[tuple[str, Any]] = deque(maxlen=_SAMPLE)
     first, latest, waited_us, held_up = None, None, 0, set[tuple[int, int]]()
     for event in (events[number] for number in events.containing(server, last)):
@@ -99,10 +101,11 @@ def _backlog_at(server: str, events: LazyEvents, last: int) -> Backlog | None:
         elif (event["cause"], event["index"]) not in held_up:
             latest, waited_us = event, event["t"] - events[event["cause"]]["t"]
             recent.append((event["src"], str(event["value"])))
+            fastest[event["src"]] = min(waited_us, fastest.get(event["src"], waited_us))
             if not normal or waited_us <= _BACKLOG_FACTOR * median(normal):
                 first = None
                 normal += [waited_us] * (len(normal) < _SAMPLE)
-            elif first is None:
+            elif first is None and waited_us > _BACKLOG_FACTOR * fastest[event["src"]]:
                 first = event
     # A backlog has lasted for longer than its messages wait. One slow message is not a backlog.
     if first is None or latest is None or latest["t"] - waited_us < events[first["cause"]]["t"] + 1:

@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from splitbrain._runtime.text import join_nodes, truncate
-from splitbrain.report.explanation.model import Explanation, Location, Step
+from splitbrain.report.explanation.model import READ_LATER, Explanation, Location, Step
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -140,6 +140,9 @@ def _effect_forms(effect: str, step: Step) -> Forms:
             7: _flat(text),
             9: text,
         }
+    if step.kind == "crash" and READ_LATER in text:
+        first = text.partition(READ_LATER)[0]
+        return {1 + n / 9: truncate(first, _MAX_LABEL + 8 * n) + READ_LATER for n in range(9)}
     if verb == "logs":
         return {2 + n / 4: truncate(text, _MAX_LABEL + 8 * n) for n in range(9)}
     if text.startswith(_LISTS):

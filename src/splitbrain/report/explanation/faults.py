@@ -35,6 +35,7 @@ class FaultIndex:
         self.began = events.of_kinds(("fault",), last)
         self._healed = {one["fault"]: one["t"] for one in events.of_kinds(("heal",), last)}
         self._outages = events.of_kinds(("crash", "pause", "recover"), last)
+        self._resumes = events.of_kinds(("resume",), last)
 
     def outage_before(self, event: Event) -> Event | None:
         """Return the crash or pause that kept a node's process from handling an event."""
@@ -62,9 +63,15 @@ class FaultIndex:
             found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None
 
-    def slowdowns(self, event: Event) -> list[Event]:
-        """Return the ``fault`` events that made the node of an event slow at that time."""
-        return [
+    def slowdowns(self, event: Event, sent_us: int) -> list[Event]:
+        """Return the ``fault`` events that kept a node from handling a message sooner."""
+        resumed = any(
+            one["node"] == event["node"] and sent_us <= one["t"] <= event["t"]
+            for one in self._resumes
+        )
+        pause = self.outage_before(event) if resumed else None
+        paused_by = pause and self.behind(pause)
+        return ([paused_by] if paused_by else []) + [
             fault
             for fault in self.began
             if fault["id"] < event["id"] and self._healed.get(fault["fault"], inf) >= event["t"]

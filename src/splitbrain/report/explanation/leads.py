@@ -71,6 +71,23 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
     return []
 
 
+def was_missed(found: Candidates, drop: EventFacts) -> bool:
+    """Return whether a node that went wrong never got a dropped message about the violation.
+
+    On a lossy link, many messages about a key are lost without harm, and most are sent again.
+    """
+    node, facts = drop.event["node"], drop.facts
+    is_needed = node in found.suspects and found.mentions_subject(drop)
+    if found.witness.operations and (answers := [*answering_steps(found)]):
+        has_value = any(not spellings.isdisjoint(facts) for spellings in found.values)
+        is_needed |= has_value and node == found.pool[max(answers)].event["node"]
+    return is_needed and not any(
+        one.event["kind"] == "message"
+        and all(one.event[key] == drop.event[key] for key in ("node", "src", "value"))
+        for one in found.pool.values()
+    )
+
+
 def fault_effects(found: Candidates) -> list[int]:
     """Return the last message that each of the latest faults stopped or delayed.
 

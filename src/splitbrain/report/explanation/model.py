@@ -19,6 +19,7 @@ from splitbrain.report.table import columns
 from splitbrain.sim.cluster.recorder import encode_json
 
 MAX_STEPS = 12
+READ_LATER = " (read later)"  # follows a file that a crash damaged
 _WIDTH = 98
 
 

@@ -11,7 +11,7 @@ from splitbrain._runtime.text import join_nodes
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import EventFacts, own_type, payload
 from splitbrain.report.explanation.faults import blocked_links
-from splitbrain.report.explanation.model import Step
+from splitbrain.report.explanation.model import READ_LATER, Step
 from splitbrain.report.explanation.selection import is_same_drop, is_shutdown
 from splitbrain.report.explanation.state import Change
 from splitbrain.report.explanation.values import (
@@ -238,7 +238,7 @@ class StepWriter:
             read = [seen for seen in shutdown.observed if not paths.isdisjoint(_paths_in(seen))]
             others = [("{}", seen) for seen in shutdown.observed if seen not in read]
             if read:
-                yield self._list([("{} (read later)", seen) for seen in read], 3)
+                yield self._list([("{}" + READ_LATER, seen) for seen in read], 3)
             if others:
                 yield self._list(others, 1 if read else 2)
 

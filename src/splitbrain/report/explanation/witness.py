@@ -25,6 +25,7 @@ from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.check.invariants import EventuallyAlways
+from splitbrain.sim.faults.faults import Slow
 from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.programs.lifecycle import ProgramNode
 from splitbrain.sim.programs.output import UntracedDetails
@@ -35,7 +36,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.history.operations import Operation
     from splitbrain.sim.trace.validate import Event
 
-_IDENTIFIER = re.compile(r"[^\W\d][\w.-]*\d\w*")
+_IDENTIFIER = re.compile(r"[^\W\d][\w.-]{0,80}\d\w*")  # unbounded, it would take quadratic time
 _NUMBERS = re.compile(r"[\[{(]\d+(?:, \d+)*,?[\]})]")
 
 
@@ -60,7 +61,7 @@ class Witness:
         notes: Further sentences for the reader.
         needs_clocks: Whether the same run does not fail with exact clocks.
         clocks: If so, the clock errors that hold from the start, as text.
-        queueing: The nodes whose steps take time, so that their messages may queue.
+        queueing: The nodes whose steps may take time, so that their messages may queue.
         details: What the trace omits about programs.
     """
 
@@ -92,9 +93,10 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
     failure = getattr(monitor, "failure", None)
     if failure is not None and failure.operation in shown.operations:
         found = replace(found, counterexample=narrow(shown, failure, history))
+    is_slowed = any(isinstance(fault, Slow) for fault in run.plan)
     witness = replace(
         _describe(check, kind, found, history, events, monitor),
-        queueing=tuple(name for name, node in run.cluster.nodes.items() if node.service),
+        queueing=tuple(name for name, one in run.cluster.nodes.items() if one.service or is_slowed),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
     )
     if run.error is not None:
