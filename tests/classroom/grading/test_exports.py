@@ -232,3 +232,32 @@ def test_damaged_zip_gives_the_source_or_a_reason():
 def test_zip_of_several_students_is_not_graded_as_one(second):
     with pytest.raises(GradingError, match=f"one/gossip.py.*{second}.*unpack the zip"):
         choose({"class.zip": zipped({"one/gossip.py": GOOD, second: BAD})})
+
+
+@pytest.mark.parametrize(
+    ("names", "folder"),
+    [
+        (["ann/gossip.py", "bob/gossip.py"], ""),
+        (["ann/gossip.py", "bob.zip"], ""),
+        (["ann.zip", "bob.zip"], ""),
+        (["gossip.py", "gossip (1).py"], ""),
+        (["gossip.py", "all/ann/gossip.py", "all/bob/gossip.py"], " 'all'"),
+        (["hw/ann/gossip.py", "hw/bob/src/gossip.py"], " 'hw'"),
+    ],
+)
+def test_note_of_a_class_in_one_zip_names_the_files_and_the_folder(names, folder, grade):
+    files = {name: zipped({"gossip.py": GOOD}) if ".zip" in name else GOOD for name in names}
+    (row,) = grade(save(files, "zip"))
+    assert row["score"] == "" and all(name in row["note"] for name in names)
+    assert row["note"].endswith(f"unpack the zip and grade its folder{folder}")
+
+
+def test_folder_above_the_students_folders_names_the_one_to_grade(grade):
+    (row,) = grade(save({"hw/ann/gossip.py": GOOD, "hw/bob/gossip.py": BAD}, "folder"))
+    assert row["note"].endswith("grade the folder 'hw'")
+
+
+def test_older_copies_of_a_known_student_are_not_rivals(grade):
+    own = zipped({"gossip.py": GOOD, "gossip_old.py": BAD})
+    rows = grade(save({"ann.zip": own, "bob.zip": own}, "folder"))
+    assert [row["score"] for row in rows] == ["15", "15"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import suppress
-from functools import cache
+from functools import cache, partial
 from hashlib import sha256
 from pathlib import Path
 from threading import Event
@@ -50,7 +50,8 @@ def grade_all(
         submissions = [Submission(name, tuple(list_files(p))) for name, p in submissions.items()]
     stop, pool = Event(), ThreadPoolExecutor(workers)
     try:
-        futures = [pool.submit(_grade, assignment, one, out, fresh, stop) for one in submissions]
+        grade = partial(_grade, assignment, out, fresh, stop, is_only=len(submissions) == 1)
+        futures = [pool.submit(grade, one) for one in submissions]
         for done, future in enumerate(as_completed(futures, time_s), 1):
             progress(done, *future.result())
         return [future.result()[0] for future in futures]
@@ -60,14 +61,25 @@ def grade_all(
 
 
 def _grade(
-    assignment: Assignment, submission: Submission, out: Path, fresh: bool, stop: Event
+    assignment: Assignment,
+    out: Path,
+    fresh: bool,
+    stop: Event,
+    submission: Submission,
+    *,
+    is_only: bool,
 ) -> tuple[Grade, bool]:
     spec = assignment.spec
     total = sum(stage.points for stage in spec.stages)
     grade = Grade(submission.name, None, total, [], submission.id, submission.late)
     folder = feedback_folder(out, grade.label)
     try:
-        file, source = read_source(submission.files, spec.file_name, spec.class_name)
+        file, source = read_source(
+            submission.files,
+            spec.file_name,
+            spec.class_name,
+            may_be_class=is_only and not submission.id,
+        )
     except (GradingError, OSError) as error:
         # No code was evaluated, so the score is blank: the teacher decides whether it is a zero.
         outcome = Outcome("error" if isinstance(error, OSError) else "rejected", "file", str(error))

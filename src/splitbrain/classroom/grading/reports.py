@@ -139,6 +139,8 @@ def _csv(grades: Sequence[Grade]) -> bytes:
         texts = [_note(grade)]
         if extra:
             texts += [grade.id, "late" if grade.late else "", grade.file, describe_problem(grade)]
+        elif grade.score is None and texts == ["file"]:
+            texts = [f"file: {grade.stages[0].outcome.reason}"]
         writer.writerow([_text_cell(grade.name), *scores, *map(_text_cell, texts)])
     return text.getvalue().encode("utf-8-sig")  # Excel needs the BOM for accents
 

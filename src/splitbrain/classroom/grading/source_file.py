@@ -7,6 +7,7 @@ import re
 from collections.abc import Sequence
 from importlib.util import decode_source
 from io import BytesIO
+from posixpath import commonpath
 
 from splitbrain.classroom.grading.archives import File, list_archive
 from splitbrain.classroom.grading.assignment import GradingError
@@ -19,11 +20,14 @@ _MAX_SOURCE_MIB, _MAX_ARCHIVE_MIB = 1, 64
 _MAX_ARCHIVES, _MAX_CANDIDATES, _MAX_LISTED = 5, 50, 5
 
 
-def read_source(files: Sequence[File], file_name: str, class_name: str = "") -> tuple[File, bytes]:
+def read_source(
+    files: Sequence[File], file_name: str, class_name: str = "", *, may_be_class: bool = False
+) -> tuple[File, bytes]:
     """Return the file to grade and its source, or raise GradingError with the reason.
 
     It is the file called ``file_name``, or else the only Python file, or else the only one that
     defines ``class_name``. Zips are opened only if no file outside them has that name or class.
+    If the files ``may_be_class``, every further solution in a zip may be another student's.
     """
     files = _without_clutter(files)
     sources = _candidates(files, file_name, class_name)
@@ -38,19 +42,48 @@ def read_source(files: Sequence[File], file_name: str, class_name: str = "") -> 
             content = BytesIO(archive.read(_MAX_ARCHIVE_MIB))
             files += _without_clutter(list_archive(content, archive.path))
         sources = _candidates(files, file_name, class_name)
+    if may_be_class and len(found := _solutions_in_zips(files, file_name, class_name)) > 1:
+        raise _several_solutions_error(found, file_name)
     if len(sources) == 1:
         sources += _rivals(files, sources[0][0], class_name)
     if len({source for _, source in sources}) == 1:
         return sources[0]
     if sources:
-        found = [file for file, _ in sources]
-        problem = f"expected one {file_name}, found {_list(found)}"
-        if len({file.path.parent for file in found if _is_zipped(file)}) > 1:
-            problem += "; if they are different students', unpack the zip and grade its folder"
-        raise GradingError(problem)
-    raise GradingError(
-        f"expected a Python file such as {file_name}, or a zip with one; found {_list(files)}"
-    )
+        raise _several_solutions_error([file for file, _ in sources], file_name)
+    is_nested = any(_is_zipped(file) and file.name.lower().endswith(".zip") for file in files)
+    place = "in the zip itself, not in a further zip" if is_nested else "or a zip with one"
+    raise GradingError(f"expected a Python file such as {file_name}, {place}; found {_list(files)}")
+
+
+def _solutions_in_zips(files: list[File], file_name: str, class_name: str) -> list[File]:
+    """List what may be a student's work in a zip. One copy below another is taken for a backup."""
+    zipped = [file for file in files if _is_zipped(file)]
+    found = [
+        file
+        for file in zipped
+        if _is_named(file, file_name)
+        or (
+            file.name.lower().endswith((".py", ".py.txt"))
+            and _defines(_decode(file.read(_MAX_SOURCE_MIB)), class_name)
+        )
+    ]
+    archives = [file for file in zipped if file.name.lower().endswith(".zip")]
+    return (_without_deeper_copies(found) if len(found) == 2 else found) + archives
+
+
+def _several_solutions_error(found: list[File], file_name: str) -> GradingError:
+    """List the files, and name the folder that has an entry for each of them."""
+    above = {folder for file in found for folder in file.path.parent.parents}
+    inner = [file for file in found if file.path.parent not in above]  # without a starter file
+    folder = commonpath([file.path.parent for file in (inner if len(inner) > 1 else found)])
+    problem = f"expected one {file_name}, found {_list(found)}"
+    _, *inside = re.split(r"(?i)(?<=\.zip)(?:/|$)", folder, maxsplit=1)
+    if inside:
+        step = f"unpack the zip and grade its folder {repr(inside[0]) if inside[0] else ''}"
+    else:
+        step = f"grade the folder {folder!r}"
+    hint = f"; if they are different students', {step.rstrip()}"
+    return GradingError(problem + hint * bool(folder))
 
 
 def is_hidden(name: str) -> bool:
