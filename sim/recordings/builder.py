@@ -43,6 +43,7 @@ class RecordingBuilder:
         is_ping: Sequence numbers have 16 bits, and a loss may be reported more than once.
         numbered: Some probe had a sequence number, so losses leave gaps in those.
         has_headers: Ping's headers were kept, so a run without a reply is visible.
+        gap_lines: The loss lines that have no time, and so leave a gap between their neighbours.
         whole_seconds: No timestamp so far had a fraction.
     """
 
@@ -56,7 +57,7 @@ class RecordingBuilder:
         self.clock = Clock(self.options.date_order, self.counts)
         self.columns: dict[str, str] = {}
         self.notes: list[str] = []
-        self.probes = self.reply_lines = self.loss_lines = self._waited = 0
+        self.probes = self.reply_lines = self.loss_lines = self.gap_lines = self._waited = 0
         self._hosts: dict[str, bool] = {}
         self._segments = [Segment()]
         self._sequence: int | None = None
@@ -361,7 +362,7 @@ class RecordingBuilder:
                 segment.sent_us[1:] = timeline.unanswered(len(segment.sent_us) - 1).sent_us
         measured = median_low(spacings) if spacings else self.summary_interval_us
         if spacings and self.whole_seconds:
-            listed = self.loss_lines > 0 or not self.rows_omit_losses
+            listed = self.loss_lines > self.gap_lines or not self.rows_omit_losses
             measured = timeline.mean_rounded_spacing(spacings, losses_are_listed=listed)
             if not listed and self.interval_us is None and measured % SECOND:
                 self.notes.append(

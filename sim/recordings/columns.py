@@ -163,6 +163,8 @@ def _role_by_content(name: str, cells: Sequence[str]) -> str | None:
     if role is None and numbers:
         if min(numbers) > 1e9 and min(steps, default=0) >= 0 and any(steps):
             return "time?"
+        if (unit or words.startswith("elapsed")) and len(steps) > 3 and min(steps) > 0:
+            return "time?"  # since the start of the recording: a round trip would not always rise
         if "jitter" not in words and (unit == MS or _RTT_WORDS.search(words)):
             return "rtt?"
     if (

@@ -17,7 +17,7 @@ from splitbrain.sim.recordings.options import contains_any
 from splitbrain.sim.recordings.recording import LOST, AmbiguityError
 from splitbrain.sim.recordings.timestamps import strip_timestamp
 
-__all__ = ["FAILURE", "WINDOWS_LOSS_US", "PingParser", "is_ping_output"]
+__all__ = ["FAILURE", "RESOLVE", "WINDOWS_LOSS_US", "PingParser", "is_ping_output"]
 
 # All patterns apply to lower-case lines without their timestamp.
 _SEQUENCE = re.compile(r"(?:seq|icmp_req)[= ](\d{1,10})")
@@ -58,7 +58,7 @@ FAILURE = re.compile(
 )
 """English words for a failed probe. They decide only where the structure does not."""
 _TIMEOUT = re.compile(r"time[d ]*out")
-_RESOLVE = "if it is a lost probe give --loss-text TEXT, and otherwise --ignore-text TEXT"
+RESOLVE = "if it is a lost probe give --loss-text TEXT, and otherwise --ignore-text TEXT"
 
 
 def is_ping_output(line: str) -> bool:
@@ -97,6 +97,7 @@ class PingParser:
         lines = [strip_timestamp(line.lower().strip()) for line in head]
         self._repeated = {line for line, count in Counter(lines).items() if count > 1}
         self._full_replies = any(_RTT.search(one) and _SIZE_OR_TTL.search(one) for one in lines)
+        self._has_sequences = any(map(_SEQUENCE.search, lines))
         self._bare_reply: str | None = None
         self._running = self._numbered = self._in_statistics = self._stamped = False
         self._host: str | None = None
@@ -119,7 +120,10 @@ class PingParser:
             if stamp_us is not None and not self._stamped:
                 self._pending_us = stamp_us
         elif contains_any(line, self._options.loss_texts):
-            self._add_loss(line, sequence, stamp_us)
+            if self._has_sequences and not numbered and self._may_be_filtered_loop():
+                self._add_lost_run(stamp_us)
+            else:
+                self._add_loss(line, sequence, stamp_us)
         elif "dup!" in line:
             self._builder.counts["duplicates ignored"] += 1
         elif not numbered and (fping := _FPING.match(line)):
@@ -133,7 +137,7 @@ class PingParser:
                 self._builder.count_text("losses that show a time, as in", _shape(line))
                 self._add_loss(line, sequence, stamp_us, waited_us=rtt_us)
         elif numbered and re.match(r"\d+ ", line) and not FAILURE.search(line):  # it has a size
-            raise AmbiguityError(text, f"a reply with a round trip; {_RESOLVE}")
+            raise AmbiguityError(text, f"a reply with a round trip; {RESOLVE}")
         elif numbered and "redirect" not in line:
             self._add_loss(line, sequence, None)  # reported late, so its time says little
         else:
@@ -175,7 +179,7 @@ class PingParser:
         # An ignored line between two runs' statistics stands where a reply should.
         if heading in self._headings and self._ignored and not self._doubted:
             self._doubted = True
-            expected = f"a reply in its place; {_RESOLVE}"
+            expected = f"a reply in its place; {RESOLVE}"
             self._builder.doubt(self._ignored, expected, "an unknown line is ignored")
         self._headings.add(heading)
         self._ignored = None
@@ -264,6 +268,15 @@ class PingParser:
         self._numbered |= sequence is not None
         self._run_lines += 1
 
+    def _may_be_filtered_loop(self) -> bool:
+        """A loop may keep only the reply of each ping, and print its own message for a loss."""
+        return self._host is None and self._last_sequence <= 1
+
+    def _add_lost_run(self, stamp_us: int | None) -> None:
+        self._builder.start_segment()
+        self._builder.add_line(LOST, None, self._send_time(stamp_us, 0, None))
+        self._builder.start_segment()
+
     def _send_time(self, stamp_us: int | None, rtt_us: int, sequence: int | None) -> int | None:
         """Use the line's own timestamp, or else the one that was printed before this probe."""
         pending_us, self._pending_us = self._pending_us, None
@@ -285,12 +298,9 @@ class PingParser:
         )
         failed = not is_total and (FAILURE.search(line) or about_host)
         windows_error = re.match("ping: (?!send|recv|warning)", line) and _SENTENCE.fullmatch(line)
-        # A loop may keep only the reply of each ping, and print its own message for a loss.
-        filtered_loop = self._numbered and self._host is None and self._last_sequence <= 1
+        filtered_loop = self._numbered and self._may_be_filtered_loop()
         if (_FAILED_START.match(line) and not self._running) or (filtered_loop and failed):
-            self._builder.start_segment()
-            self._builder.add_line(LOST, None, self._send_time(stamp_us, 0, None))
-            self._builder.start_segment()
+            self._add_lost_run(stamp_us)
             self._builder.count_text("losses that read", line)
         elif _CHATTER.search(line) and not windows_error:
             pass
@@ -304,7 +314,7 @@ class PingParser:
             self._builder.count_text("losses that read", line)
             self._add_loss(line, None, stamp_us)
         elif self._running:
-            raise AmbiguityError(text, f"a reply or a timeout of ping; {_RESOLVE}")
+            raise AmbiguityError(text, f"a reply or a timeout of ping; {RESOLVE}")
         elif not is_total:
             self._ignored = text.strip()
             self._builder.count_text("ignored lines that read", line)

@@ -29,11 +29,10 @@ def infer_rtt_unit(replies: Sequence[Reply], builder: RecordingBuilder) -> float
     Raises:
         AmbiguityError: If the times rule milliseconds out, but suggest no other unit.
     """
-    for name in RTT_UNITS:
-        if 4 * sum(_fits(one, UNITS[name]) for one in replies) > 3 * len(replies):
-            if name != "ms":
-                builder.notes.append(f"round trips are read as {name}, to match the two times")
-            return UNITS[name]
+    if name := _unit_of_times(replies):
+        if name != "ms":
+            builder.notes.append(f"round trips are read as {name}, to match the two times")
+        return UNITS[name]
     usual = median_low([one.rtt for one in replies] or [1])
     times = [us for one in replies if (us := one.sent_us or one.arrival_us) is not None]
     spacing_us = median_low([abs(b - a) for a, b in pairwise(times)] or [0])
@@ -43,9 +42,28 @@ def infer_rtt_unit(replies: Sequence[Reply], builder: RecordingBuilder) -> float
             f"a unit; give --rtt-unit {', '.join(RTT_UNITS[:-1])} or {RTT_UNITS[-1]}",
             "round trips are read as ms",
         )
-    elif 0 < usual < 1:
-        builder.notes.append("round trips are read as ms; for seconds, give --rtt-unit s")
+    elif replies:
+        builder.notes.append(
+            "round trips are read as ms; if they are not, give --rtt-unit s, us or ns"
+        )
     return MS
+
+
+def check_rtt_unit(unit: float, replies: Sequence[Reply], builder: RecordingBuilder) -> None:
+    """Warn if the rows' two times contradict the unit that the header or an option gives."""
+    if (name := _unit_of_times(replies)) and UNITS[name] != unit:
+        stated = next(one for one in RTT_UNITS if UNITS[one] == unit)
+        builder.notes.append(
+            f"warning: round trips are read as {stated}, but each row's two times show {name}; "
+            f"if the times are right, give --rtt-unit {name}"
+        )
+
+
+def _unit_of_times(replies: Sequence[Reply]) -> str | None:
+    for name in RTT_UNITS:
+        if 4 * sum(_fits(one, UNITS[name]) for one in replies) > 3 * len(replies):
+            return name
+    return None
 
 
 def _fits(reply: Reply, unit: float) -> bool:

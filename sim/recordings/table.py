@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import pairwise
+from statistics import median_low
 
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.recordings.builder import WINDOWS_LOSS_US, RecordingBuilder
@@ -20,10 +21,11 @@ from splitbrain.sim.recordings.columns import (
     is_value,
     unit_of,
 )
-from splitbrain.sim.recordings.ping import FAILURE
+from splitbrain.sim.recordings.options import contains_any
+from splitbrain.sim.recordings.ping import FAILURE, RESOLVE
 from splitbrain.sim.recordings.recording import LOST, AmbiguityError, LineError
-from splitbrain.sim.recordings.rtt_unit import Reply, infer_rtt_unit
-from splitbrain.sim.recordings.timestamps import DAY, Clock, is_timestamp
+from splitbrain.sim.recordings.rtt_unit import Reply, check_rtt_unit, infer_rtt_unit
+from splitbrain.sim.recordings.timestamps import DAY, MINUTE, Clock, is_timestamp
 
 _NO_VALUE = frozenset(
     ("", "-", "--", "*", "nan", "na", "n/a", "#n/a", "null", "none", "inf", "false")
@@ -34,6 +36,7 @@ _TOTAL_LOSS = re.compile(r"(1|100)([.,]0*)?|100([.,]0*)? ?%|true|yes")
 _POWERSHELL_FRAME = re.compile(r"destination: (\S+)$|\(ms\)|ps \w:\\")
 _FEW_VALUES = 8
 _SPREADSHEET_1970 = 25_569
+_UNIX_TIMES_US = range(10**15, 22 * 10**14)  # from 2001 to 2039
 _YEAR_3000_US = 32_503_680_000 * SECOND
 
 
@@ -65,7 +68,7 @@ class TableParser:
         self._replies = {text.lower() for text in options.reply_texts}
         self._losses = {text.lower() for text in options.loss_texts}
         self._reply_status: str | None = None
-        self._started, self._in_error = header.line is None, False
+        self._started, self._in_error, self._has_rows = header.line is None, False, False
         self._destination: str | None = None
         builder.columns = {role: header.names[at] for role, at in columns.items()}
         self._timed = bool(columns.keys() & {"sent", "arrival"})
@@ -97,19 +100,33 @@ class TableParser:
         elif self._in_error and not self._is_row(text):
             self._in_error = "fullyqualifiederrorid" not in line
         elif self._started and not line.startswith(("#", "```")) and not RULER.fullmatch(line):
-            cells, width = self._header.split(text.lower()), len(self._header.names)
+            cells = self._header.split(text.lower())
+            if not self._builder.probes and _is_units_row(cells):
+                self._read_units(cells + [""] * len(self._header.names))
+            elif any(cells) or line == '""':
+                if not self._has_rows:
+                    self._has_rows = True
+                    self._check_time_unit()
+                    self._settle_rtt_unit()
+                self._parse_row_or_message(text, cells)
+
+    def _parse_row_or_message(self, text: str, cells: list[str]) -> None:
+        width = len(self._header.names)
+        padded = cells + [""] * width
+        try:
             if any(cells[width:]):
                 raise LineError(text, f"{width} columns, as in the header")
-            if not self._builder.probes and _is_units_row(cells):
-                self._read_units(cells + [""] * width)
-            elif any(cells) or line == '""':
-                cells += [""] * width
-                if "rtt" in self._units and not self._builder.probes:
-                    self._settle_rtt_unit()
-                self._parse_row(text, {role: cells[at] for role, at in self._columns.items()})
-                for at, values in self._values.items():
-                    if len(values) <= _FEW_VALUES:
-                        values.add(cells[at])
+            self._parse_row(text, {role: padded[at] for role, at in self._columns.items()})
+        except LineError:
+            if any(map(is_value, cells if len(cells) == width else cells[:1])):
+                raise
+            if not contains_any(text.lower(), self._builder.options.loss_texts):
+                raise AmbiguityError(text, f"a row of the table; {RESOLVE}") from None
+            self._parse_row(text, {"rtt": "lost"})
+            return
+        for at, values in self._values.items():
+            if len(values) <= _FEW_VALUES:
+                values.add(padded[at])
 
     def check_unused_columns(self) -> None:
         """Doubt a column with an unknown name that behaves like a host or a status.
@@ -149,11 +166,34 @@ class TableParser:
         for role, at in self._columns.items():
             self._units[role] = UNITS.get(cells[at].strip("()[]"), self._units[role])
 
+    def _check_time_unit(self) -> None:
+        """Doubt bare numbers that are minutes apart: a monotonic clock may count ms, µs or ns."""
+        role = "sent" if "sent" in self._columns else "arrival"
+        if not self._timed or self._units[role] or role in self._in_days:
+            return
+        at, times = self._columns[role], []
+        for cell in (row[at] for row in self._head if row[at:]):
+            if re.fullmatch(r"[\d.]+", cell) and not is_timestamp(cell):
+                with suppress(LineError):  # reported when the row itself is read
+                    times.append(self._parse_time({role: cell}, role, self._builder.clock) or 0)
+        step_us = median_low([abs(b - a) for a, b in pairwise(times)] or [0])
+        limit_us = 16 * MINUTE if times and times[0] in _UNIX_TIMES_US else 90 * SECOND
+        if step_us > limit_us and self._builder.interval_us is None:
+            name = "sent" if role == "sent" else "time"
+            self._builder.doubt(
+                f"times without a unit that would be {step_us // SECOND:,}s apart",
+                f"a unit; rename the column {self._header.names[at]} to {name}_ms, {name}_us, "
+                f"{name}_ns or {name}_s",
+                "the unit of the times is guessed",
+            )
+
     def _settle_rtt_unit(self) -> None:
-        if given := self._builder.options.rtt_unit:
-            self._units["rtt"] = UNITS[given]
-        elif self._units["rtt"] is None:
-            self._units["rtt"] = infer_rtt_unit([*self._first_replies()], self._builder)
+        if "rtt" not in self._units:
+            return
+        replies, given = [*self._first_replies()], self._builder.options.rtt_unit
+        if unit := UNITS[given] if given else self._units["rtt"]:
+            check_rtt_unit(unit, replies, self._builder)
+        self._units["rtt"] = unit or infer_rtt_unit(replies, self._builder)
 
     def _first_replies(self) -> Iterator[Reply]:
         clock = Clock(self._builder.options.date_order, Counter())  # a clock only moves forward
@@ -193,7 +233,8 @@ class TableParser:
         elif rtt != LOST:
             raise LineError(text, "a time for every reply")
         else:
-            builder.loss_lines += 1  # it leaves a gap between the times of its neighbours
+            builder.loss_lines += 1
+            builder.gap_lines += 1
 
     def _has_failed(self, cells: dict[str, str]) -> bool:
         """Return whether the status or loss column marks the row as lost."""

@@ -488,3 +488,44 @@ def test_an_unknown_line_in_the_place_of_a_reply_is_questioned(read):
         read(loop(reply, unknown, reply))
     assert read(loop(reply, unknown, reply), loss_texts=("nie powiodlo",)).lines.losses == 1
     assert read(loop(reply, f"{unknown}\n{reply}", reply)).lines.losses == 0
+
+
+def test_a_rising_column_with_a_unit_gives_the_times(read):
+    rows = "".join(f"{100 * n},20\n" for n in range(9))
+    recording = read(f"elapsed_ms,rtt_ms\n{rows}")
+    assert (recording.interval_us, recording.probes) == (100_000, 9)
+
+
+@pytest.mark.parametrize(("unit", "per_s"), [("ms", 10**3), ("us", 10**6), ("ns", 10**9)])
+def test_times_of_a_monotonic_clock_need_a_unit(read, unit, per_s):
+    rows = "".join(f"{(5000 + n) * per_s}\n" for n in range(5))
+    with pytest.raises(RecordingError, match=f"log:2: .*rename the column time .*time_{unit}"):
+        read(f"time\n{rows}")
+    assert read(f"time_{unit}\n{rows}").interval_us == 1_000_000
+
+
+def test_a_unit_of_round_trips_that_is_assumed_or_contradicted_is_noted(read):
+    def notes(header, row, **options):
+        rows = "".join(row.format(t=10**9 + n) + "\n" for n in range(5))
+        return " ".join(read(f"{header}\n{rows}", **options).notes)
+
+    assert "--rtt-unit" in notes("ts,rtt", "{t},315")
+    assert "--rtt-unit s" in notes("sent_s,arrival_s,rtt_ms", "{t},{t}.02,0.02")
+    assert "--rtt-unit us" in notes("sent,received,rtt", "{t},{t}.02,20000", rtt_unit="ms")
+    assert "--rtt-unit" not in notes("sent_s,arrival_s,rtt_ms", "{t},{t}.02,20")
+
+
+@pytest.mark.parametrize("loss", ["rc=1", "Error: rc=1, errno 110, giving up"])
+def test_a_message_in_the_place_of_a_row_is_questioned(read, loss):
+    text = "ts,rtt_ms\n" + "".join(f"{loss}\n" if n == 3 else f"{n},9\n" for n in range(9))
+    with pytest.raises(RecordingError, match="--loss-text"):
+        read(text)
+    recording = read(text, loss_texts=("rc=1",))
+    assert (recording.probes, recording.lines.losses) == (9, 1)
+
+
+@pytest.mark.parametrize("lost", [0, 3])
+def test_a_loss_text_in_a_loop_of_single_pings_is_one_probe(read, lost):
+    lines = (f"12:00:0{n} {'rc=1' if n == lost else SINGLE.format(ms=9)}\n" for n in range(9))
+    (segment,) = read("".join(lines), loss_texts=("rc=1",)).segments
+    assert [*segment.rtt_us] == [LOST if n == lost else 9000 for n in range(9)]
