@@ -28,7 +28,7 @@ from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.faults import FaultContext
-from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph
+from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph, warn_if_disconnected
 from splitbrain.scenarios.reading.overrides import parse_assignment, with_overrides
 from splitbrain.scenarios.reading.yaml import (
     MAX_BYTES,
@@ -120,7 +120,15 @@ def load(name_or_path: str | Path) -> Scenario:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
     """
     path = find(name_or_path)
-    return from_bytes(_content(path), path)
+    return _warn_of_missing_edges(from_bytes(_content(path), path))
+
+
+def _warn_of_missing_edges(scenario: Scenario) -> Scenario:
+    """Check what the user wrote. `from_value` does not, since a shrinker may cut a graph apart."""
+    match scenario.raw:
+        case {"topology": {"edges": [*edges]}} if not scenario.raw.get("draw"):
+            warn_if_disconnected(scenario.nodes, edges)
+    return scenario
 
 
 def trust_commands(path: Path, kind: str | None = None) -> None:
@@ -162,7 +170,7 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
     raw = read_raw(wanted, inline=not rereads_graph)
     if rereads_graph and isinstance(name := raw.get("topology"), str) and names_graph(name):
         raw["topology"] = {"graph": name}
-    return from_value(with_overrides(raw, changes), find(wanted))
+    return _warn_of_missing_edges(from_value(with_overrides(raw, changes), find(wanted)))
 
 
 def load_scenario(name: str, changes: Sequence[str] = ()) -> Scenario:

@@ -146,7 +146,8 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
 def with_required_from_nodes(kinds: Kinds, raw: Any, node_parameters: object) -> Any:
     """Add to ``raw`` each required parameter that all nodes of a kind set for themselves.
 
-    The first node's value stands in for the common one, which no node uses.
+    The first node's value stands in for the common one, which no node uses. A ``port`` counts as
+    required, because a command's placeholders are checked against it.
     """
     if not isinstance(raw, Mapping) or not isinstance(node_parameters, Mapping):
         return raw
@@ -158,7 +159,8 @@ def with_required_from_nodes(kinds: Kinds, raw: Any, node_parameters: object) ->
             added = {
                 name: mappings[0][name]
                 for name, default in spec_of(kind.protocol.cls).params.items()
-                if default is _MISSING and name not in raw and name not in section
+                if default is _MISSING or (name == "port" and default is None)
+                if name not in raw and name not in section
                 if all(name in one for one in mappings)
             }
             if added:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import sys
 import unicodedata
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import timedelta
 from decimal import Decimal
@@ -151,7 +151,7 @@ def _explicit_topology(
     if _count_values([ids, explicit]) > _MAX_VALUES or len(repr([ids, explicit])) > _MAX_BYTES:
         raise _too_large_error()
     _note_ignored_attributes(data)
-    _warn_if_disconnected(ids, edges)
+    warn_if_disconnected(ids, explicit["edges"])
     return labels, explicit | topology
 
 
@@ -274,18 +274,23 @@ def _ids_of_listed_nodes(
     return found
 
 
-def _warn_if_disconnected(ids: list[str], edges: Iterable[tuple[int, int]]) -> None:
-    import networkx as nx
-
-    graph = nx.empty_graph(len(ids))
-    graph.add_edges_from(edges)
-    largest, *others = sorted(nx.connected_components(graph), key=len, reverse=True)
+def warn_if_disconnected(ids: Sequence[str], edges: Iterable[Sequence[Any]]) -> None:
+    """Name the nodes outside the largest component, ignoring the direction of edges."""
+    component = {node: [node] for node in ids}
+    for a, b, *_ in edges:
+        small, large = sorted((component[a], component[b]), key=len)
+        if small is not large:
+            large += small
+            component.update(dict.fromkeys(small, large))
+    distinct = {one[0]: one for one in component.values()}
+    largest, *others = sorted(distinct.values(), key=len, reverse=True)
     if others:
-        apart = [ids[at] for at in sorted(chain(*others))]
+        apart = [node for node in ids if component[node] is not largest]
+        first = next(node for node in ids if component[node] is largest)
         listed = ", ".join(apart[:10]) + (f" and {len(apart) - 10:,} more" * (len(apart) > 10))
         warn_user(
             f"topology: the graph has {1 + len(others):,} components; no path leads from "
-            f"{ids[min(largest)]} to {listed}"
+            f"{first} to {listed}"
         )
 
 

@@ -10,12 +10,12 @@ from typing import Any
 
 from splitbrain.scenarios.reading.yaml import MAX_BYTES
 from splitbrain.scenarios.reading.yaml_events import UnreadableError, text_of
+from splitbrain.sim.topology.presets import NOT_MEASURED
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
 
 Row = tuple[int, list[str]]
 """A line number and the cells on that line."""
-_NOT_MEASURED = ("", "-", "--", "–", "—", "x", "n/a", "#n/a", "na", "nan", "null", "none")
 
 
 def inline_rtt_table(raw: dict[str, Any], source: Path | None) -> dict[str, Any]:
@@ -72,6 +72,9 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     if has_duplicates or "" in names or len(names) ** 2 > MAX_BYTES:
         allowed = f"at most one row for each column of the table: {', '.join(columns[:20])}"
         raise FieldError(labels, allowed)
+    # Rows that all end at the diagonal are a lower triangle.
+    if all(cells[0] in columns[len(cells) - 2 :][:1] for _, cells in body):
+        body = [(line, cells + [""] * len(columns)) for line, cells in body]
     times = {cells[0].casefold(): _durations(line, cells[1:], columns) for line, cells in body}
     rtt = [[times.get(src, {}).get(dst) for dst in names] for src in names]
     return {"names": [*names.values()], "rtt": rtt}
@@ -95,10 +98,11 @@ def _trimmed(cells: list[str]) -> list[str]:
 def _durations(line: int, cells: list[str], names: list[str]) -> dict[str, str]:
     # In a short row, it is unknown which cell was left out.
     if not len(_trimmed(cells)) <= len(names) <= len(cells):
-        raise FieldError(cells, f"{len(names)} round-trip times in line {line} of the table")
+        allowed = f"{len(names)} round-trip times in line {line} of the table"
+        raise FieldError(cells, allowed, hint="write - for a time that was not measured")
     durations = {}
     for name, cell in zip(names, cells, strict=False):
-        if cell.casefold() in _NOT_MEASURED:
+        if cell.casefold() in NOT_MEASURED:
             continue
         # A comma before exactly three digits may separate thousands, so it is refused.
         text = re.sub(r",(?!\d{3}(?!\d))", ".", cell).replace(" ", "")
@@ -107,5 +111,6 @@ def _durations(line: int, cells: list[str], names: list[str]) -> dict[str, str]:
             parse_duration(text)
         except FieldError:
             allowed = "milliseconds such as 1.5, or a duration such as 900us"
-            raise FieldError(cell, allowed, hint=f"see line {line}, column {name}") from None
+            hint = f"see line {line}, column {name}; write - for a time that was not measured"
+            raise FieldError(cell, allowed, hint=hint) from None
     return durations

@@ -317,7 +317,8 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
     kinds, nodes, topology = context.kinds, context.nodes, context.topology
     if kinds is None:
         return {}
-    parameters = with_required_from_nodes(kinds, parameters, fields.value.get("node_parameters"))
+    own = fields.value.get("node_parameters")
+    parameters = with_required_from_nodes(kinds, parameters, own)
     try:
         if nodes is None or topology is None:
             _parse_by_kind(kinds, parameters)
@@ -326,7 +327,7 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
             context.make = ProcessFactories(kinds, parameters, topology, machine)
     except FieldError as error:
         fields.errors += [
-            _with_node_hint(one, nodes).with_path_prefix("parameters") for one in error.errors
+            _with_node_hint(one, kinds, own).with_path_prefix("parameters") for one in error.errors
         ]
         return {}
     return dict(parameters)
@@ -341,15 +342,23 @@ def _parse_by_kind(kinds: Kinds, parameters: object) -> list[tuple[type, dict[st
     return by_kind(kinds, parameters, parse)
 
 
-def _with_node_hint(error: FieldError, nodes: tuple[NodeId, ...] | None) -> FieldError:
-    """Improve the validation error for a node id that was used as a key under ``parameters``.
-
-    The added hint says that per-node settings belong under ``node_parameters``. Other errors are
-    returned unchanged.
-    """
-    if error.path != (error.given,) or error.given not in (nodes or ()):
+def _with_node_hint(error: FieldError, kinds: Kinds, own: object) -> FieldError:
+    """Point to ``node_parameters``, given as ``own``, if an error is about per-node values."""
+    given, (*section, key) = error.given, error.path or ("",)
+    nodes = [node for kind in kinds if section in ([], [kind.name]) for node in kind.nodes]
+    by_node = own if isinstance(own, Mapping) else {}
+    unset = [n for n in nodes if not isinstance(by_node.get(n), Mapping) or key not in by_node[n]]
+    is_by_node = isinstance(given, Mapping) and given and all(one in nodes for one in given)
+    words = given if key == "command" and isinstance(given, tuple) else ()
+    is_list = len(words) == len(nodes) and all(" " in str(word) for word in words)
+    if error.path == (given,) and given in nodes:
+        hint = f"for one node: node_parameters: {{{given}: ...}}"
+    elif given is None and 0 < len(unset) < len(nodes):
+        hint = f"node_parameters has no {key} for {', '.join(unset[:9])}"
+    elif nodes and (is_by_node or is_list):
+        hint = f"for one {key} per node: node_parameters: {{{nodes[0]}: {{{key}: ...}}}}"
+    else:
         return error
-    hint = f"for one node: node_parameters: {{{error.given}: ...}}"
     return FieldError(error.given, error.allowed, path=error.path, hint=hint)
 
 

@@ -17,6 +17,9 @@ from splitbrain.sim.topology.rtt import RttMatrix
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
 
+NOT_MEASURED = ("", "-", "--", "–", "—", "?", "x", "n/a", "#n/a", "na", "nan", "null", "none")
+"""The lower-case texts of a cell without a round-trip time."""
+
 RTT_PRESETS = ("ibm-cloud-2024",)
 """The names of the bundled round-trip time matrices."""
 BETWEEN_ZONES_US = 2_000
@@ -79,7 +82,7 @@ def _parse_region_names(value: object) -> tuple[str, ...]:
 def _parse_rtt_rows(value: object) -> tuple[tuple[int | None, ...], ...]:
     return tuple(
         tuple(
-            None if cell is None else _parse_rtt_cell(cell, i, j)
+            None if str(cell).casefold() in NOT_MEASURED else _parse_rtt_cell(cell, i, j)
             for j, cell in enumerate(_require_list(row, "a row of durations"))
         )
         for i, row in enumerate(_require_list(value, "a list of rows of durations"))

@@ -205,5 +205,20 @@ def test_a_required_parameter_may_be_given_by_every_node_instead(kinds, monkeypa
     raw = {**kinds, "nodes": nodes, "duration": "1s"}
     make = sb.load({**raw, "node_parameters": own}).maker()
     assert ["2" in str(make(node).command) for node in own] == [False, True]
-    with pytest.raises(sb.ScenarioError, match="command: given nothing"):
+    with pytest.raises(sb.ScenarioError, match=r"command: given nothing.*no command for n2"):
         sb.load({**raw, "node_parameters": {"n1": own["n1"]}})
+
+
+def test_every_node_may_give_the_port_that_a_common_command_uses(monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    raw = {"protocol": "command", "nodes": 2, "parameters": {"command": "sleep {port}"}}
+    own = {"n1": {"port": 1}, "n2": {"port": 2}}
+    make = sb.load({**raw, "duration": "1s", "node_parameters": own}).maker()
+    assert [int(make(node).port) for node in own] == [1, 2]
+
+
+@pytest.mark.parametrize("command", [{"n1": "a", "n2": "b"}, ["python a.py", "python b.py"]])
+def test_a_command_per_node_under_parameters_points_to_node_parameters(command):
+    raw = {"protocol": "command", "nodes": 2, "duration": "1s"}
+    with pytest.raises(sb.ScenarioError, match=r"node_parameters: \{n1: \{command"):
+        sb.load({**raw, "parameters": {"command": command}})

@@ -266,3 +266,13 @@ def test_a_disconnected_graph_gets_a_warning():
     graph = nx.Graph([("d", "e"), ("a", "b"), ("b", "c")])
     with pytest.warns(UserWarning, match="2 components; no path leads from a to d, e"):
         sb.load({}, protocol="rumor", topology=graph, duration="1s")
+
+
+@pytest.mark.parametrize("changes", [{}, {"duration": "2s"}])
+def test_a_disconnected_list_of_edges_gets_a_warning(tmp_path, changes):
+    (path := tmp_path / "s.yaml").write_text(
+        "{name: s, title: s, protocol: rumor, nodes: 5, duration: 1s,\n"
+        " topology: {edges: [[n4, n3], [n2, n3, {latency: 5ms}]]}}"
+    )
+    with pytest.warns(UserWarning, match="3 components; no path leads from n2 to n1, n5"):
+        sb.load(path, **changes)

@@ -10,6 +10,7 @@ import pytest
 
 from splitbrain.scenarios.loader import ScenarioError, from_value, load, read_raw
 from splitbrain.scenarios.reading.rtt_table import parse_rtt_table
+from splitbrain.sim.topology.presets import parse_rtt_matrix
 from splitbrain.sim.validation import FieldError
 
 TABLE = "from,Oslo,Zürich\nOslo,1.5,30ms\nZürich,32,900us\n"
@@ -35,7 +36,7 @@ def test_spreadsheet_variants_give_the_same_matrix(text: str, encoding: str) -> 
     [
         ("32", "slow", "line 3, column Oslo"),
         ("32", '"1,200"', "line 3, column Oslo"),
-        (",30ms", "", "2 round-trip times in line 2"),
+        (",32", "", "2 round-trip times in line 3"),
         ("\nZürich", "\nOslo", "one row for each column"),
     ],
 )
@@ -99,3 +100,10 @@ def test_only_the_cells_in_use_are_needed(tmp_path):
 def test_a_missing_cell_that_is_used_is_named_on_loading(tmp_path, place, regions, cell):
     with pytest.raises(ScenarioError, match=cell):
         topology_with_gaps(tmp_path, place, **regions)
+
+
+def test_a_lower_triangle_or_a_marked_gap_leaves_cells_unmeasured():
+    for text in ("from,a,b\na,1\nb,9,2\n", "from,a,b\na,1,?\nb,9,2\n"):
+        assert parse_rtt_table(text.encode())["rtt"] == [["1ms", None], ["9ms", "2ms"]]
+    inline = parse_rtt_matrix({"names": ["a", "b"], "rtt": [["1ms", "-"], ["9ms", "N/A"]]})
+    assert inline.rtt_us == ((1000, None), (9000, None))
