@@ -354,9 +354,11 @@ class _Pairing:
             problem = (
                 f"process {short_repr(event.process)} completes an operation that it never invoked"
             )
-            raise HistoryError(
-                problem, "an invoke event before each completion", line=event.line, field="process"
-            )
+            allowed = "an invoke event before each completion"
+            if {"start", ":start"} & {*event.others}:
+                problem = "the record has a start, like an operation, but the fields of an event"
+                allowed = "JSON with client, kind and op in place of process, type and f"
+            raise HistoryError(problem, allowed, line=event.line, field="process")
         start, call = opened
         if call.op != event.op:
             problem = (

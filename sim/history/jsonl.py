@@ -15,6 +15,7 @@ import json
 import math
 import os
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
 from typing import Any, TypeVar, cast
@@ -151,7 +152,8 @@ def parse_json_event_history(text: str) -> History:
     """Parse a history from Jepsen-style JSON events, one per line or in an array."""
     return history_from_events(
         event_from_map(
-            {name: _freeze_json_value(value, name) for name, value in entry.items()}, line
+            {key.removeprefix(":"): _freeze_json_value(one, key) for key, one in entry.items()},
+            line,
         )
         for line, entry in _iter_json_objects(text)
     )
@@ -165,6 +167,7 @@ def _iter_json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
     if text.lstrip().startswith("["):
         yield from ((0, _require_object(value)) for value in _parse_json(text))
         return
+    _reject_wrapped_records(text)
     for number, line in numbered_lines(text):
         if line.strip():
             yield (
@@ -173,6 +176,15 @@ def _iter_json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
                     number, lambda line: _require_object(_parse_json(line)), line
                 ),
             )
+
+
+def _reject_wrapped_records(text: str) -> None:
+    """Refuse a file that is one object around the records: its other keys may change a verdict."""
+    with suppress(msgspec.DecodeError, RecursionError):
+        for key, value in msgspec.json.decode(text, type=dict[str, Any]).items():
+            if key not in FIELDS and isinstance(value, list) and dict in map(type, value):
+                problem = f"the file is one JSON object, with records under {short_repr(key)}"
+                raise HistoryError(problem, "that array alone, or one JSON object per line")
 
 
 def _call_with_line_in_errors(line: int, make: Callable[..., T], *given: Any) -> T:
@@ -260,6 +272,18 @@ def move_read_values_to_results(
         for o in operations
     ]
     return moved, ("no read has a result: using each read's value field as its result",)
+
+
+def lower_operation_names(history: History) -> History:
+    """Spell operations such as ``PUT`` as the built-in models do.
+
+    A history of events is returned unchanged, because its names decided which values are results.
+    """
+    if history.unit == "event" or not any(name.isupper() for name in history.names()):
+        return history
+    operations, notes = move_read_values_to_results([replace(o, op=o.op.lower()) for o in history])
+    check_values_present(operations)
+    return replace(history, operations=tuple(operations), notes=(*history.notes, *notes))
 
 
 def operation_from_record(entry: dict[str, Any], line: int, number: int) -> Operation:

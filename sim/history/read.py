@@ -52,7 +52,7 @@ MAX_BYTES = 256 * 2**20
 """Maximum size of a history file, after decompression."""
 _GZIP_MAGIC = b"\x1f\x8b"
 _JEPSEN_MAGIC = b"JEPSEN"
-_JSON_EVENT = re.compile(r'"process"\s*:')
+_JSON_EVENT = re.compile(r'":?process"\s*:')
 _JSON_TYPE = re.compile(r'"type"\s*:\s*"(?:invoke|ok|fail|info)"')
 _JSON_OPERATION = re.compile(r'"client"\s*:')
 

@@ -121,6 +121,10 @@ def _initial_value_error(model: Model, initial: Any, kind: str) -> ModelError:
     return ModelError(f"the initial value of model {model.name!r} must be {kind}, got {initial!r}")
 
 
+class UnknownOperationsError(ModelError):
+    """No built-in model has all operations of a history, so choosing one cannot help."""
+
+
 def guess_model(
     ops: tuple[str, ...], accepts: Callable[[Model], bool] = lambda model: True
 ) -> Model:
@@ -139,9 +143,11 @@ def guess_model(
         return fitting[0]
     if not ops:
         raise ModelError("cannot infer the model of the history: no operation was recorded")
-    names = " or ".join(model.name for model in fitting)
-    match_description = f"match {names}" if names else "match no built-in model"
-    raise ModelError(
-        f"cannot infer the model of the history: its operations ({', '.join(ops)}) "
-        f"{match_description}; specify one of: {', '.join(MODELS)}"
+    problem = f"cannot infer the model of the history: its operations ({', '.join(ops)}) match"
+    if names := " or ".join(model.name for model in fitting):
+        raise ModelError(f"{problem} {names}; specify one of: {', '.join(MODELS)}")
+    near = max(MODELS.values(), key=lambda model: sum(op.lower() in model.ops for op in ops))
+    raise UnknownOperationsError(
+        f"{problem} no built-in model; rename them to those of a model, such as {near.name} "
+        f"({', '.join(near.ops)}), or define your own Model"
     )

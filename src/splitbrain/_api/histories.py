@@ -22,6 +22,7 @@ from splitbrain.sim.check.workloads.checker import check_workload, detect_model_
 from splitbrain.sim.check.workloads.registry import WORKLOADS
 from splitbrain.sim.history import UNSAID, History, Operation, history_from_records, read_history
 from splitbrain.sim.history.from_simulation import Record, as_history
+from splitbrain.sim.history.jsonl import lower_operation_names
 from splitbrain.sim.units import parse_duration
 
 if TYPE_CHECKING:
@@ -150,6 +151,9 @@ def check_history(
             )
         unclear = tuple(name for name in history.unclear if name != "initial")
         history = replace(history, initial=(True, initial), unclear=unclear)
+    # The options keyed and nil were applied by the operations' names, as the file spells them.
+    if from_file and not (isinstance(model, Model) or keyed or nil == "unread"):
+        history = lower_operation_names(history)
     with rare_gc():
         return _check(history, model, consistency, limit, within)
 

@@ -120,6 +120,7 @@ def command(
     """
     from splitbrain._api.histories import check_history
     from splitbrain.sim.check.linearizable import ModelError
+    from splitbrain.sim.check.linearizable.builtin_models import UnknownOperationsError
     from splitbrain.sim.history import UNSAID, HistoryError, parse_literal
 
     if time_s is not None and budget is not None:
@@ -140,7 +141,7 @@ def command(
     except HistoryError as error:
         raise CommandError(str(error)) from None
     except ModelError as error:
-        hint = "" if model else " (--model NAME)"
+        hint = "" if model or isinstance(error, UnknownOperationsError) else " (--model NAME)"
         raise CommandError(f"{printable_path(file)}: {error}{hint}") from None
     history, analysis, verdict = result.history, result.analysis, result.verdict.verdict
     data: dict[str, Any] = {"schema": SCHEMA, "file": printable_path(file), "model": result.model}
