@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -41,7 +41,7 @@ from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.usage import postponed
-from splitbrain.sim.programs.lifecycle import CannotRun, RestartRun
+from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun, RestartRun
 from splitbrain.sim.programs.output import TRACE_ONLY
 
 SLICES = 200
@@ -302,6 +302,15 @@ def _predicates(run: ActiveRun) -> Iterator[Callable[..., object]]:
         yield from condition.predicates
 
 
+def note_app_readers(run: ActiveRun, error: CannotRun) -> None:
+    """Record in a refusal whether the checks read the refused node's ``app``."""
+    for monitor in run.attached.values():  # some have not been evaluated yet
+        if isinstance(monitor, Always | EventuallyAlways | Finally):
+            with suppress(Exception):  # the program has stopped halfway
+                monitor.evaluate_predicate()
+    error.is_app_read = error.node in run.cluster.get_or_create_shared_state(AppUsage).read
+
+
 def _complete(
     run: ActiveRun, template: Scenario, began: float, progress: Progress | None, raises: bool
 ) -> RunResult:
@@ -314,6 +323,8 @@ def _complete(
         _advance(run, progress, work_us)
         run.cluster.validate_final_states()
     except RunError as error:
+        if isinstance(error, CannotRun):
+            note_app_readers(run, error)
         if raises or isinstance(error, CannotRun):
             raise
         result = run.result(error)

@@ -6,6 +6,7 @@ stores or repeats the scenario afterwards uses it without another trial.
 
 from __future__ import annotations
 
+import gc
 import os
 import pickle
 import select
@@ -13,7 +14,6 @@ import signal
 import sys
 import warnings
 from collections.abc import Callable
-from contextlib import closing, suppress
 from dataclasses import replace
 from typing import NamedTuple, NoReturn, TypeVar
 
@@ -22,13 +22,15 @@ from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_cover
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.scenarios.runner import ActiveRun, begin
-from splitbrain.sim.check.invariants import Always, EventuallyAlways, Finally
+from splitbrain.scenarios.runner import begin, note_app_readers
+from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import CommandKeys, is_in_process_by_default
-from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun, why_no_tracer
+from splitbrain.sim.programs.lifecycle import CannotRun, why_no_tracer
 
 T = TypeVar("T")
 _TRIAL_S = 600.0
+_choices: dict[tuple[str, ...], dict[str, str]] = {}
+"""The choices so far. A refused program may leave its packages in a state that fails otherwise."""
 
 
 class _Refusal(NamedTuple):
@@ -38,7 +40,7 @@ class _Refusal(NamedTuple):
     what: str
     message: str
     place: str
-    is_app_read: bool = False
+    is_app_read: bool
 
 
 def choose_runtimes(scenario: Scenario, limit_s: float = 0) -> dict[str, str]:
@@ -51,9 +53,14 @@ def choose_runtimes(scenario: Scenario, limit_s: float = 0) -> dict[str, str]:
     Raises:
         CannotRun: If a command needs the tracer, but cannot be traced.
     """
+    return _earlier_choice(scenario) or _choose(scenario, None, limit_s)
+
+
+def _choose(scenario: Scenario, first: _Refusal | None, limit_s: float = 0) -> dict[str, str]:
     chosen: dict[str, str] = {}
-    reasons = []
-    while _may_need_tracer(scenario) and (refusal := _trial(scenario, limit_s or _TRIAL_S)):
+    written, reasons = scenario, []
+    while refusal := first or _trial(scenario, limit_s or _TRIAL_S):
+        first = None
         if (path := _runtime_path(scenario, refusal.node)) in chosen:  # a fault overrides it
             break
         if refusal.is_app_read:
@@ -65,40 +72,51 @@ def choose_runtimes(scenario: Scenario, limit_s: float = 0) -> dict[str, str]:
         try:
             scenario = scenario_of(scenario, {path: "ptrace"})
         except ScenarioError as error:  # for example, only the form in process is trusted
-            first = error.problems[0]
-            why = f"with `runtime: ptrace` it needs {first.allowed}; {first.hint}"
+            problem = error.problems[0]
+            why = f"with `runtime: ptrace` it needs {problem.allowed}; {problem.hint}"
             raise _untraceable(refusal, why) from None
         chosen[path] = "ptrace"
         reasons.append(f"in {refusal.node}, {refusal.what}")
     if chosen:
+        _choices[_identity(written)] = chosen
         why = f"not simulated in process: {'; '.join(reasons)}"
         print(f"runtime: auto chose {format_settings(chosen)} ({why})", file=sys.stderr)
     return chosen
 
 
-def with_chosen_runtimes(scenario: Scenario, limit_s: float = 0) -> Scenario:
+def _earlier_choice(scenario: Scenario) -> dict[str, str]:
+    return dict(_choices.get(_identity(scenario), {})) if _choices else {}
+
+
+def _identity(scenario: Scenario) -> tuple[str, ...]:
+    return repr(scenario.raw), *program_references(scenario.raw)
+
+
+def with_chosen_runtimes(scenario: Scenario) -> Scenario:
     """Return the scenario with the overrides of `choose_runtimes`."""
-    return scenario_of(scenario, choose_runtimes(scenario, limit_s))
+    return scenario_of(scenario, choose_runtimes(scenario))
 
 
-def run_with_chosen_runtimes(scenario: Scenario, run: Callable[[Scenario], T]) -> T:
-    """Return ``run(scenario)`` for one seed. Only a refusal costs a trial, and a second run."""
+def run_with_chosen_runtimes(scenario: Scenario, seed: int, run: Callable[[Scenario, int], T]) -> T:
+    """Return ``run(scenario, seed)``. Only a refusal costs a trial, and a second run."""
+    if chosen := _earlier_choice(scenario):
+        return run(scenario_of(scenario, chosen), seed)
     try:
-        return run(scenario)
+        return run(scenario, seed)
     except CannotRun as error:
         refusal = _refusal_of(error)
         if refusal is None or not _may_be_traced(scenario, refusal.node):
             raise
         if why := why_no_tracer():
             raise _untraceable(refusal, f"the tracer {why}") from error.__cause__
-        if (chosen := with_chosen_runtimes(scenario)) is scenario:
+        if not (chosen := _choose(scenario, refusal if seed == scenario.seeds[0] else None)):
             raise
-    return run(chosen)
+    return run(scenario_of(scenario, chosen), seed)
 
 
 def _refusal_of(error: CannotRun) -> _Refusal | None:
     what = getattr(error.__cause__, "traceable_feature", "")
-    return _Refusal(error.node, what, str(error), error.place) if what else None
+    return _Refusal(error.node, what, str(error), error.place, error.is_app_read) if what else None
 
 
 def _untraceable(refusal: _Refusal, why: str) -> CannotRun:
@@ -129,6 +147,8 @@ def _runtime_path(scenario: Scenario, node: str) -> str:
 
 def _trial(scenario: Scenario, limit_s: float) -> _Refusal | None:
     """Run the trial in a child, which keeps its imports, leaks and crashes from the first seed."""
+    if not _may_need_tracer(scenario):
+        return None
     reader, writer = os.pipe()
     with warnings.catch_warnings(action="ignore"):  # the child needs none of our other threads
         if not (child := os.fork()):
@@ -147,6 +167,7 @@ def _trial(scenario: Scenario, limit_s: float) -> _Refusal | None:
 
 def _report_trial(scenario: Scenario, writer: int) -> NoReturn:
     try:
+        gc.freeze()  # the parent's finalizers may wait for threads that a child lacks
         sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
         for fd in (1, 2):
             os.dup2(sys.stdout.fileno(), fd)
@@ -159,21 +180,14 @@ def _first_refusal(scenario: Scenario) -> _Refusal | None:
     if scenario.nemesis == AUTO:  # its pilot could not run before the choice
         scenario = replace(scenario, nemesis=None, draw=None)
     run = begin(scenario, scenario.seeds[0], recorder=None, start=False)
-    with closing(run.cluster):
-        try:
-            run.cluster.start()
-            activate_coverage_conditions(run.attached.get(KEY, {}), run.cluster, run.scenario)
-            run.finish_startup()
-            run.cluster.run_until(run.end_us)
-        except CannotRun as error:
-            if (refusal := _refusal_of(error)) and _may_be_traced(run.scenario, refusal.node):
-                return refusal._replace(is_app_read=refusal.node in _nodes_read_by_checks(run))
+    # The cluster is never closed: a native finalizer may block, and traced processes die with us.
+    try:
+        run.cluster.start()
+        activate_coverage_conditions(run.attached.get(KEY, {}), run.cluster, run.scenario)
+        run.finish_startup()
+        run.cluster.run_until(run.end_us)
+    except CannotRun as error:
+        note_app_readers(run, error)
+        if _may_be_traced(run.scenario, error.node):
+            return _refusal_of(error)
     return None
-
-
-def _nodes_read_by_checks(run: ActiveRun) -> set[str]:
-    for check in run.attached.values():  # some have not been evaluated yet
-        if isinstance(check, Always | EventuallyAlways | Finally):
-            with suppress(Exception):  # the program has stopped halfway
-                check.evaluate_predicate()
-    return run.cluster.get_or_create_shared_state(AppUsage).read

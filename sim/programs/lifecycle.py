@@ -28,6 +28,8 @@ NOT_REPLAYABLE = "not_replayable"
 class CannotRun(RunError):
     """A program cannot run here. This says nothing about its correctness, so it is no verdict."""
 
+    is_app_read = False  # whether the checks read the ``app`` of its node
+
 
 class StartupFailed(CannotRun):
     """A server exited before it was ever ready, probably because of its configuration."""

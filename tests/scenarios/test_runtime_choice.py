@@ -45,6 +45,16 @@ def test_run_is_traced_with_one_line_of_notice(app, capsys):
     assert "os.fork" in notice
 
 
+def test_process_chooses_once_until_the_program_changes(app, monkeypatch, capsys):
+    scenario = sb.load(app.scenario())
+    assert choose_runtimes(scenario) == TRACED
+    monkeypatch.setattr("splitbrain.scenarios.runtime_choice._trial", lambda *_: None)
+    assert choose_runtimes(scenario) == TRACED
+    assert len(capsys.readouterr().err.splitlines()) == 1
+    app.write({"server.py": SLEEPS})
+    assert choose_runtimes(scenario) == {}
+
+
 def test_run_that_stays_in_process_needs_no_trial(app, monkeypatch, capsys):
     monkeypatch.setattr("splitbrain.scenarios.runtime_choice._trial", None)
     assert "runtime" not in app.run("python sleeps.py").scenario.raw["parameters"]
@@ -140,7 +150,7 @@ def test_stored_runs_and_campaigns_keep_the_choice(app, tmp_path):
     assert "runtime: auto" not in replay.stderr
 
     campaign = "campaign", file, "--workers", 1, "--out", found, "--seeds"
-    assert "parameters.runtime=ptrace" in command(*campaign, "1..1").stderr
+    assert "--set parameters.runtime=ptrace" in command(*campaign, "1..1").stdout
     command(*campaign, "1..2", "--resume")
     resumed = sb.campaign(file, 2, out=found, resume=True)
     assert resumed.failing_seeds == (1, 2)

@@ -325,7 +325,8 @@ class Host:
             text += f", which {called} uses" if called != lines[-1].package else ""
         refusal = NotSimulatedError(text)
         refusal.traceable_feature = what.removesuffix(",") if is_traceable else ""
-        self.fail_run(refusal.with_traceback(stack))
+        # A shared package may have kept the refusing object from an earlier host.
+        (running.host or self).fail_run(refusal.with_traceback(stack))
         raise NotSimulatedError(text)
 
     def refuse_use_by_other_host(self, what: str) -> None:

@@ -95,8 +95,10 @@ def execute(
     """
     seed = scenario.seeds[0] if seed is None else seed
     if on == "simulator":
-        simulate = partial(_simulate, seed=seed, trace=trace, raises=raises, progress=progress)
-        return simulate(scenario) if has_runtimes else run_with_chosen_runtimes(scenario, simulate)
+        simulate = partial(_simulate, trace=trace, raises=raises, progress=progress)
+        if has_runtimes:
+            return simulate(scenario, seed)
+        return run_with_chosen_runtimes(scenario, seed, simulate)
     if on != "grpc":
         raise ArgumentError(f'on: expected "simulator" or "grpc", got {on!r}')
     require_grpc()

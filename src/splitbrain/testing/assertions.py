@@ -62,8 +62,8 @@ def run(scenario: Mapping[str, Any], seed: int = 0) -> RunResult:
 
 
 def _run(scenario: Mapping[str, Any], seed: int) -> RunResult:
-    simulate = partial(run_scenario, seed=seed, trace=False, raises=False)
-    return run_with_chosen_runtimes(load(scenario), simulate)
+    simulate = partial(run_scenario, trace=False, raises=False)
+    return run_with_chosen_runtimes(load(scenario), seed, simulate)
 
 
 def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = None) -> RunResult:

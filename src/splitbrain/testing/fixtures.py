@@ -64,8 +64,8 @@ class ScenarioRunner:
 
     def run_loaded(self, scenario: Scenario, seed: int, trace: bool) -> RunResult:
         """Run a loaded scenario. Re-raises an exception of the protocol."""
-        simulate = partial(run_scenario, seed=seed, trace=trace, raises=False)
-        run = run_with_chosen_runtimes(scenario, simulate)
+        simulate = partial(run_scenario, trace=trace, raises=False)
+        run = run_with_chosen_runtimes(scenario, seed, simulate)
         if run.error is None:
             warn_of_client_queues(run)
             return run

@@ -30,7 +30,8 @@ _REFUSALS = {  # module: its entry points, what they are called, and the advice
     "gevent": ("hub.Hub.__init__ sleep spawn joinall wait", "gevent", _SCHEDULER),
     "eventlet.hubs": ("get_hub", "eventlet", _SCHEDULER),
     "zmq": (
-        "Socket.bind Socket.connect Socket.send Socket.recv Poller.poll",
+        # Not only the calls: a context's finalizer would wait for ever for an open socket.
+        "Socket.__init__ Socket.bind Socket.connect Socket.send Socket.recv Poller.poll",
         "zmq",
         "its I/O is in C, so use sockets, asyncio's streams or gRPC",
     ),

@@ -71,6 +71,16 @@ def test_object_kept_from_an_earlier_seed_is_refused(install, create, use):
         assert app.output(app.run(parameters={"isolate": ["library"]})) == ["done"]
 
 
+def test_refusal_by_an_object_of_an_earlier_seed_ends_the_current_run(install):
+    app = install(
+        "import socket\nkept = []\ndef use(): kept.append(socket.socket()); kept[0].recvmsg(1)",
+        "import library\ntry: library.use()\nexcept Exception: pass",
+    )
+    for _ in range(2):
+        with pytest.raises(CannotRun, match="recvmsg"):
+            app.run(parameters=IN_PROCESS)
+
+
 def test_native_database_is_refused_before_it_opens_a_file(install):
     script = """
         import apsw
