@@ -27,6 +27,15 @@ def test_three_files_are_written_and_named(splitbrain: Splitbrain, folder: Path)
     assert "<<" not in "".join(path.read_text() for path in folder.iterdir())
 
 
+@pytest.mark.parametrize(
+    ("template", "example"),
+    [("etcd_client.txt", "etcd_client.py"), ("etcd_scenario.txt", "linearizable.yaml")],
+)
+def test_the_etcd_example_is_a_copy_of_the_starter(template: str, example: str) -> None:
+    starter = ROOT / "src/splitbrain/cli/skeleton" / template
+    assert (ROOT / "examples/servers/etcd" / example).read_bytes() == starter.read_bytes()
+
+
 def test_missing_pytest_is_named(splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "splitbrain[testing]" not in splitbrain("new", "program", "first").stderr
     with monkeypatch.context() as patch:

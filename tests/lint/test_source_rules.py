@@ -318,6 +318,11 @@ def test_no_file_names_a_path_or_package_source_of_one_machine(pattern: re.Patte
     assert lines_with(pattern) == []
 
 
+def test_no_example_is_a_symbolic_link() -> None:
+    """Where git cannot create links, it writes a file that contains the target's path."""
+    assert [path for path in (ROOT / "examples").rglob("*") if path.is_symlink()] == []
+
+
 @pytest.mark.parametrize(
     ("line", "found"),
     [
