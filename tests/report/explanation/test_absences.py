@@ -341,3 +341,57 @@ def test_lost_message_that_only_shares_the_key_is_not_blamed():
     found = sb.explain(sb.run("abd-rolling-restarts", mistake="copies-not-durable", seed=1))
     assert any(step.kind == "drop" for step in found.steps)
     assert "the link lost" not in found.happened
+
+
+@sb.timer
+class Tick:
+    pass
+
+
+@sb.process
+class Shelf:
+    """Holds a job under a tag, and clears the whole shelf on its third tick."""
+
+    ticks: int = sb.volatile(0)
+    held: sb.Map[int, str] = sb.volatile(sb.Map())
+    done: tuple[str, ...] = sb.volatile(())
+
+    def on_start(self, ctx):
+        ctx.set_timer(Tick(), sb.SECOND // 10)
+
+    @sb.on_timer(Tick)
+    def on_tick(self, ctx, timer):
+        self.ticks += 1
+        if self.ticks in (1, 3):
+            self.held = sb.Map({9: "job8"} if self.ticks == 1 else {})
+        self.done += (f"other{self.ticks}",)
+        ctx.set_timer(timer, sb.SECOND // 10)
+
+
+def job_is_done(state):
+    return "job8" in state["n1"].done or "job8 was lost"
+
+
+def test_lost_value_is_followed_to_the_step_that_removed_it():
+    check = {"finally": {"that": job_is_done}}
+    found = sb.explain(sb.run({"protocol": Shelf, "nodes": 1, "checks": [check], "duration": "9s"}))
+    assert "held[9]=job8" in str(found) and "held[9] job8 → absent" in str(found)
+
+
+async def forgetful_set(node):
+    async def returning(value, after=0):
+        await asyncio.sleep(after)
+        return value
+
+    elements = [f"element-{number}" for number in range(12)]
+    for element in elements:
+        await node.record("add", "s", element, call=returning(None))
+    await node.record("add", "s", "unsure", call=returning(None, 1), timeout=0.1)
+    await node.record("read", "s", call=returning(frozenset([*elements[1:], "unsure"])))
+
+
+def test_unacknowledged_element_is_not_blamed_beside_a_lost_one():
+    scenario = {"protocol": forgetful_set, "nodes": 1, "duration": "2s"}
+    found = sb.explain(sb.run(scenario | {"checks": [{"linearizable": {"model": "set"}}]}))
+    assert found.happened.endswith("expected a result with element-0")
+    assert [one.request for one in found.operations] == ["add(s, element-0)", "read(s)"]

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 
 from splitbrain.report.explanation.candidates import Candidates
-from splitbrain.report.explanation.facts import EventFacts
+from splitbrain.report.explanation.facts import Cell, EventFacts, Fact
 from splitbrain.report.explanation.relevance import is_relay
 from splitbrain.sim.trace.validate import STEPS
 
@@ -31,6 +31,21 @@ def direct_cause(found: Candidates) -> list[int]:
     return [e["cause"] for e in events if e["kind"] == "message" and e["cause"] in found.pool]
 
 
+def _other_writes(found: Candidates, number: int, cells: Iterable[Cell]) -> list[int]:
+    """Return the other steps in which an event's node changed one of these parts of its state."""
+    node, wanted = found.pool[number].event["node"], {*cells}
+    own = ((n, one) for n, one in found.pool.items() if one.event["node"] == node and n != number)
+    return [n for n, one in own if not wanted.isdisjoint(one.cells)]
+
+
+def _overwrite(found: Candidates, number: int, spellings: set[Fact], last: int) -> list[int]:
+    """Return the step that replaced a value where the step ``number`` had stored it."""
+    one = found.pool[number]
+    fields = {one.facts[fact] for fact in spellings & one.facts.keys()}
+    cells = (cell for cell in one.cells if cell[0] in fields)
+    return [n for n in _other_writes(found, number, cells) if number < n <= last][:1]
+
+
 def last_changes(found: Candidates, answers: list[int], last: int) -> list[int]:
     """Return the last changes of the offending state, at the suspects and the last to answer."""
     nodes = found.suspects | {found.pool[number].event["node"] for number in sorted(answers)[-1:]}
@@ -51,8 +66,8 @@ def _changes_offending_state(found: Candidates, one: EventFacts) -> bool:
 def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int]:
     """Follow a value that is missing at the event ``last`` to where it was last seen.
 
-    Returns the last steps of up to two servers that had the value, and their next crashes. A value
-    that one of the last ``changes`` stored is not missing, unless a crash followed.
+    Returns the last steps of up to two servers that had the value, and the steps and crashes that
+    then erased it. Without those, a value that one of the last ``changes`` stored is not missing.
     """
     present = () if found.is_stalled or last not in found.pool else found.pool[last].facts
     for spellings in (one for one in found.values if one.isdisjoint(present)):
@@ -66,8 +81,10 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
             crashes = (e for e in found.events.of_kinds(("crash",), last) if e["id"] in found.pool)
             later = [e for e in crashes if e["node"] in holders and e["id"] > latest[e["node"]]]
             firsts = {crash["node"]: crash["id"] for crash in reversed(later)}
-            if firsts or all(spellings.isdisjoint(found.pool[n].facts) for n in changes):
-                return [*(latest[node] for node in holders), *firsts.values()]
+            ends = [n for node in holders for n in _overwrite(found, latest[node], spellings, last)]
+            ends += firsts.values()
+            if ends or all(spellings.isdisjoint(found.pool[n].facts) for n in changes):
+                return [*(latest[node] for node in holders), *ends]
     return []
 
 
@@ -116,6 +133,9 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         event = found.pool[number].event
         if event["kind"] == "message" and event["cause"] in found.pool:
             yield event["cause"]
+    for sender in direct_cause(found):  # what left it in the state in which it sent that
+        writes = _other_writes(found, sender, found.pool[sender].cells)
+        yield from [number for number in writes if number < sender][-1:]
     if found.named:
         node = found.pool[found.named[-1]].event["node"]
         own = [(n, one) for n, one in found.pool.items() if one.event["node"] == node]

@@ -52,10 +52,15 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
             after = prefix[prefix.index(missed) + 1 :]
             for reader in [one for one in after if _occurrences(missed, one.result, keys)][:1]:
                 roles[reader] = "saw that write"
-    if not roles:
+    sources = [one for one in earlier if surplus(one) > 0]
+    if roles:  # beside a lost element, one that was added without an acknowledgement is not wrong
+        optional = [one for one in sources if one.op == "add" and one.kind == "info"]
+        sources = [one for one in sources if one not in optional or surplus(one) > 1]
+    else:
+        optional = []
         updates = [one for one in prefix if _is_transact(wrong) and may_conflict(one)]
         roles = dict.fromkeys(updates[-2:] or shown.operations[:-1], "an earlier update")
-    for source in [one for one in earlier if surplus(one) > 0][-1:]:
+    for source in sources[-1:]:
         twice = _occurrences(source, expected, keys) > 0
         roles[source] = "took effect twice" if twice else _source_role(source)
     if not any(map(surplus, roles)):
@@ -63,7 +68,7 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
         roles |= dict.fromkeys(updates[-2:], "concurrent")
     valid = " or ".join(format_data(one, wrong) for one in failure.possible[:2])
     roles[wrong] = f"expected {valid}" if valid else "no order of the operations explains this"
-    if valid and (difference := _hidden_difference(wrong, expected)):
+    if valid and (difference := _hidden_difference(wrong, expected, optional)):
         roles[wrong] = difference
     roles[wrong] += (
         "" if failure.certain else " (or a later result is wrong: the search was cut off)"
@@ -78,7 +83,7 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
     )
 
 
-def _hidden_difference(wrong: Operation, expected: Any) -> str:
+def _hidden_difference(wrong: Operation, expected: Any, optional: Iterable[Operation]) -> str:
     """Name the elements in which two collections differ, if they are too long to be shown whole."""
     both = wrong.result, expected
     if _is_transact(wrong) or not all(isinstance(one, tuple | frozenset) for one in both):
@@ -86,9 +91,10 @@ def _hidden_difference(wrong: Operation, expected: Any) -> str:
     if all(len(format_trace_value(one)) <= _MAX_LENGTH for one in both):
         return ""
     has, needs = (Counter(map(format_trace_value, one)) for one in both)
+    allowed = Counter(format_trace_value(one.value) for one in optional)
     parts = [
         f"{how} {truncate(', '.join(sorted(elements)), _MAX_LENGTH)}"
-        for how, elements in (("with", needs - has), ("without", has - needs))
+        for how, elements in (("with", needs - has), ("without", has - needs - allowed))
         if elements
     ]
     return f"expected a result {' and '.join(parts)}" if parts else ""

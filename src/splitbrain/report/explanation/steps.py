@@ -187,7 +187,8 @@ class StepWriter:
         for change in sorted(changes, key=rank):
             old, new = self._text(change.old), self._text(change.new)
             paths[change.cell[0]] += 1
-            if paths[change.cell[0]] > 2 or sum(map(len, texts)) > room:
+            is_full = sum(map(len, texts)) > room * (2 if rank(change)[0] else 1)
+            if paths[change.cell[0]] > 2 or is_full:
                 continue
             shown.add(change.cell[0])
             if lost or change.old is ABSENT or (rank(change)[0] == 0 and len(old + new) > _VALUE):

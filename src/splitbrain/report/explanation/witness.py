@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
@@ -33,6 +33,7 @@ from splitbrain.sim.programs.output import UntracedDetails
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Violated
+    from splitbrain.sim.cluster import Cluster
     from splitbrain.sim.history.operations import Operation
     from splitbrain.sim.trace.validate import Event
 
@@ -111,7 +112,7 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         breaches = monitor.breaches if isinstance(monitor, EventuallyAlways) else ()
         ends = [b.until_us for b in breaches if b.from_us == shown.time_us]
         until_us = max((run.end_us if end is None else end - 1 for end in ends), default=0)
-        values = witness.values or _quoted_values(witness.happened, run.cluster.nodes)
+        values = witness.values or _quoted_values(witness.happened, run.cluster)
         witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us, values=values)
     else:
         named = [one for name, one in processes.items() if name in shown.nodes]
@@ -171,11 +172,15 @@ def _describe(
     )
 
 
-def _quoted_values(message: str, nodes: Collection[str]) -> tuple[Any, ...]:
+def _quoted_values(message: str, cluster: Cluster) -> tuple[Any, ...]:
     """Return what an invariant's message seems to name, as in ``lost job-7`` or ``lost [7, 9]``."""
-    names = [name for name in _IDENTIFIER.findall(message) if name not in nodes]
+    names = [name for name in _IDENTIFIER.findall(message) if name not in cluster.nodes]
     numbers = [int(n) for some in _NUMBERS.findall(message) for n in re.findall(r"\d{1,18}", some)]
-    return _distinct(names or numbers)[:3]
+    # A number on its own is often a count, so it must be one that an operation returned.
+    results = (one.outcome.value for one in cluster.history if one.outcome)
+    words = {*re.findall(r"[\w.]*\w", message)}
+    returned = [one for one in results if type(one) is int and str(one) in words]
+    return _distinct(names or numbers or returned)[:3]
 
 
 def _stored_names(roles: Iterable[str], processes: Iterable[Any]) -> tuple[str, ...]:
