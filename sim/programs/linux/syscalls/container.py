@@ -55,7 +55,7 @@ class Container:
         hosts: The IP address of each host name.
         seed: Determines its randomness and the order of its threads.
         on_line: Called with ``stdout`` or ``stderr`` and each line of output.
-        preemption: The probability that another thread runs after a system call.
+        preemption: The probability that a thread stalls after a system call.
 
     Attributes:
         root: The path under which we see its root directory, once it has started.
@@ -135,7 +135,7 @@ class Container:
             container=self,
             core_calls=SystemCalls,
             file_calls=file_calls,
-            file_status=FileStatus(mirror),
+            file_status=FileStatus(mirror, self.executable.directory),
             processes=processes,
             signals=self.signals,
             sockets=sockets,

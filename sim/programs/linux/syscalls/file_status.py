@@ -12,9 +12,11 @@ from zlib import crc32
 
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS
+from splitbrain.sim.programs.linux.disk.run_folders import is_run_folder
 from splitbrain.sim.programs.linux.tracer import abi
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
+from splitbrain.sim.programs.linux.tracer.executable import PROJECT
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 
 _NEWFSTATAT = NUMBERS["newfstatat"]
@@ -25,10 +27,16 @@ _EXT4_MAGIC, _ST_VALID = 0xEF53, 0x20
 
 
 class FileStatus:
-    """Handles the calls of one container that describe files."""
+    """Handles the calls of one container that describe files.
 
-    def __init__(self, mirror: Mirror) -> None:
+    Args:
+        mirror: The models of its writable files.
+        project: The real folder that it sees as `PROJECT`. It can also reach that by its real name.
+    """
+
+    def __init__(self, mirror: Mirror, project: str) -> None:
         self._mirror = mirror
+        self._project_paths = f"{PROJECT}/", os.path.join(os.path.realpath(project), "")
         self._numbers: dict[tuple[int, int], int] = {}  # of the inodes that have no model
         self._names: list[bytes] = [b""]  # a directory's offset is the index of its last name here
         self._name_indexes: dict[bytes, int] = {}
@@ -92,8 +100,10 @@ class FileStatus:
     ) -> Result:
         """List a directory in sorted order. The kernel's order depends on its version."""
         copy = process.copy_descriptor(thread, fd)
-        if not stat.S_ISDIR(os.fstat(copy).st_mode):
+        if not stat.S_ISDIR((status := os.fstat(copy)).st_mode):
             return -errno.ENOTDIR
+        link, is_writable = f"/proc/self/fd/{copy}", self._mirror.find_status(status) is not None
+        is_in_project = not is_writable and f"{os.readlink(link)}/".startswith(self._project_paths)
         # Continue after the last name, not at an index: the program may be deleting entries.
         position, records = os.lseek(copy, 0, os.SEEK_CUR), bytearray()
         if position >= len(self._names):
@@ -102,6 +112,9 @@ class FileStatus:
         names = sorted([b".", b"..", *map(os.fsencode, os.listdir(copy))])
         try:
             for name in names[bisect_right(names, self._names[position]) :]:
+                is_entry = name not in (b".", b"..")
+                if is_in_project and is_entry and is_run_folder(f"{link}/{os.fsdecode(name)}"):
+                    continue
                 index = self._name_indexes.setdefault(name, len(self._names))
                 if index == len(self._names):
                     self._names.append(name)

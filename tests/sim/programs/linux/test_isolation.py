@@ -11,6 +11,10 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain._api.shrinking import CACHE
+from splitbrain._api.single_run import save_run
+from splitbrain.scenarios.runs.manifest import MANIFEST_NAME
+from splitbrain.search.campaign.campaign_directory import IDENTITY
 from splitbrain.sim.programs.linux.tracer import namespaces
 
 
@@ -96,3 +100,15 @@ def test_system_without_user_namespaces_gives_the_reason_and_the_remedy(traced):
     result = subprocess.run(command, cwd=traced.folder, capture_output=True, text=True)
     assert re.search(r"\(unshare: Invalid argument\).*user namespaces", result.stderr, re.DOTALL)
     assert result.returncode == 2
+
+
+def test_stored_results_are_not_listed_in_the_project(traced):
+    script = f"find /project {traced.folder} -mindepth 1 -printf '%P\\n'; sleep 9"
+    traced.write({"conf/a.conf": "", "package/__init__.py": "", f"package/{MANIFEST_NAME}": ""})
+    before = traced.shell(script)
+    save_run(before, traced.folder / "kept", view=False)
+    save_run(before, traced.folder / "conf/runs/first", view=False)
+    traced.write({f"campaign/{IDENTITY}": "", f"minimal/{CACHE}": "", "sweep/rows.jsonl": ""})
+    (traced.folder / "just-created").mkdir()
+    assert {"conf/a.conf", "package/__init__.py"} <= set(traced.output(before))
+    assert traced.output(traced.shell(script)) == traced.output(before)
