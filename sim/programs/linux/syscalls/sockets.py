@@ -46,6 +46,7 @@ from splitbrain.sim.programs.program import Unsupported
 _TYPE_BITS, _FLAG_BITS = 0xF, int(socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
 _OOB, _ERRQUEUE, _WAITFORONE, _FASTOPEN = 0x1, 0x2000, 0x10000, 0x20000000
 _MAX_ADDRESS, _MAX_OPTION, _MAX_MESSAGES = 128, 4096, 1024
+_TIMESTAMP_OPTIONS = (29, 35, 37, 63, 64, 65)  # SO_TIMESTAMP, …NS and …ING, each old and new
 _SENDTO, _RECVFROM = NUMBERS["sendto"], NUMBERS["recvfrom"]
 
 
@@ -262,11 +263,19 @@ class Sockets:
         process.memory.write(out, value)
         process.memory.write(length, INT.pack(len(value)))
 
-    @_if_emulated
-    def setsockopt(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-        level, option, value, size = rest
+    def setsockopt(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int | None:
+        (level, option), (value, size) = map(signed, rest[:2]), rest[2:]
+        sock = _find(self, process, thread, fd)
         data = process.memory.read(value, min(size & 0xFFFFFFFF, _MAX_OPTION))
-        sock.set_option(signed(level), signed(option), data)
+        if sock is not None:
+            sock.set_option(level, option, data)
+            return 0
+        if level == socket.SOL_SOCKET and option in _TIMESTAMP_OPTIONS and any(data):
+            raise Unsupported(
+                "asks for the timestamps of a Unix socket's messages (SO_TIMESTAMP), which the "
+                "kernel would take from the real clock"
+            )
+        return None
 
     def ioctl(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
         descriptor, request, out = arguments[0], signed(arguments[1]), arguments[2]

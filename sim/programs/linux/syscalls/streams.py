@@ -16,16 +16,18 @@ from math import inf
 
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors, Transfer
 from splitbrain.sim.programs.linux.tracer.abi import timeval_ns
-from splitbrain.sim.programs.linux.tracer.bindings import get_socket_option
+from splitbrain.sim.programs.linux.tracer.bindings import R9, get_socket_option
 from splitbrain.sim.programs.linux.tracer.core_calls import (
     RANDOM_DEVICES,
     Result,
     SystemCalls,
     Thread,
 )
-from splitbrain.sim.programs.program import random_bytes
+from splitbrain.sim.programs.program import Unsupported, random_bytes
 
 _MAX_TRANSFER, _MAX_LINE = 1 << 20, 1 << 16
+_RWF_NOWAIT = 8
+_FLOOD_LINES, _FLOOD_BYTES, _FLOOD_WINDOW_S = 200_000, 64 << 20, 5
 
 
 class Streams:
@@ -53,12 +55,32 @@ class Streams:
         # Nothing passes through these two pipes. They only identify the streams, across dup.
         self._outputs = {os.fstat(stdout).st_ino: "stdout", os.fstat(stderr).st_ino: "stderr"}
         self._unfinished = dict.fromkeys(self._outputs.values(), b"")
+        self._window_end_ns = self._lines_left = self._bytes_left = 0
 
     def read(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
         return self._read(Transfer(process, thread, [(rest[0], rest[1])]), fd)
 
     def readv(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
         return self._read(Transfer.of_vectors(process, thread, rest[0], rest[1]), fd)
+
+    def preadv(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        if posix.fstat(process.copy_descriptor(thread, fd)).st_rdev in RANDOM_DEVICES:
+            return self.readv(process, thread, fd, *rest)
+        return None  # the kernel reads a file, and refuses an offset for a pipe or socket
+
+    def preadv2(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
+        if rest[2] != -1:  # this offset makes it a readv with flags
+            return self.preadv(process, thread, fd, *rest)
+        if thread.registers[R9] & _RWF_NOWAIT and not self._is_readable(process, thread, fd):
+            return process.sleep(thread, 0) or -errno.EAGAIN
+        return self.readv(process, thread, fd, *rest)
+
+    def _is_readable(self, process: SystemCalls, thread: Thread, fd: int) -> bool:
+        if emulated := self._descriptors.find(process, thread, fd):
+            return bool(emulated.poll_events() & select.POLLIN)
+        poller = select.poll()
+        poller.register(thread.descriptors[0], select.POLLIN)
+        return bool(poller.poll(0))
 
     def write(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
         return self._write(Transfer(process, thread, [(rest[0], rest[1])]), fd)
@@ -105,11 +127,30 @@ class Streams:
         if kind == stat.S_IFREG:
             return self.write_file(transfer, descriptor, copy, status)
         if kind == stat.S_IFIFO and status.st_ino in self._outputs:
-            self._emit(self._outputs[status.st_ino], data := transfer.gather())
+            data = transfer.gather(0, _FLOOD_BYTES + 1)
+            self._check_for_flood(data, transfer.process.now_ns)
+            self._emit(self._outputs[status.st_ino], data)
             return len(data)
         if kind in (stat.S_IFIFO, stat.S_IFSOCK) and os.get_blocking(copy):
             return _write_without_blocking(transfer, copy, 0)
         return None
+
+    def _check_for_flood(self, data: bytes, now_ns: int) -> None:
+        """Refuse a flood. Printing takes no simulated time, so it would exhaust our memory."""
+        if now_ns >= self._window_end_ns:
+            self._window_end_ns = now_ns + _FLOOD_WINDOW_S * 10**9
+            self._lines_left, self._bytes_left = _FLOOD_LINES, _FLOOD_BYTES
+        self._lines_left -= data.count(b"\n")
+        self._bytes_left -= len(data)
+        if self._lines_left < 0 or self._bytes_left < 0:
+            limit = (
+                f"{_FLOOD_LINES:,} lines" if self._lines_left < 0 else f"{_FLOOD_BYTES >> 20} MiB"
+            )
+            example = data[:100].decode(errors="replace").strip().partition("\n")[0]
+            raise Unsupported(
+                f"flooded its output with over {limit} within {_FLOOD_WINDOW_S} s, such as "
+                f"{example!r}; look for a loop that never waits, or lower its log level"
+            )
 
     def _emit(self, stream: str, data: bytes) -> None:
         *lines, rest = (self._unfinished[stream] + data).split(b"\n")

@@ -63,6 +63,9 @@ SECTIONS = {
     "Reading, writing and polling": (
         Row("read",                 "core_calls.read",      "streams.read"),
         Row("readv",                "core_calls.readv",     "streams.readv"),
+        _both("pread64",                                    "core_calls.pread"),
+        Row("preadv",               "core_calls.preadv",    "streams.preadv"),
+        Row("preadv2",              ABSENT,                 "streams.preadv2"),
         Row("write",                KERNEL,                 "streams.write"),
         Row("writev",               KERNEL,                 "streams.writev"),
         _both("poll",                                       "core_calls.poll"),

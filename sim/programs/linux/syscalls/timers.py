@@ -19,7 +19,7 @@ from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls,
 from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS
 
 _NS = 10**9
-_ELAPSED_CLOCKS = (*WALL_CLOCKS, 1, 4, 6, 7)  # the others count CPU time, which stands still
+_ELAPSED_CLOCKS = (*WALL_CLOCKS, 1, 4, 6, 7)  # timers on a CPU-time clock never fire
 _SIGEV_NONE, _SIGEV_THREAD_ID = 1, 4
 
 

@@ -37,6 +37,8 @@ EXIT = NUMBERS["exit"]
 _NS, _INT = 10**9, 0xFFFFFFFF
 _CPU_MASK = 0b1111  # with one CPU, a pool whose worker blocks on stdin would starve
 RANDOM_DEVICES = (0x108, 0x109)  # /dev/random and /dev/urandom
+_PROCESS_CPU_CLOCK, _THREAD_CPU_CLOCK = 2, 3
+_CPU_TICK_NS = 10_000  # each reading costs a stop, so a loop that spins on the clock must end soon
 _CLONE_THREAD = 0x10000
 _WAIT, _WAKE, _REQUEUE, _CMP_REQUEUE, _WAIT_BITSET, _WAKE_BITSET = 0, 1, 3, 4, 9, 10
 _FUTEX_PRIVATE, _FUTEX_CLOCK_REALTIME = 128, 256
@@ -74,7 +76,13 @@ class Thread:
         self.cleared: Sequence[tuple[int, int]] = ()  # memory that a timeout sets to zero
         self.time_left = 0, 1  # where `write_time_left` writes, and its unit in ns
         self.empty_polls = self.calls_since_wait = 0
+        self.cpu_ns = 0
         self.core: int | None = None  # the one that it is pinned to
+
+    def use_cpu(self, duration_ns: int) -> None:
+        """Advance the CPU-time clocks of the thread and its process."""
+        self.cpu_ns += duration_ns
+        self.process.cpu_ns += duration_ns
 
     def write_time_left(self) -> None:
         """Store the remaining time of a wait that ends early, as select and nanosleep do."""
@@ -108,7 +116,7 @@ class SystemCalls:
     pid: int
     pidfd: int
     tracer: ProcessTree
-    inner_pid = group = session = 0
+    inner_pid = group = session = cpu_ns = 0
     vfork_parent: Thread | None = None
 
     def __init__(self, entropy: Random) -> None:
@@ -126,9 +134,9 @@ class SystemCalls:
         self.now_ns = self.memory.now_ns()
         return self.now_ns
 
-    def tick_and_read_clock(self, clock: int) -> int:
+    def tick_and_read_clock(self, clock: int, tick_ns: int = CLOCK_TICK_NS) -> int:
         """Read a clock as the program does."""
-        now, offset = self.now() + CLOCK_TICK_NS, self.memory.wall_offset_ns
+        now, offset = self.now() + tick_ns, self.memory.wall_offset_ns
         self.memory.set_clock(now, offset)
         return now + offset * (clock in WALL_CLOCKS)
 
@@ -164,7 +172,14 @@ class SystemCalls:
         return 0
 
     def clock_gettime(self, thread: Thread, clock: int, out: int, *_: int) -> int:
-        self.memory.write(out, abi.timespec(self.tick_and_read_clock(clock)))
+        # A negative id names the CPU-time clock of some thread or process.
+        if (clock := signed(clock)) < 0 or clock in (_PROCESS_CPU_CLOCK, _THREAD_CPU_CLOCK):
+            self.tick_and_read_clock(clock, _CPU_TICK_NS)
+            thread.use_cpu(_CPU_TICK_NS)
+            time_ns = thread.cpu_ns if clock == _THREAD_CPU_CLOCK else self.cpu_ns
+        else:
+            time_ns = self.tick_and_read_clock(clock)
+        self.memory.write(out, abi.timespec(time_ns))
         return 0
 
     def gettimeofday(self, thread: Thread, out: int, *_: int) -> int:
@@ -268,6 +283,15 @@ class SystemCalls:
     def readv(self, thread: Thread, descriptor: int, vectors: int, *_: int) -> int | None:
         first = self.memory.load(abi.Iovec, vectors)
         return self.read(thread, descriptor, first.base, first.len)
+
+    def pread(self, thread: Thread, descriptor: int, out: int, size: int, *_: int) -> int | None:
+        """Supply random bytes. Other files that have offsets never block or vary."""
+        is_random = posix.fstat(self.copy_descriptor(thread, descriptor)).st_rdev in RANDOM_DEVICES
+        return self.getrandom(thread, out, size) if is_random else None
+
+    def preadv(self, thread: Thread, fd: int, vectors: int, count: int, *_: int) -> int | None:
+        first = self.memory.load(abi.Iovec, vectors) if count > 0 else abi.Iovec()
+        return self.pread(thread, fd, first.base, first.len)
 
     def recvfrom(self, thread: Thread, descriptor: int, *rest: int) -> int | None:
         return self.block_unless_readable(thread, descriptor, flags=rest[2])

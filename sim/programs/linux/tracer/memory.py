@@ -135,6 +135,10 @@ def _vdso_replacements(counter: int, offset: int) -> dict[str, bytes]:
     )
     add_offset = b"\x48\xb9" + pack("Q", offset), b"\x48\x03\x01"  # mov rcx, offset; add rax, [rcx]
     clock_gettime = (
+        # The CPU-time clocks are 2, 3 and the negative ones. The tracer answers for those.
+        b"\x85\xff\x78\x08",  # test edi, edi; js to the system call
+        b"\x8d\x47\xfe\x83\xf8\x02\x73\x08",  # lea eax, [rdi - 2]; cmp eax, 2; jae over it
+        _system_call_stub(NUMBERS["clock_gettime"]),
         *tick,
         b"\xba" + pack("I", wall_mask),  # mov edx, wall_mask
         b"\x0f\xa3\xfa\x73\x0d",  # bt edx, edi; jnc over add_offset

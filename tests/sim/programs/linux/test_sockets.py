@@ -216,3 +216,9 @@ def test_multicast_ends_the_run_with_the_reason(traced):
     """
     with pytest.raises(CannotRun, match="multicast"):
         traced.python(script)
+
+
+def test_real_timestamps_of_a_unix_socket_are_refused(traced):
+    source = "import _socket; _socket.socketpair()[0].setsockopt(_socket.SOL_SOCKET, 29, 1)"
+    with pytest.raises(CannotRun, match="SO_TIMESTAMP"):
+        traced.python(source)
