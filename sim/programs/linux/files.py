@@ -27,7 +27,7 @@ from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
-from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, Storage
+from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, ON_DISK, Storage
 from splitbrain.sim.programs.linux.setup import initial_storage
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 from splitbrain.sim.programs.program import Unsupported
@@ -63,7 +63,7 @@ class NodeStorage(Storage):
         """
         with outside_simulation():
             self._mirror.capture_mapped(None)
-        self.sync_all()
+        self.sync_all(self._mirror.inodes_in(*ON_DISK))
 
     def boot(self, host: Host, launch: Launch, hosts: Mapping[str, str]) -> Mirror:
         """Begin an incarnation. The first gets the initial files, as does one after a `wipe`."""

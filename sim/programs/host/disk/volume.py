@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import os
 import stat
+import sys
 from collections import deque
 from collections.abc import Iterator
 from copy import deepcopy
@@ -17,6 +18,7 @@ from random import Random
 from typing import NamedTuple
 
 from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, File, Inode, Write
+from splitbrain.sim.programs.host.disk.sparse import PAGE_BYTES
 
 SECTOR_BYTES = 512
 MAX_UNSYNCED = 1024
@@ -43,11 +45,16 @@ class Relink(NamedTuple):
 class Sync(NamedTuple):
     """An fsync of one inode, or of everything.
 
-    An fsync that takes time covers only the first ``upto`` changes: those made before it began.
+    Attributes:
+        upto: It covers only this many changes: those that were made before it began.
+        ranges: If given, it covers only the pages of the file that these (start, end) touch.
+        others: More inodes that it covers. A file without a name can be reached only in this way.
     """
 
     inode: Inode | None
     upto: float = inf
+    ranges: tuple[tuple[int, int], ...] = ()
+    others: tuple[Inode, ...] = ()
 
 
 Change = Write | Relink | Sync
@@ -103,8 +110,12 @@ class Volume:
                 self._unsynced.append(change)
                 if len(self._unsynced) > MAX_UNSYNCED:
                     self._unsynced.popleft().persist()
+            elif change.ranges and isinstance(change.inode, File):
+                for start, end in change.ranges:
+                    _persist_pages(change.inode, start, end, change.upto)
             else:
-                self._sync(*change)
+                for inode in (change.inode, *change.others):
+                    self._sync(inode, change.upto)
 
     def _sync(self, inode: Inode | None, upto: float) -> None:
         if inode is None:
@@ -196,6 +207,31 @@ class Volume:
 def _persist_unsynced_writes(file: File, keep: int = 0) -> None:
     while len(file.unsynced_writes) > keep:
         file.unsynced_writes.popleft().apply(file.durable)
+
+
+def _persist_pages(file: File, start: int, end: int, upto: float) -> None:
+    """Persist what has been written to the pages of a range, as ``O_DSYNC`` and ``msync`` do."""
+    start, end = start - start % PAGE_BYTES, end + -end % PAGE_BYTES
+    unsynced: list[Write] = []
+    for write in file.unsynced_writes:
+        if write.number > upto:
+            unsynced.append(write)
+        elif write.data is None:
+            # The pages cannot be read back without the file's size, so a truncation persists too.
+            write.apply(file.durable)
+            unsynced = [part for one in unsynced for part in _clip(one, 0, write.offset)]
+        else:
+            for part in _clip(write, start, end):
+                part.apply(file.durable)
+            unsynced += (*_clip(write, 0, start), *_clip(write, end, sys.maxsize))
+    file.unsynced_writes = deque(unsynced)
+
+
+def _clip(write: Write, start: int, end: int) -> Iterator[Write]:
+    """Yield the part of a write that lies in a range, if there is one."""
+    start, data = max(start, write.offset), write.data or b""
+    if start < min(end, write.offset + len(data)):
+        yield write._replace(offset=start, data=data[start - write.offset : end - write.offset])
 
 
 def _lose_unsynced_writes(file: File, rng: Random, tears: bool) -> str | None:

@@ -70,6 +70,10 @@ class Mirror:
         """Return the real status of one of the program's absolute paths, if it exists."""
         return stat_in_root(self._root, path, follow=follow)
 
+    def inodes_in(self, *mounts: str) -> tuple[Inode, ...]:
+        """Return the models in some mounts, including those of open files that have no name."""
+        return tuple(one.inode for one in self._inodes.values() if one.mount in mounts)
+
     def outside_path(self, mount: str, path: str) -> str:
         """Return our name for a path in a mount. It must not lead through symbolic links."""
         return f"/proc/self/fd/{self._mounts[mount]}/.{path.removeprefix(mount)}"

@@ -14,6 +14,7 @@ from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 from splitbrain.sim.programs.program import Unsupported
 
 EPOCH_NS = EPOCH_US * 1000
+ON_DISK = ("/data", "/tmp")
 IN_MEMORY = ("/run", "/dev/shm")
 """The mounts that survive a kill but not a power loss."""
 
@@ -22,7 +23,7 @@ class Storage:
     """The files of a node, as ``setup`` uses them. `linux.files.NodeStorage` adds the faults.
 
     Attributes:
-        disk: The volume of ``/data`` and ``/tmp``.
+        disk: The volume of the mounts `ON_DISK`.
         memory: The volume of the mounts `IN_MEMORY`.
     """
 
@@ -70,10 +71,10 @@ class Storage:
         assert isinstance(top, Directory)
         return top
 
-    def sync_all(self) -> None:
-        """Make every change durable at once."""
+    def sync_all(self, unnamed: tuple[Inode, ...] = ()) -> None:
+        """Make every change durable at once, also in files on the disk that may be ``unnamed``."""
         for mount in WRITABLE:
-            self.apply_change(mount, Sync(None))
+            self.apply_change(mount, Sync(None, others=unnamed if mount in ON_DISK else ()))
 
     def apply_change(self, mount: str, change: Change) -> None:
         """Record a change that the kernel has made in a mount."""

@@ -15,7 +15,7 @@ from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, SparseFil
 from splitbrain.sim.programs.host.disk.volume import Relink, Sync
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror, Mirrored, check_space, walk
 from splitbrain.sim.programs.linux.disk.file_paths import AT_FDCWD, absolute_path
-from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY
+from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, ON_DISK
 from splitbrain.sim.programs.linux.syscalls.descriptors import Transfer
 from splitbrain.sim.programs.linux.tracer import abi
 from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, R9, signed
@@ -206,7 +206,8 @@ class FileCalls:
                 os.lseek(copy, start + size, os.SEEK_SET)
             self._record_write(process, file, start, data[:size])
         if mode & os.O_DSYNC or flags & _RWF_DSYNC_OR_SYNC:  # O_SYNC includes this bit
-            return self._sync(process, thread, file, size)
+            change = Sync(file.inode, ranges=((start, start + size),))
+            return self._sync(process, thread, file.mount, change, size)
         return self._take_time(process, thread, file.mount, lambda: size)
 
     def _record_write(
@@ -281,26 +282,35 @@ class FileCalls:
     # -- syncing --------------------------------------------------------------------------
 
     def fsync(self, process: SystemCalls, thread: Thread, fd: int, *_: int) -> Result:
-        status = os.fstat(process.copy_descriptor(thread, fd))
+        status = _status_for_sync(process, thread, fd)
         if not (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
             return None
         if (file := self._mirror.find_status(status)) is None:
             return 0
         with self._storage.crash_point():
             self._mirror.capture_mapped(file)
-        return self._sync(process, thread, file)
+        return self._sync(process, thread, file.mount, Sync(file.inode))
 
     def sync(self, process: SystemCalls, thread: Thread, *_: int) -> Result:
         with self._storage.crash_point():
             self._mirror.capture_mapped(None)
-        return self._sync(process, thread, None)
+        change = Sync(None, others=self._mirror.inodes_in(*ON_DISK))
+        return self._sync(process, thread, ON_DISK[0], change)
+
+    def syncfs(self, process: SystemCalls, thread: Thread, fd: int, *_: int) -> Result:
+        if (file := self._mirror.find_status(_status_for_sync(process, thread, fd))) is None:
+            return 0
+        with self._storage.crash_point():
+            self._mirror.capture_mapped(None)
+        top, inodes = self._storage.top_directory(file.mount), self._mirror.inodes_in(file.mount)
+        return self._sync(process, thread, file.mount, Sync(top, others=inodes))
 
     def msync(
         self, process: SystemCalls, thread: Thread, address: int, size: int, flags: int, *_: int
     ) -> Result:
         if not flags & _MS_SYNC or address % mmap.PAGESIZE:  # on Linux, MS_ASYNC does nothing
             return None
-        files = []
+        ranges: dict[Mirrored, list[tuple[int, int]]] = {}
         with self._storage.crash_point():
             for line in Path(f"/proc/{thread.id}/maps").read_bytes().splitlines():
                 span, access, offset, device, number = line.split()[:5]
@@ -308,19 +318,22 @@ class FileCalls:
                 if access.endswith(b"s") and low < address + size and address < high:
                     major, minor = (int(one, 16) for one in device.split(b":"))
                     if file := self._mirror.find(os.makedev(major, minor), int(number)):
-                        shift, end = int(offset, 16) - low, min(high, address + size)
-                        self._mirror.capture_mapped(file, max(low, address) + shift, end + shift)
-                        files.append(file)
-        if len(set(files)) > 1:
+                        shift = int(offset, 16) - low
+                        start, end = max(low, address) + shift, min(high, address + size) + shift
+                        self._mirror.capture_mapped(file, start, end)
+                        ranges.setdefault(file, []).append((start, end))
+        if len(ranges) > 1:
             raise Unsupported("calls msync on several files at once")
-        return self._sync(process, thread, files[0]) if files else None
+        if not ranges:
+            return None
+        file, synced = ranges.popitem()
+        return self._sync(process, thread, file.mount, Sync(file.inode, ranges=tuple(synced)))
 
     def _sync(
-        self, process: SystemCalls, thread: Thread, file: Mirrored | None, result: int = 0
+        self, process: SystemCalls, thread: Thread, mount: str, change: Sync, result: int = 0
     ) -> Result:
         """Wait for the disk, and then make durable what has been changed until now."""
-        mount = "/data" if file is None else file.mount
-        change = Sync(file and file.inode, self._storage.volume_of(mount).changes)
+        change = change._replace(upto=self._storage.volume_of(mount).changes)
 
         def finish() -> int:
             with self._storage.crash_point():
@@ -403,6 +416,14 @@ class FileCalls:
         if not address:
             return os.stat(f"/proc/{thread.id}/fd/{signed(at)}")
         return self._mirror.stat(_read_path(process, thread, at, address), follow=follow)
+
+
+def _status_for_sync(process: SystemCalls, thread: Thread, fd: int) -> os.stat_result:
+    """Return the status of a descriptor. One that only names a file allows fstat, but no sync."""
+    copy = process.copy_descriptor(thread, fd)
+    if fcntl.fcntl(copy, fcntl.F_GETFL) & os.O_PATH:
+        raise OSError(errno.EBADF, os.strerror(errno.EBADF))
+    return os.fstat(copy)
 
 
 def _read_path(process: SystemCalls, thread: Thread, at: int, address: int) -> str:

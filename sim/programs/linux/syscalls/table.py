@@ -74,7 +74,7 @@ SECTIONS = {
         _both("pselect6",                                   "core_calls.pselect"),
         _both("epoll_wait epoll_pwait",                     "core_calls.epoll_wait"),
         _both("""close close_range dup dup2 dup3 pipe pipe2 eventfd eventfd2 epoll_create
-                 epoll_create1 epoll_ctl lseek pread64 preadv preadv2""", KERNEL),
+                 epoll_create1 epoll_ctl lseek""", KERNEL),
         _both("epoll_pwait2 io_uring_setup",                ABSENT),
         Row("splice tee vmsplice copy_file_range io_setup", KERNEL, ABSENT),
     ),
@@ -169,9 +169,10 @@ SECTIONS = {
         Row("fallocate",            KERNEL, "file_calls.fallocate"),
         Row("mmap",                 KERNEL, "file_calls.mmap", When(3, any_bits=abi.MAP_SHARED)),
         Row("fsync fdatasync",      KERNEL, "file_calls.fsync"),
-        Row("sync syncfs",          KERNEL, "file_calls.sync"),
+        Row("sync",                 KERNEL, "file_calls.sync"),
+        Row("syncfs",               KERNEL, "file_calls.syncfs"),
         Row("msync",                KERNEL, "file_calls.msync"),
-        Row("sync_file_range",      KERNEL, "calls.return_zero"),  # it makes nothing durable
+        _both("sync_file_range",    KERNEL),  # it makes nothing durable
         Row("chmod",                KERNEL, "file_calls.chmod"),
         Row("fchmod",               KERNEL, "file_calls.fchmod"),
         Row("fchmodat",             KERNEL, "file_calls.fchmodat"),

@@ -127,12 +127,12 @@ class Descriptors:
         if not file.flags & (os.O_WRONLY | os.O_RDWR):
             raise os_error(errno.EBADF)
         if isinstance(inode, File):
-            self.write_or_truncate(
-                inode, len(inode.data) if file.flags & os.O_APPEND else offset, data
-            )
+            start = len(inode.data) if file.flags & os.O_APPEND else offset
+            self.write_or_truncate(inode, start, data)
             if file.flags & _SYNC_FLAGS:
                 # It must not block: a buffered file holds a real lock, which threads cannot await.
-                self.storage.apply_change(self.host, Sync(inode))
+                written = (start, start + len(data))
+                self.storage.apply_change(self.host, Sync(inode, ranges=(written,)))
         elif inode.real.startswith("/dev/std"):
             getattr(sys, os.path.basename(inode.real)).write(data.decode(errors="replace"))
         return len(data)

@@ -81,6 +81,40 @@ def link_unnamed_file():
     sync(".")
 
 
+def sync_file_system(path):
+    import ctypes
+
+    ctypes.CDLL(None).syncfs(os.open(path, os.O_RDONLY))
+
+
+def append_and_syncfs():
+    append()
+    sync_file_system(".")
+
+
+def append_and_sync_other_file_systems():
+    append()
+    for path in ("/tmp", "/dev/shm", "/usr"):
+        sync_file_system(path)
+
+
+def link_unnamed_file_after_sync():
+    fd = write(".", b"N", os.O_TMPFILE)
+    os.sync()
+    os.link(f"/proc/self/fd/{fd}", "g", src_dir_fd=fd, follow_symlinks=True)
+    sync(".")
+
+
+def overwrite_and_sync_other_page_with_o_dsync():
+    write("f", b"new", 0)
+    os.pwrite(os.open("f", os.O_WRONLY | os.O_DSYNC), b"x", mmap.PAGESIZE)
+
+
+def overwrite_and_msync_other_page():
+    os.ftruncate(fd := write("f", b"new", 0), 2 * mmap.PAGESIZE)
+    mmap.mmap(fd, 0).flush(mmap.PAGESIZE, mmap.PAGESIZE)
+
+
 def rewrite_in_place():
     os.fsync(write("f", b"N"))
 

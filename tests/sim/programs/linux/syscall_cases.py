@@ -1,4 +1,4 @@
-"""Socket calls that only a traced program can make, for real loopback and a traced process."""
+"""Calls that only a traced program can make, for real Linux and a traced process."""
 
 import array
 import ctypes
@@ -276,3 +276,49 @@ def unix_datagram_waits_for_room():
             blocked = not sent.done()
             received = [receiver.recv(9) for _ in range(count + 1)]
         return blocked, sent.result(), received[-1]
+
+
+def read_vectors(fd, offset, flags=0):
+    buffers = [bytearray(2), bytearray(6)]
+    return attempt(os.preadv, fd, buffers, offset, flags), b"".join(buffers)
+
+
+@case
+def preadv2_without_an_offset_reads_a_stream():
+    seen = []
+    for pair in (connected_pair, local_pair):
+        with pair() as (a, b):
+            seen += read_vectors(b.fileno(), -1, os.RWF_NOWAIT), read_vectors(b.fileno(), 0)
+            with in_background(read_vectors, b.fileno(), -1) as blocked:
+                a.send(b"hello")
+            a.send(b"again")
+            select.select([b], [], [], LONG_S)
+            seen += blocked.result(), read_vectors(b.fileno(), -1, os.RWF_NOWAIT)
+    return seen
+
+
+@case
+def descriptor_that_only_names_a_file_cannot_be_synced():
+    with tempfile.NamedTemporaryFile() as file:
+        seen = []
+        for path in (file.name, os.path.dirname(file.name)):
+            fd = os.open(path, os.O_PATH)
+            seen += attempt(os.fsync, fd), attempt(os.fdatasync, fd)
+            seen += LIBC.syncfs(fd), LIBC.sync_file_range(fd, *[ctypes.c_long(0)] * 2, 2)
+            os.close(fd)
+        return seen
+
+
+@case
+def cpu_clocks_count_spinning_but_not_sleeping():
+    own = time.pthread_getcpuclockid(threading.get_ident())
+    seen = []
+    for clock in (time.process_time, time.thread_time, lambda: time.clock_gettime(own)):
+        start = clock()
+        time.sleep(0.2)
+        seen.append(0 <= clock() - start < 0.1)
+        start, began = clock(), time.monotonic()
+        while clock() < start + 0.01:
+            pass
+        seen.append(time.monotonic() - began > 0.001)
+    return seen

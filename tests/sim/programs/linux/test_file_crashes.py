@@ -59,6 +59,31 @@ def test_power_loss_keeps_only_what_was_synced(traced):
     assert found == {action: {kept, *lost} for action, (kept, lost) in OUTCOMES.items()}
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("action", "outcomes"),
+    [
+        ("append_and_syncfs", {"f=old12"}),
+        ("link_unnamed_file_after_sync", {"f=old g=N"}),
+    ],
+)
+def test_sync_of_a_file_system_covers_all_its_files(traced, action, outcomes):
+    assert survivors(traced, [action], "power", **every_second(6)) == {action: outcomes}
+
+
+@pytest.mark.slow
+def test_sync_covers_neither_other_file_systems_nor_other_pages(traced):
+    actions = [
+        "append_and_sync_other_file_systems",
+        "overwrite_and_sync_other_page_with_o_dsync",
+        "overwrite_and_msync_other_page",
+    ]
+    found = survivors(traced, actions, "power", **every_second(12))
+    starts = [{files.rstrip("0") for files in found[action]} for action in actions]
+    assert "f=old" in starts[0]
+    assert starts[1] == starts[2] == {"f=old", "f=new"}
+
+
 def test_triggered_crash_falls_right_after_its_operation(traced):
     fault = {"at": "500ms", "after": {"observes": "FileTruncate"}, "crash": "trigger", "escape": 0}
     found = survivors(traced, ["rewrite_in_place"], "kill", [{**fault, "for": "1ms"}])

@@ -57,3 +57,27 @@ def test_fsync_covers_only_the_changes_before_its_start(syncs_everything):
         volume.apply_change(Sync(inode, started))
     volume.mark_changes_complete(volume.changes)
     assert (file.durable, sorted(volume.root.durable)) == (b"a", ["early", "f"])
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_sync_of_a_range_persists_its_pages_and_keeps_the_other_writes(seed):
+    rng, volume = Random(seed), volume_with(file := File(2, 0))
+    for _ in range(100):
+        data = rng.choice((None, *[rng.randbytes(rng.randrange(1, 6000))] * 4))
+        volume.apply_change(Write(file, rng.randrange(4 * PAGE_BYTES), data))
+        if rng.random() < 0.3:
+            page = slice(start := rng.randrange(4) * PAGE_BYTES, start + PAGE_BYTES)
+            volume.apply_change(Sync(file, ranges=((start + 9, start + 10),)))
+            volume.mark_changes_complete(volume.changes)
+            assert file.durable[page].rstrip(b"\0") == file.data[page].rstrip(b"\0")
+            before = bytes(file.data)
+            volume.crash(rng, power_loss=False)
+            assert file.data == before
+
+
+def test_sync_of_a_range_leaves_other_pages_unsynced():
+    volume = volume_with(file := File(2, 0))
+    volume.apply_change(Write(file, PAGE_BYTES - 1, b"ab"))
+    volume.apply_change(Sync(file, ranges=((PAGE_BYTES, PAGE_BYTES + 1),)))
+    volume.mark_changes_complete(volume.changes)
+    assert file.durable == ZERO_PAGE + b"b"
