@@ -50,6 +50,7 @@ _FIVE_ARGUMENTS = itemgetter(*bindings.ARGUMENTS[:5])
 _SLICE_CALLS = 200  # a thread sleeps after this many calls without a wait,
 _STEP_STOPS = 2000  # or when its node has made this many calls without being idle
 _MAX_SLICE_MS = 5
+_MAX_STALL_NS = 5_000_000
 
 
 class _ThreadEnded(Exception):
@@ -62,7 +63,7 @@ class Tracer:
     Args:
         seed: Determines the order of the threads, and the programs' randomness.
         handlers: The handler of each system call at which the filter stops.
-        preemption: A thread runs until it waits, except that after a call it yields with this
+        preemption: A thread runs until it waits, except that after a call it stalls with this
             probability. With None, the next thread is drawn anew at every call.
 
     Attributes:
@@ -257,7 +258,7 @@ class Tracer:
         return wake_ns if threads else inf
 
     def _choose_thread(self) -> Thread | None:
-        last, threads, is_preempted = self.running, self.threads, False
+        last, threads = self.running, self.threads
         if self._preemption is None or not last or last.deadline_ns or last not in threads:
             last = None
         # A call that is left to the kernel must follow its handler at once, or it may block.
@@ -266,20 +267,16 @@ class Tracer:
         while self.interrupted:
             if (first := self.interrupted.pop(0)) in threads and not first.deadline_ns:
                 return first
-        if last and self._preemption is not None:
-            if len(threads) == 1 or self._rng.random() >= self._preemption:
-                return last
-            is_preempted = True
+        if last:
+            return last
         now_ns = self._timekeeper.now_ns if self._timekeeper else self._now_ns
         ready = [one for one in threads if one.deadline_ns <= now_ns]
-        if is_preempted or not ready:
-            for one in threads:
-                if one.poller and one.deadline_ns > now_ns and one.poller.poll(0):
-                    ready.append(one)
+        if not ready:
+            ready = [one for one in threads if one.poller and one.poller.poll(0)]
         return self._rng.choice(ready) if len(ready) > 1 else ready[0] if ready else None
 
-    def _end_time_slice_if_due(self, thread: Thread) -> None:
-        """Let a long series of calls take time, since it may be a polling loop."""
+    def _preempt_if_due(self, thread: Thread, probability: float) -> None:
+        """Decide whether a thread loses time after the call that has just been handled."""
         if thread.deadline_ns:
             thread.calls_since_wait = 0
             return
@@ -288,12 +285,21 @@ class Tracer:
         if self.stops - self._stops_at_pause >= _STEP_STOPS:
             # Threads that wake each other all wait often, and would still stop the clock.
             slices, rest, self._stops_at_pause = _MAX_SLICE_MS, 0, self.stops
-        if slices and not rest and thread.registers[ORIG_RAX] not in (EXIT, *LAST_CALLS):
-            result = self.execute(thread) if thread.result is None else thread.result
-            if not callable(result):
-                thread.wake(result)
-                thread.deadline_ns = self.now() + min(slices, _MAX_SLICE_MS) * 1_000_000
-                thread.is_interruptible = False
+        if slices and not rest:  # a long series of calls may be a polling loop
+            self._stall(thread, busy_ns := min(slices, _MAX_SLICE_MS) * 1_000_000)
+            thread.use_cpu(busy_ns)
+        elif len(self.threads) > 1 and self._rng.random() < probability:
+            # Merely switching threads would expose few races, because the request that races with
+            # this thread is usually still on its way. Most stalls are short, as in process.
+            self._stall(thread, 1 + int(_MAX_STALL_NS * self._rng.random() ** 4))
+
+    def _stall(self, thread: Thread, duration_ns: int) -> None:
+        """Let the thread's call take effect now, but delay its return."""
+        if thread.registers[ORIG_RAX] in (EXIT, *LAST_CALLS):
+            return
+        if thread.result is None:
+            thread.wake(self.execute(thread))
+        thread.deadline_ns, thread.is_interruptible = self.now() + duration_ns, False
 
     def _run_to_next_syscall(self, thread: Thread) -> None:
         """Complete the thread's pending system call, and run it up to the next one."""
@@ -312,8 +318,8 @@ class Tracer:
                 ptrace(bindings.GETREGS, thread.id, r)
                 handler = self._handlers[r[ORIG_RAX]]
                 self._call_handler(thread, handler, process, thread, *_FIVE_ARGUMENTS(r))
-                if self._preemption is not None:
-                    self._end_time_slice_if_due(thread)
+            if self._preemption is not None:
+                self._preempt_if_due(thread, self._preemption)
         except _ThreadEnded:
             if process.threads:
                 self.threads.remove(thread)

@@ -9,7 +9,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.programs.linux.syscalls import container
+from splitbrain.sim.programs.linux.syscalls import container, streams
 
 
 def test_shell_runs_pipelines_and_background_jobs_in_virtual_time(traced):
@@ -233,6 +233,51 @@ def test_seed_determines_schedule_ids_randomness_and_cycle_counter(traced):
     assert len({tuple(one[1:]) for one in outputs}) > 1
 
 
+def test_every_way_of_reading_random_bytes_follows_the_seed(traced):
+    source = """
+        fd, one, two = os.open("/dev/urandom", os.O_RDONLY), bytearray(8), bytearray(8)
+        os.preadv(fd, [one], 0), os.preadv(fd, [two], -1)
+        print(os.pread(fd, 8, 0).hex(), one.hex(), two.hex(), sep="\\n"); time.sleep(9)
+    """
+    first, second = (traced.output(traced.python(source)) for _ in range(2))
+    assert first == second and len(set(first)) == 3
+
+
+LOST_UPDATE = r"""
+    #include <fcntl.h>
+    #include <pthread.h>
+    #include <stdio.h>
+    #include <unistd.h>
+    int fd, count;
+    void *increment(void *pause_us) {
+        for (int i = 0, seen; i < 100; i++) {
+            usleep((long)pause_us);
+            pread(fd, &seen, 4, 0);
+            seen++;
+            pwrite(fd, &seen, 4, 0);
+        }
+    }
+    int main() {
+        pthread_t other;
+        write(fd = open("count", O_CREAT | O_RDWR, 0600), &count, 4);
+        pthread_create(&other, 0, increment, (void *)7001);
+        usleep(3000);
+        increment((void *)7001);
+        pthread_join(other, 0);
+        pread(fd, &count, 4, 0);
+        dprintf(1, "%d\n", count);
+        sleep(9);
+    }
+"""
+
+
+def test_preempted_thread_stalls_until_another_one_wakes_and_races_with_it(traced):
+    program = traced.compile(LOST_UPDATE)
+    runs = (traced.run(program, {"preemption": one, "lateness": "0s"}) for one in (0, 0.3))
+    undisturbed, preempted = (int(traced.output(run)[0]) for run in runs)
+    assert preempted < undisturbed == 200
+
+
 def test_clock_jump_moves_only_the_wall_clock(traced):
     source = """
         wall, monotonic = time.time(), time.monotonic()
@@ -288,11 +333,15 @@ def test_fatal_signal_is_an_exit_with_the_last_output(traced):
     [
         ("while :; do :; done", "used 0.2 s of CPU without waiting"),
         ("unshare --user true", r"uses system call 272 \(unshare\)"),
+        ("yes retrying", "flooded its output with over 2,000 lines within 5 s, such as 'retrying'"),
+        ("cat /dev/zero", "flooded its output with over 1 MiB"),
         ("kill -STOP $$", "sends SIGSTOP"),
         ("cp /bin/true java; ./java", "starts a JVM"),
     ],
 )
 def test_unsupported_behaviour_gives_no_verdict(traced, monkeypatch, script, reason):
+    monkeypatch.setattr(streams, "_FLOOD_LINES", 2000)
+    monkeypatch.setattr(streams, "_FLOOD_BYTES", 1 << 20)
     if "while" in script:
         monkeypatch.setattr(container, "SPIN_S", 0.2)
     with pytest.raises(CannotRun, match=reason):
