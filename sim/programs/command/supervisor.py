@@ -1,4 +1,7 @@
-"""Applies a node's restart policy, and follows its command's start-up and role in its output."""
+"""Applies a node's restart policy, and reads its command's readiness and role from its output.
+
+The command's keys, such as ``ready`` and ``restart``, are fields of the node's process.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ from splitbrain.sim.programs.lifecycle import CommandExit, StartupFailed
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.units import format_duration
 
-_START_US = 1 * SECOND  # as in supervisord, a process that exits sooner has failed to start
+_MIN_UPTIME_US = 1 * SECOND  # as in supervisord, a process that exits sooner has failed to start
 READY_TIMEOUT_US = 30 * SECOND
 _LAST_LINES = 12
 _MAX_LINE_LENGTH = 1000  # a server may put an error and its remedy on one long line
@@ -43,7 +46,7 @@ class Supervisor:
 
     Attributes:
         has_sent: Whether the current incarnation has sent data.
-        is_idle: Whether it has not bound a socket either, and waits for input.
+        is_idle: Whether it waits for input, and has not bound a socket.
     """
 
     def __init__(self, node: Node) -> None:
@@ -55,9 +58,9 @@ class Supervisor:
         self._lines_since_panic = 0
         self._startup = node.cluster.startup
         self._roles = node.cluster.get_or_create_shared_state(LoggedRoles)
-        self._booted_us: int | None = None
+        self._booted_us: int | None = None  # None while no incarnation runs
         self._has_started = False
-        self._failed_start = self._last_exit = ""
+        self._failed_start = self._last_exit = ""  # descriptions, for error messages
         node.cluster.cleanup.callback(self._report_failed_start)
 
     @staticmethod
@@ -67,7 +70,7 @@ class Supervisor:
         send = host.send
 
         def send_and_note(dst: str, message: object) -> None:
-            if type(message) in (Tcp, Udp):  # a refused attempt to connect is no work
+            if type(message) in (Tcp, Udp):  # data, unlike an attempt to connect
                 supervisor.has_sent = True
             send(dst, message)
 
@@ -80,13 +83,14 @@ class Supervisor:
         return self._node.id in self._startup.awaited
 
     @property
-    def _start_us(self) -> int:
+    def _first_boot_us(self) -> int:
+        """The time of the first boot. If the node waits for start-up, the delay follows that."""
         is_held = self._node.id in self._startup.held
         return self._start_delay_us + (self._startup.offset_us if is_held else 0)
 
     def remaining_start_delay(self) -> int:
         """Return the time in µs for which ``start_delay`` still keeps the node down."""
-        return max(0, self._start_us - self._node.cluster.now)
+        return max(0, self._first_boot_us - self._node.cluster.now)
 
     def stay_down_until_start(self, host: Host) -> None:
         """End the incarnation if ``start_delay`` has not passed, and boot again when it has."""
@@ -108,7 +112,10 @@ class Supervisor:
                 roles.unmatched.setdefault(role, pattern)
 
     def _record_unready(self) -> None:
-        """Note that a server does not serve. In a loop of exits, the earliest time stays."""
+        """Note since when a command with ``ready`` has not been ready.
+
+        If it keeps exiting before it is ready, the time of the first boot or exit is kept.
+        """
         node, unready = self._node, self._startup.unready
         if node.process.ready_pattern is None:
             unready.pop(node.id, None)
@@ -144,14 +151,16 @@ class Supervisor:
             self._panic.append(line)
 
     def record_kill(self) -> None:
-        """End the incarnation, by a fault or with the run, unless it has exited."""
-        if self._booted_us is not None and self._startup.is_complete:
-            self._startup.unready.pop(self._node.id, None)  # a fault keeps it down
+        """Note that a fault or the end of the run has killed the incarnation, if one is running."""
+        if self._booted_us is None:
+            return
+        if self._startup.is_complete:  # being down is now the fault's doing, not the command's
+            self._startup.unready.pop(self._node.id, None)
             self._last_exit = ""
-        if self._booted_us is not None and self.is_idle and not self.has_sent:
+        if self.is_idle and not self.has_sent:
             self._failed_start = f"it waited for input. Set `stdin`{self._last_output()}"
-        elif self._booted_us is not None:
-            self._has_started |= self._node.cluster.now - self._booted_us >= _START_US
+        else:
+            self._has_started |= self._node.cluster.now - self._booted_us >= _MIN_UPTIME_US
         self._booted_us = None
 
     def exit(self, host: Host, status: int, exit_call: TracebackType | None = None) -> NoReturn:
@@ -166,7 +175,7 @@ class Supervisor:
         """End the incarnation. Return the delay before its restart in µs, or None."""
         assert self._booted_us is not None
         uptime_us, self._booted_us = self._node.cluster.now - self._booted_us, None
-        if self.has_sent and (status == 0 or uptime_us >= _START_US):
+        if self.has_sent and (status == 0 or uptime_us >= _MIN_UPTIME_US):
             self._has_started = True
         else:
             unused = "" if self.has_sent else ", without having used the network"
@@ -191,7 +200,7 @@ class Supervisor:
         return self._is_failure(status) and keys.restart == "never" and keys.unhandled == "fail"
 
     def exit_error(self, status: int, exit_call: TracebackType | None = None) -> RunError:
-        """Return the error for an unexpected exit. Before the first readiness, it is no verdict."""
+        """Return the error for an unexpected exit: `StartupFailed` if it has never been ready."""
         what, kind = f"the command exited with status {status}", RunError
         cause_type: type[Exception] = NonZeroExit
         if self.has_never_been_ready:
@@ -227,7 +236,7 @@ class Supervisor:
 
     def _report_failed_start(self) -> None:
         self.record_kill()
-        if self._start_delay_us and self._start_us >= self._node.cluster.now:
+        if self._start_delay_us and self._first_boot_us >= self._node.cluster.now:
             self._failed_start = f"its `start_delay` is {format_duration(self._start_delay_us)}"
         if self._failed_start and not self._has_started and not self.has_never_been_ready:
             why = f"{self._node.id} never started: {self._failed_start}"

@@ -1,4 +1,4 @@
-"""The state that the asyncio programs of one run share."""
+"""The state that all hosts of one run share."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from itertools import count
 from typing import Any
 
 from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.captured_functions import why_not_redirectable
 from splitbrain.sim.programs.host.isolation import Isolation
 from splitbrain.sim.programs.host.machine_host import MachineHost, run_cleanup_in_dead_host
@@ -20,17 +21,23 @@ from splitbrain.sim.programs.lifecycle import AppUsage
 _STEPS_PER_COLLECTION = 4000
 
 
+def _runs_program(node: Node) -> bool:
+    """Return whether a node runs a program on a host. Only such a process handles packets."""
+    return Udp in node.spec.handlers
+
+
 class World:
-    """Assigns addresses, holds the patches in place and schedules garbage collection."""
+    """Assigns addresses, begins and ends the run's `Isolation`, and collects garbage."""
 
     def __init__(self, cluster: Cluster, isolation: Isolation) -> None:
         self.cluster, self.isolation = cluster, isolation
         self.host_numbers = count()
         self.connection_ids: Iterator[int] = count(1)
-        self.unmodelled: dict[str, None] = {}
+        self.unmodelled: dict[str, None] = {}  # an ordered set of what the simulation has ignored
         self.collector: MachineHost | None = None  # a dead host, in which finalizers have no effect
         self.port_history = PortHistory()
-        # Any one kind of node turns it on for all, so that clients can use the servers' addresses.
+        # If any node has `localhost: cluster`, all nodes share one localhost. Clients can then
+        # reach the servers there without having the setting themselves.
         self.shares_localhost = any(
             cluster.nodes[name].process.localhost == "cluster" for name in self.program_node_ids()
         )
@@ -57,13 +64,13 @@ class World:
         return self._ips.get(name)
 
     def program_node_at_ip(self, ip: str) -> str | None:
-        """Return the node with this address, if it runs an asyncio program."""
+        """Return the node with this address, if it runs a program."""
         node = self.cluster.nodes.get(self._names.get(ip, ""))
-        return node.id if node is not None and Udp in node.spec.handlers else None
+        return node.id if node is not None and _runs_program(node) else None
 
     def program_node_ids(self) -> list[str]:
-        """Return the nodes that run an asyncio program."""
-        return [name for name, node in self.cluster.nodes.items() if Udp in node.spec.handlers]
+        """Return the nodes that run a program."""
+        return [name for name, node in self.cluster.nodes.items() if _runs_program(node)]
 
     def nets_on_machine_of(self, net: PortStack) -> list[PortStack]:
         """Return the network stacks that share ``localhost`` with this one, which is among them."""
@@ -101,5 +108,5 @@ class World:
         if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
             if self.cluster.get_or_create_shared_state(AppUsage).commands:
                 self.cluster.inconclusive.setdefault("isolated-nodes", text)
-            else:  # such a program could pass in release 0.3
+            else:  # only warn, so that a run without commands that passed in release 0.3 still does
                 self.cluster.warnings.append(text)

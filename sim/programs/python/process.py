@@ -46,7 +46,7 @@ class _HostSlot(AsyncioNode):
     """Links a process to its host, outside the fields that are validated and traced."""
 
     __slots__ = ("_host",)
-    __guest__ = staticmethod(new_machine)
+    __guest__ = staticmethod(new_machine)  # the node calls it to create its `Machine`
     _has_own_streams = False  # whether sys.stdout and sys.stderr already write to the trace
 
     def _attach_new_host(self, machine: Machine) -> Host:
@@ -128,14 +128,17 @@ class AsyncioProcess(_HostSlot):
     async def _run_main_after_boot_delay(self, host: Host) -> None:
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
-        host.app_usage.delayed_boots += delay_us > 0
+        # An invariant passes only if some step followed the boot. After a delay, `main` starts in
+        # a later step, which is still part of the boot and must not count as such activity.
+        if delay_us > 0:
+            host.app_usage.delayed_boots += 1
         host.app_usage.booted.add(host.node.id)
         if host.threads.preemption:
             make_user_code_preemptible(host)
         await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)
         has_work = host.net.bound or host.threads.fibers or len(host.loop.tasks) > 1
-        if not has_work:  # this was all of its behaviour
-            host.app_usage.delayed_boots -= delay_us > 0
+        if delay_us > 0 and not has_work:  # `main` was the whole program, so its step does count
+            host.app_usage.delayed_boots -= 1
 
     @on(Tcp, TcpControl, Udp)
     def _receive_packet(self, ctx: Context, src: NodeId, packet: Packet) -> None:
@@ -156,9 +159,9 @@ class AsyncioProcess(_HostSlot):
 
     @on_operation(RecordedCall)
     def _start_recorded_call(self, ctx: Context, number: int, call: RecordedCall) -> None:
-        future = self._host.get_or_create_component(new_pending_invocation_table).pop(
-            id(call), None
-        )
+        """Give the operation's number to the ``node.record()`` that invoked it and now waits."""
+        pending = self._host.get_or_create_component(new_pending_invocation_table)
+        future = pending.pop(id(call), None)
         if future is None:
             raise ProtocolError("only node.record() can invoke a RecordedCall, not a workload")
         if future.cancelled():
@@ -169,7 +172,7 @@ class AsyncioProcess(_HostSlot):
 
 def _complete_from_host_loop(future: Any, result: object) -> None:
     future.set_result(result)
-    future.get_loop()._write_to_self()  # it may be the loop of a thread
+    future.get_loop()._write_to_self()  # wake the loop, which may be blocked in a thread
 
 
 async def call_hook(host: Host, hook: Callable[..., Any], *args: Any, is_main: bool = False) -> Any:

@@ -1,7 +1,8 @@
 """Connects a node's volume to its crashes, its disk faults and the trace.
 
-The number of changes is a durable field of the node's process. The ordinary disk model therefore
-delays a step's messages by the disk's latency, and its faults apply to files.
+The files are not fields of the node's process, but the number of changes made to them is one: the
+durable field ``file_changes``. To the cluster, a step that changes a file thus writes to disk like
+any other. Its messages wait for the disk's latency, and disk faults apply to it.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
 
 HALT_PROBABILITY = 1 / 3
+"""In a step that a crash will end, the chance that it strikes just before a given file change."""
 DEFAULT_SYNC_US = 1000
 
 
@@ -27,7 +29,10 @@ def draw_sync_latency_us(disk: Disk | None) -> int:
 
 
 def _may_undo_steps(disk: Disk) -> bool:
-    """Return whether a crash can fall inside a step that still waits for the disk."""
+    """Return whether a crash can undo the file changes of a step that still waits for the disk.
+
+    It can, unless the only reason for the wait is ``slow`` faults that have ``undo: false``.
+    """
     slow = [usage.fault for kind, usage in disk.usages if kind == "slow"]
     return disk.sync_us is not None or not slow or any(fault.undo for fault in slow)
 
@@ -51,7 +56,8 @@ class Storage:
     def volume_for_new_incarnation(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
         disk = self._machine.node.disk
-        # Later writes store `file_changes` again, but not `has_files`, which does not change.
+        # A fault that erases the disk removes both fields. `file_changes` alone would not show it,
+        # because the next write stores that again. `has_files` never changes, so it stays missing.
         if disk is not None and not ("has_files" in disk.stored and "file_changes" in disk.stored):
             changes, self.volume = self.volume.changes, Volume()
             self.volume.changes = changes
@@ -77,13 +83,16 @@ class Storage:
         self.apply_change(host, change)
 
     def _mark_changes_complete(self) -> None:
+        """Tell the volume which changes belong to stored steps. A kill cannot undo those."""
         disk = self._machine.node.disk
         stored = self.volume.changes if disk is None else disk.stored.get("file_changes", 0)
         self.volume.mark_changes_complete(stored)
 
     def _crash(self, power_loss: bool) -> None:
+        # Draw no random numbers if files were only read. A library may cache a file, so that this
+        # object exists in the interpreter's first run and not in its second; both must be the same.
         if not self.volume.changes:
-            return  # draw nothing: a library may read a file only in a process's first run
+            return
         if (disk := self._machine.node.disk) is not None and not _may_undo_steps(disk):
             disk.sync(len(disk.unsynced))
         self._mark_changes_complete()

@@ -1,4 +1,8 @@
-"""``threading.local`` for simulated threads, which the C implementation takes for one thread."""
+"""``threading.local`` for simulated threads.
+
+All simulated threads run in one real thread, so the C implementation would give them the same
+attributes. During a run, `Local` replaces the class, and `SharedLocal` wraps existing instances.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,10 @@ Local: Any = _threading_local.local
 
 
 class SharedLocal:
-    """Stands in for a real ``threading.local()``, which real threads go on using."""
+    """Wraps a real ``threading.local()``, such as one that a module created at import.
+
+    In a host, each simulated thread has its own attributes. Outside, the real object is used.
+    """
 
     __slots__ = ("_parts",)
 

@@ -1,8 +1,8 @@
 """``threading.Lock`` and ``threading.RLock`` for simulated threads.
 
-A library may keep a lock beyond the host that created it. Each host therefore has its own state of
-a lock, as each process would, and outside the hosts it is a real one. Probes and invariants use the
-real one too, so that a getter can take the lock even while a suspended thread holds it.
+A library may keep a lock in a global variable, where several hosts find it. Each host therefore
+locks and unlocks its own copy, as each process would. Code outside the hosts uses a real lock. So
+do probes and invariants, so that a getter can take the lock even while a suspended thread holds it.
 """
 
 from __future__ import annotations
@@ -20,13 +20,22 @@ from splitbrain.sim.programs.host.threads.scheduler import (
 
 
 class Lock:
-    """A lock that any waiting thread may get next, as in CPython."""
+    """A lock that any waiting thread may get next, as in CPython.
+
+    Any thread may release a ``Lock``, so a cycle of waiting threads need not be a deadlock.
+    `wait_for_owner` uses these attributes to decide whether it is.
+
+    Attributes:
+        owner: The thread that has taken it.
+        is_scoped: Whether only the owner will release it: it was taken by ``with``, or is an RLock.
+        is_mutex: Whether its owner released it last time. If not, it may be used as a signal.
+    """
 
     _create_real: Any = staticmethod(_thread.allocate_lock)
-    _host_token: object = None
+    _host_token: object = None  # the first host to use it, which needs no copy
     _depth = 0
     owner: Fiber | None = None
-    is_scoped = is_mutex = False  # see `wait_for_owner`
+    is_scoped = is_mutex = False
 
     def __init__(self, real: Any = None) -> None:
         self._real = real or self._create_real()
@@ -106,7 +115,7 @@ class RLock(Lock):
         if self._is_held_by_current_thread():
             self._depth += 1
             return True
-        return super()._take(timeout, scoped=True)
+        return super()._take(timeout, scoped=True)  # only its owner can release an RLock
 
     def _give_up(self) -> None:
         if not self._is_held_by_current_thread():

@@ -1,4 +1,7 @@
-"""Runs the threads of one host, one at a time and in seeded order, from a callback of its loop."""
+"""Runs the threads of one host, one at a time and in seeded order, from a callback of its loop.
+
+Each thread is a `Fiber`: a greenlet that runs until it blocks or is preempted.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +33,7 @@ PREEMPTED = "preempted"
 _UNLIMITED = 1 << 29
 _MAX_STALL_S = 0.005  # CPython's switch interval
 _BATCH = 8  # threads to run before the loop may decide that time must pass
-_MAX_KILLS = 50
+_MAX_KILLS = 50  # how often `Killed` is raised in one thread before the thread is abandoned
 _abandoned: list[Fiber] = []  # threads that caught every `Killed`; freeing one would resume it
 
 
@@ -64,6 +67,11 @@ def wake_all(waiters: Waiters) -> None:
     if waiters and (host := running.host) is not None:
         for fiber in waiters:
             host.threads.wake(fiber)
+
+
+def _has_not_spun(fiber: Fiber) -> bool:
+    """Return whether a thread has looped too little since it last blocked to be in a busy loop."""
+    return fiber.iterations < FREE_ITERATIONS
 
 
 def _retrieve_and_wake(waiters: Waiters, task: asyncio.Task[Any]) -> None:
@@ -107,9 +115,9 @@ class Scheduler:
         self.preempted: dict[Fiber, object] = {}
         self.exit_waiters: Waiters = {}
         self.busy_loops = BusyLoops(self, host.clock)
-        self._syncing: Waiters = {}
+        self._syncing: Waiters = {}  # the threads that wait for an fsync
         self._runnable: list[Fiber] = []
-        self._first: Fiber | None = None
+        self._first: Fiber | None = None  # if set, it runs next instead of a random thread
         self._is_scheduled = False
         self._context = Context()
 
@@ -122,7 +130,8 @@ class Scheduler:
 
     @cached_property
     def _rng(self) -> Random:
-        # On first use, so that programs without threads draw the same numbers as without greenlet.
+        # Creating the stream draws from the host's RNG. Do so only on first use, so that a program
+        # without threads gets the same random numbers whether or not greenlet is installed.
         return self.host.cluster.streams.new_child_stream(self.host.rng)
 
     # -- starting -------------------------------------------------------------------------
@@ -209,7 +218,7 @@ class Scheduler:
     def _resume(self, fiber: Fiber) -> None:
         self.current, was_alive = fiber, self.host.alive
         self._draw_budget()
-        if fiber.iterations < FREE_ITERATIONS:
+        if _has_not_spun(fiber):
             self.busy_loops.note_activity()
         try:
             fiber.resume()
@@ -269,7 +278,7 @@ class Scheduler:
         if seconds < 0:
             raise ValueError("sleep length must be non-negative")
         if seconds or (self.current is not None and fibers.greenlet is not None):
-            self.wait_until(bool, (), max(seconds, 1e-5), "time.sleep()")
+            self.wait_until(lambda: False, (), max(seconds, 1e-5), "time.sleep()")
 
     def wait_for_disk(self, draw_latency_us: Callable[[], int]) -> None:
         """Block the running thread for one fsync. Outside a thread, an fsync takes no time."""
@@ -295,9 +304,11 @@ class Scheduler:
         self._unwind_if_dead(fiber)
 
     def _wait_on_loop(self, ready: Callable[[], T], what: str) -> T:
-        """Wait only for threads that need no time: the host's loop is also its network stack.
+        """Serve a blocking call that was made on the host's event loop and not in a thread.
 
-        Preemptions and fsyncs end early, because they would end without anyone's help.
+        The loop cannot be suspended, because it also runs the network stack, so no time can pass.
+        Instead, run other threads until ``ready()`` is true, and refuse the call if it stays false.
+        Threads that are preempted or in an fsync are woken early, since they wait only for time.
         """
         if running.host is not self.host or not self.host.alive:  # a finalizer
             raise Killed
@@ -363,8 +374,9 @@ class Scheduler:
                 raise
             except (Exception, SystemExit, asyncio.CancelledError) as error:
                 if self.host.alive and not future.done():
-                    exited = isinstance(error, SystemExit) and ThreadExit(error.code)
-                    future.set_exception(exited or error)
+                    future.set_exception(
+                        ThreadExit(error.code) if isinstance(error, SystemExit) else error
+                    )
             else:
                 if not future.done():
                     future.set_result(result)
@@ -397,12 +409,15 @@ class Scheduler:
         if (fiber := self.current) is None or self.is_observing:
             self.budget = _UNLIMITED
             return
-        self._unwind_if_dead(fiber)  # at every statement, so that no handler of the program runs
+        # On a dead host the budget is 0, so this raises at every statement. The program's `except`
+        # and `finally` blocks therefore do not run, as after a real kill.
+        self._unwind_if_dead(fiber)
         is_alone = fiber is self.main and len(self.fibers) == 1 and not self.host.has_jobs()
-        if not is_alone and fiber.iterations < FREE_ITERATIONS:
+        if not is_alone and _has_not_spun(fiber):
             self.preempted[fiber] = place
             self.host.app_usage.preempted[self.host.node.id] = self.preempted
             try:
+                # The fourth power makes most stalls short, and a few long.
                 self.block(fiber, PREEMPTED, _MAX_STALL_S * self._rng.random() ** 4)
             finally:
                 del self.preempted[fiber]

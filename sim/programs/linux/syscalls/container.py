@@ -73,7 +73,8 @@ class Container:
         preemption: float = 0.0,
     ) -> None:
         self.executable, self.hostname, self.hosts = executable, hostname, hosts
-        self.root, self.mounted = "", namespaces.hidden_entries(_paths_in(executable))
+        self.root = ""
+        self.mounted = namespaces.hidden_entries(_paths_in(executable))
         self.exit_status: int | None = None
         self._cleanup = ExitStack()
         self._handlers: dict[int, Handler] = defaultdict(lambda: calls.refuse_call)
@@ -81,9 +82,10 @@ class Container:
         self._cleanup.callback(self.descriptors.close)
         self.streams = Streams(self.descriptors, on_line, self._cleanup)
         self.tracer = tracer = Tracer(seed, self._handlers, preemption)
-        tracer.exchange = self._exchange
+        tracer.exchange = self._deliver_pending_events
         tracer.on_exec, tracer.on_exit = self._on_exec, self._on_exit
-        tracer.after_handler, tracer.hides_rdrand = self.descriptors.after_handler, True
+        tracer.after_handler = self.descriptors.after_handler
+        tracer.hides_rdrand = True
         self.signals = Signals(tracer, self.descriptors)
         self._timers = Timers(self.signals, self.descriptors)
         self._hangs = HangDetector(tracer, SPIN_S, _spin_error)
@@ -110,9 +112,11 @@ class Container:
             hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         self._cleanup.callback(self.tracer.close)
-        # The first process is still outside its pid namespace, and the second is that one's init,
-        # to which default signal actions do not apply. Neither ever runs.
-        init = self.tracer.clone_at_start(self._spawn(policy), _CLONE_PARENT | signal.SIGCHLD)
+        # Fork twice before the program's first instruction; only the third process, `main`, runs.
+        # `spawned` will not do, because only its children enter the new pid namespace. Nor will
+        # `init`, because it has pid 1 there, to which default signal actions do not apply.
+        spawned = self._spawn(policy)
+        init = self.tracer.clone_at_start(spawned, _CLONE_PARENT | signal.SIGCHLD)
         self.root = f"/proc/{init.id}/root"
         self.descriptors.listen(init)
         self.tracer.execute(init, NUMBERS["prctl"], _PR_SET_TSC, _PR_TSC_SIGSEGV)  # traps rdtsc
@@ -144,24 +148,31 @@ class Container:
         )
 
     def _stop_before_exec_and_exit(self, init: Thread) -> None:
-        """Also trace exec and exit. The first filter must allow them, to start the program."""
+        """Add a second seccomp filter, which traces exec and exit.
+
+        The filter of `_spawn` must let these calls through, because an exec starts the program.
+        """
         code, memory = bindings.build_filter(LAST_CALLS), init.process.memory
         with memory.borrow(code) as at:
-            memory.write(program := at + len(code), SockFprog(len(code) // 8, at))
+            program = at + len(code)
+            memory.write(program, SockFprog(len(code) // 8, at))
             self.tracer.execute(init, NUMBERS["seccomp"], _SET_MODE_FILTER, 0, program)
 
     def _spawn(self, policy: table.Policy) -> Thread:
-        executable, (stdin, stdout, stderr) = self.executable, self.streams.standard
+        executable = self.executable
+        stdin, stdout, stderr = self.streams.standard
         hosts = "".join(f"{ip} {name}\n" for name, ip in self.hosts.items())
         files = {
             "/etc/hosts": f"127.0.0.1 localhost\n{hosts}",
             "/etc/hostname": f"{self.hostname}\n",
         }
-        reasons, report = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        # If the child cannot set up its namespaces, it writes the reason to this pipe.
+        read_end, write_end = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         traced = [number for number in self._handlers if number not in LAST_CALLS]
-        absent, allowed = policy.calls(table.ABSENT), policy.calls(table.KERNEL) + LAST_CALLS
+        absent = policy.calls(table.ABSENT)
+        allowed = policy.calls(table.KERNEL) + LAST_CALLS
         setup = ChildSetup(
-            executable, files, self.mounted, traced, absent, allowed, policy.conditions, report
+            executable, files, self.mounted, traced, absent, allowed, policy.conditions, write_end
         )
         try:
             return self.tracer.start(
@@ -175,10 +186,10 @@ class Container:
                 preexec_fn=setup.preexec_fn(),
             )
         except (subprocess.SubprocessError, OSError) as error:
-            is_reported = bool(select.select([reasons], [], [], 0)[0])
+            is_reported = bool(select.select([read_end], [], [], 0)[0])
             if is_reported or not isinstance(error, OSError):
                 reason = "ptrace, seccomp or personality is denied"
-                reason = os.fsdecode(os.read(reasons, 4096)) if is_reported else reason
+                reason = os.fsdecode(os.read(read_end, 4096)) if is_reported else reason
                 raise Unsupported(
                     f"cannot be started on this system ({reason}). {_SYSTEM_ADVICE}"
                 ) from None
@@ -187,8 +198,8 @@ class Container:
                 f"loader that {executable.path} names exists"
             ) from None
         finally:
-            os.close(reasons)
-            os.close(report)
+            os.close(read_end)
+            os.close(write_end)
 
     def close(self) -> None:
         """Kill all processes. The kernel then frees their files and shared memory."""
@@ -240,7 +251,8 @@ class Container:
         process.memory.write(out, Utsname(*(name.encode()[:64] for name in names)))
         return 0
 
-    def _exchange(self) -> bool:
+    def _deliver_pending_events(self) -> bool:
+        """Deliver timers, signals and input, and return whether a thread may have become ready."""
         self._timers.expire_due(self.tracer.now)
         has_interrupted = self.signals.interrupt_waits()
         self.descriptors.collect_closed()

@@ -1,7 +1,8 @@
 """The real-time runtime: ordinary child processes, and an engine paced by the wall clock.
 
-Input is written after its event and output is read before its event. The recorded interval of an
-operation therefore contains its real one, and a slow host cannot cause a consistency violation.
+A program gets a line of input only after the step that records its delivery, and its output is read
+before the step that records the send. The recorded interval of an operation therefore contains its
+real one, and a slow machine cannot cause a consistency violation.
 """
 
 from __future__ import annotations
@@ -22,11 +23,13 @@ from splitbrain.sim.programs.program import Instance, Misbehaviour, Program
 _TICK_US = 10 * MS
 _INSPECTION_US = 100 * MS
 _MAX_LAG_US = 50 * MS
-"""A longer stall of the host does not count as simulated time, so that it causes no timeouts."""
+"""A longer stall of the machine does not count as simulated time, so that it causes no timeouts."""
 _DRAIN_US = SECOND
 """The longest wait for the end of an exited process's streams, which a descendant may keep open."""
-_BOOT_US, _BOOT_WALL_US = 100 * MS, 10 * SECOND
-"""Simulated time stops this long after a first boot, until there is output or for the wall time."""
+_BOOT_US = 100 * MS
+"""If a node's stdout is still silent this long after its first boot, simulated time stops."""
+_BOOT_WALL_US = 10 * SECOND
+"""It continues when the node writes to stdout, or this much real time after the boot."""
 
 
 def _real_clock_us() -> int:
@@ -121,7 +124,8 @@ class RealInstance(Instance):
                 self._responsive_s = self._cpu_s
             elif self._cpu_s - self._responsive_s > self.program.spin_s:
                 self._failure = self._failure or Misbehaviour.from_busy_loop(self.program.spin_s)
-        if self._failure is not None or int(self._cpu_s) > int(before_s):  # a step checks budgets
+        # The node checks the CPU budget only in a step, so give it one after each second of CPU.
+        if self._failure is not None or int(self._cpu_s) > int(before_s):
             self._wake_node()
 
     def _drain_output(self) -> None:
@@ -147,8 +151,9 @@ class Pacer:
         self.selector = cluster.cleanup.enter_context(selectors.DefaultSelector())
         self.booting: dict[RealInstance, tuple[int, int]] = {}  # simulated and wall deadline
         self._instances: dict[Node, RealInstance | None] = {}  # None after a crash
+        # Simulated time is the real clock minus this origin, so raising it holds time back.
         self._origin_us = _real_clock_us() - self._engine.now
-        self._inspection_us = 0
+        self._inspection_us = 0  # when to look for exits and spins again, on the real clock
         self._engine.call_later(0, self._pace_to_real_time, [])
         cluster.cleanup.callback(self._close_instances)
 
@@ -168,6 +173,12 @@ class Pacer:
             instance.close()
 
     def _pace_to_real_time(self, ready: list[tuple[selectors.SelectorKey, int]]) -> None:
+        """Serve the processes, wait in real time, and schedule the next call.
+
+        Args:
+            ready: The streams whose output ended the previous wait. Reading them only now gives
+                that output the simulated time at which it appeared.
+        """
         engine = self._engine
         for key, _ in ready:
             key.data.collect_output(key.fileobj)
@@ -178,11 +189,11 @@ class Pacer:
         due = int(min(engine.peek(), engine.now + _TICK_US))
         for instance in filter(None, self._instances.values()):
             instance.forward_pause_state_and_stdin()
-            if instance.stdin:
+            if instance.stdin:  # its pipe is full, so try again soon
                 due = min(due, engine.now + MS)
         if self.booting and self._is_waiting_for_boot():
             ready = self._wait_for_output(_TICK_US)
-            self._origin_us = _real_clock_us() - engine.now
+            self._origin_us = _real_clock_us() - engine.now  # that wait took no simulated time
         else:
             ready = self._wait_for_output(self._origin_us + due - _real_clock_us())
             self._origin_us = max(self._origin_us, _real_clock_us() - due - _MAX_LAG_US)

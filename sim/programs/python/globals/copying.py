@@ -41,7 +41,8 @@ from splitbrain.sim.programs.python.patches.hashing import number_copy
 
 _ATOMS = frozenset((str, int, bool, float, bytes, type(None), type))
 _SIMPLE_QUEUE = queue.SimpleQueue
-# Only some Python versions can copy an iterator, and the others are tied to something real.
+# Modules whose objects stay shared. Only some Python versions can copy the iterators of itertools.
+# The objects of the other modules hold real resources, such as processes or connections.
 _UNCOPYABLE = ("itertools.", "multiprocessing.", "sqlalchemy.engine.", "sqlalchemy.ext.asyncio.")
 
 
@@ -66,9 +67,9 @@ class Copier:
         self._seed = host.rng.getrandbits(64)
         self._copies: dict[int, Any] = {}  # by the original's id, like deepcopy's memo
         self._kept: list[object] = []  # temporary originals, whose ids must not be reused
-        self._name = ""
-        self._failures = 0
-        self._is_in_library = False
+        self._name = ""  # of the variable that is being copied
+        self._failures = 0  # the number of objects that could not be copied
+        self._is_in_library = False  # whether the current value is part of a library's object
 
     def copy_variable(self, name: str, value: Any) -> Any:
         """Return the host's copy of a variable's value. Report the parts that remain shared."""
@@ -85,6 +86,7 @@ class Copier:
         self._kept.clear()
 
     def _copy(self, value: Any, memo: object = None) -> Any:
+        """Copy any value. ``memo`` is unused, but ``copy._reconstruct`` passes it."""
         cls, key = type(value), id(value)
         if cls in _ATOMS:
             return value
@@ -110,8 +112,8 @@ class Copier:
         return value
 
     def _copy_dict(self, value: dict[Any, Any]) -> dict[Any, Any]:
-        if value is sys.modules or "__builtins__" in value:  # or a module's namespace
-            return value
+        if value is sys.modules or "__builtins__" in value:
+            return value  # modules are not copied, and neither are their namespaces
         result = self._copies[id(value)] = {}
         for key, item in value.items():
             result[key if type(key) is str else self._copy(key)] = (
@@ -120,6 +122,11 @@ class Copier:
         return result
 
     def _copy_object(self, value: Any) -> Any:
+        """Copy anything but an atom, a dict or a list. Raise if that is impossible.
+
+        Objects that have a simulated replacement come first, then those that stay shared, then
+        the types of `_substitute`. Any other object is copied attribute by attribute.
+        """
         cls: Any = type(value)
         variables = self._variables
         if cls in (_thread._local, SharedLocal):
@@ -130,21 +137,22 @@ class Copier:
             return redirected  # a lock, or the clock in ``Lease(clock=time.time)``
         if cls is tuple:
             items = tuple(map(self._copy, value))
-            return self._copies.get(id(value), items) if any(map(is_not, items, value)) else value
+            if not any(map(is_not, items, value)):
+                return value
+            return self._copies.get(id(value), items)  # if it is in a cycle, it has a copy by now
         if cls is FunctionType:
             variables.scan_functions(self._name, value)  # as in an application factory
         elif cls is MethodType:
             variables.scan_functions(self._name, value.__func__)
         if not variables.values.needs_copy(value):
             return value
-        if variables.values.held_state(value) is not None:
+        if variables.values.held_state(value) is not None:  # its identity matters, as an enum's
             self.watch(self._name, value)
             return value
         if is_real_writable_file(value):
-            is_refused = not self._is_in_library  # a library may need it, and only rarely write
-            return (
-                _RealFile(self._host, self._name) if is_refused else self._share_uncopyable(value)
-            )
+            if self._is_in_library:  # a library may need the file, and only rarely write to it
+                return self._share_uncopyable(value)
+            return _RealFile(self._host, self._name)
         if (substitute := self._substitute(value)) is not None:
             return substitute
         if f"{cls.__module__}.".startswith(_UNCOPYABLE) or _is_started_thread(value):
@@ -172,7 +180,8 @@ class Copier:
             (mapping,) = gc.get_referents(value)
             return MappingProxyType(self._copy(mapping))
         if cls is itertools.count:
-            return itertools.count(*literal_eval(f"[{repr(value)[6:-1]}]"))
+            arguments = repr(value).removeprefix("count(").removesuffix(")")  # it has no getters
+            return itertools.count(*literal_eval(f"[{arguments}]"))
         if cls is itertools.cycle:
             parts = [one for one in gc.get_referents(value) if one is not cls]
             is_unused = len(parts) == 2 and parts[1] == []  # its source, and the items seen
@@ -186,7 +195,7 @@ class Copier:
             vars(local).update(self._copy(vars(value)))
             return local
         if issubclass(cls, ThreadPoolExecutor):  # it may have started real threads at import
-            self._copies[id(value._threads)] = set()
+            self._copies[id(value._threads)] = set()  # its copy will then have none
         if cls is weakref.ref:
             return weakref.ref(self._copy(value()))
         if cls in (weakref.WeakKeyDictionary, weakref.WeakValueDictionary, weakref.WeakSet):
@@ -221,7 +230,7 @@ class Copier:
             result = self._copies[id(value)] = object.__new__(cls)
         except TypeError:  # a metaclass in C, such as msgspec's, allocates the instances
             return self._copy_native(value)
-        number_copy(result, len(self._copies))
+        number_copy(result, len(self._copies))  # for a hash that does not depend on its address
         attributes = self._copy(instance_dict(value)) if cls.__dictoffset__ else None
         members = []
         for slot in slots:
@@ -239,8 +248,8 @@ class Copier:
             slot.__set__(result, member)
         _remove_environment_proxies(result)
         hook: Any = getattr(cls, "__deepcopy__", None)
-        is_users = hook is not None and self._variables.is_module_isolated(hook.__module__)
-        return hook(value, self._copies) if is_users else result
+        is_users_hook = hook is not None and self._variables.is_module_isolated(hook.__module__)
+        return hook(value, self._copies) if is_users_hook else result
 
     def _copy_native(self, value: Any) -> Any:
         """Copy an object that has state in C, such as a deque or a protobuf message."""

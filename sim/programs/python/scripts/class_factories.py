@@ -1,4 +1,9 @@
-"""Adopts the classes that a command creates with ``Enum(...)`` or the dataclass functions."""
+"""Adopts the classes that a command creates with ``Enum(...)`` or the dataclass functions.
+
+Each incarnation defines its own copy of a class. To *adopt* a copy is to register it, so that its
+instances can be compared with those of the other copies (see `classes`). A hook does that for every
+``class`` statement. The functions that are patched here create or change a class without one.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +19,10 @@ from splitbrain.sim.programs.python.scripts.interpreter import running_interpret
 
 
 class _DirectPatch(Patch):
-    """Installs ``simulated(original)`` itself, which can therefore count the frames above it."""
+    """A patch whose ``simulated`` is a decorator: it takes the original and returns a replacement.
+
+    An ordinary patch adds a stack frame, so ``sys._getframe`` would find the wrong caller.
+    """
 
     def make_replacement(self, real: Any) -> Any:
         return self.simulated(real)
@@ -43,15 +51,17 @@ def _adopting_dataclasses(process: Any) -> Any:
         if (python := running_interpreter()) is None:
             return process(cls, *args, **options)
         caller: Any = sys._getframe(1)
-        is_made = False
+        is_from_make_dataclass = False
         while caller.f_globals is vars(dataclasses):
-            is_made |= caller.f_code is dataclasses.make_dataclass.__code__
+            is_from_make_dataclass |= caller.f_code is dataclasses.make_dataclass.__code__
             caller = caller.f_back
+        # If the class is already adopted, it has methods of ours, which dataclass() would take for
+        # the program's own. Remove them now, and adopt the class again afterwards.
         file = file_of(cls) if python.release_class(cls) else None
-        if is_made and python.is_own_code(caller):
+        if is_from_make_dataclass and python.is_own_code(caller):
             file = caller.f_code.co_filename
         cls = process(cls, *args, **options)
-        # The hook of a class statement adopts the result of @dataclass.
+        # With @dataclass, `file` is None: the hook of the class statement will adopt the result.
         return cls if file is None else python.adopt_class(cls, file)
 
     return process_and_adopt

@@ -21,13 +21,19 @@ from splitbrain.sim.programs.program import (
     reproducible_env_vars,
 )
 
-_AGAIN, _BADF, _NOENT, _SPIPE = 6, 8, 44, 70
-_ROOT, _FIRST_FILE = 3, 4
-_UNKNOWN, _DIRECTORY, _REGULAR_FILE = 0, 3, 4
-_NONBLOCK, _CREATE, _ABSOLUTE, _REALTIME = 4, 1, 1, 0
-_CLOCK, _READ = 0, 1
+_AGAIN, _BADF, _NOENT, _SPIPE = 6, 8, 44, 70  # errno
+_STDIN, _ROOT, _FIRST_FILE = 0, 3, 4  # descriptors
+_UNKNOWN, _DIRECTORY, _REGULAR_FILE = 0, 3, 4  # file types
+_NONBLOCK = 4  # a flag of a descriptor
+_CREATE = 1  # a flag of path_open
+_ABSOLUTE = 1  # a flag of a clock subscription
+_REALTIME = 0  # a clock id
+_CLOCK, _READ = 0, 1  # event types
 _MAX_YIELDS = 2_000
-_SUBSCRIPTION = "<QB7xI4xQ8xH6x"
+_SUBSCRIPTION = "<QB7xI4xQ8xH6x"  # tag, event type, clock id or descriptor, timeout, flags
+_EVENT = "QHB5xQH6x"  # tag, errno, event type, bytes available, flags
+_FDSTAT = "BxH4xqq"  # file type, flags, rights, inherited rights
+_FILESTAT = "16xB47x"  # file type; all other fields are 0
 
 
 class Wasi:
@@ -91,11 +97,16 @@ class Wasi:
             self._suspend(self.now_ns + delay_ns)
 
     def poll_oneoff(self, subscriptions: int, events: int, count: int, out: int) -> None:
-        stdin, wanted, self._yields = self._instance.stdin, [], 0
+        """Wait until at least one subscription is ready, and store an event for each that is."""
+        stdin = self._instance.stdin
+        self._yields = 0
+        wanted = []  # each with the time at which it is due, or None if it waits for stdin
         array = self._view(subscriptions, calcsize(_SUBSCRIPTION) * count)
         for tag, kind, source, time_ns, flags in iter_unpack(_SUBSCRIPTION, array):
-            if kind != _CLOCK:
-                due = None if (kind, source) == (_READ, 0) else 0
+            if (kind, source) == (_READ, _STDIN):
+                due = None
+            elif kind != _CLOCK:
+                due = 0  # all other reads and writes are ready at once
             elif flags & _ABSOLUTE:
                 due = time_ns - self.wall_offset_ns * (source == _REALTIME)
             else:
@@ -104,18 +115,20 @@ class Wasi:
         deadline_ns = min((due for _, _, due in wanted if due is not None), default=None)
         if deadline_ns is not None and deadline_ns <= self.now_ns:
             self._back_off_after_empty_poll()
-        while not (
-            ready := [w for w in wanted if (stdin if w[2] is None else w[2] <= self.now_ns)]
-        ):
+
+        def is_ready(due: int | None) -> bool:
+            return bool(stdin) if due is None else due <= self.now_ns
+
+        while not (ready := [(tag, kind) for tag, kind, due in wanted if is_ready(due)]):
             self._wait_for_input_or_deadline(deadline_ns)
-        for index, (tag, kind, _) in enumerate(ready):
-            self._pack_into_memory(events + 32 * index, "QHB5xQH6x", tag, 0, kind, len(stdin), 0)
+        for index, (tag, kind) in enumerate(ready):
+            self._pack_into_memory(events + 32 * index, _EVENT, tag, 0, kind, len(stdin), 0)
         self._pack_into_memory(out, "I", len(ready))
 
     # -- files ----------------------------------------------------------------------------
 
     def fd_read(self, descriptor: int, vectors: int, count: int, out: int) -> int | None:
-        if descriptor:
+        if descriptor != _STDIN:
             raise Unsupported("reads a file")
         stdin, self._yields = self._instance.stdin, 0
         while not stdin:
@@ -140,15 +153,15 @@ class Wasi:
         self._pack_into_memory(out, "I", sum(map(len, buffers)))
 
     def fd_fdstat_get(self, descriptor: int, out: int) -> None:
-        flags = 0 if descriptor else self._stdin_flags
-        self._pack_into_memory(out, "BxH4xqq", _file_type(descriptor), flags, -1, -1)
+        flags = self._stdin_flags if descriptor == _STDIN else 0
+        self._pack_into_memory(out, _FDSTAT, _file_type(descriptor), flags, -1, -1)
 
     def fd_fdstat_set_flags(self, descriptor: int, flags: int) -> None:
-        if descriptor == 0:
+        if descriptor == _STDIN:
             self._stdin_flags = flags & _NONBLOCK
 
     def fd_filestat_get(self, descriptor: int, out: int) -> None:
-        self._pack_into_memory(out, "16xB47x", _file_type(descriptor))
+        self._pack_into_memory(out, _FILESTAT, _file_type(descriptor))
 
     def fd_prestat_get(self, descriptor: int, out: int) -> int | None:
         if descriptor != _ROOT:
@@ -207,4 +220,4 @@ class Wasi:
 
 
 def _file_type(descriptor: int) -> int:
-    return {0: _UNKNOWN, _ROOT: _DIRECTORY}.get(descriptor, _REGULAR_FILE)
+    return {_STDIN: _UNKNOWN, _ROOT: _DIRECTORY}.get(descriptor, _REGULAR_FILE)
