@@ -61,9 +61,6 @@ def test_missing_server_and_library_are_named_and_the_command_is_trusted(
     for advice in ("splitbrain fuzz etcd.yaml", "pip install aiohttp", "etcd-server"):
         assert advice in done.stderr
     (programs / "etcd").symlink_to("/bin/true")
-    (folder / "own_client.py").write_text("async def client(node, serializable: bool): pass")
-    scenario = folder / "etcd.yaml"
-    scenario.write_text(scenario.read_text().replace("etcd_client", "own_client"))
     assert splitbrain("validate", "etcd.yaml").exit_code == 0
 
 

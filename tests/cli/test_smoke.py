@@ -29,6 +29,7 @@ SIMULATED = {
     "new scenario raft": "my-raft.yaml",
     "new protocol mutex": "test_mutex.py",
     "new server etcd": "etcd_client.py",
+    "new queue rq": "rq_client.py",
     "validate tiny.yaml": "tiny.yaml: valid",
     "run tiny.yaml": "HOLDS",
     "campaign tiny.yaml --num-seeds 2 --workers 1": "tiny: 2 seeds",

@@ -26,6 +26,7 @@ WORKING = [
     "new protocol mutex",
     "new scenario raft",
     "new server etcd",
+    "new queue rq",
     "validate mine.yaml",
     "run detectors-five-regions",
     "run mine.yaml --check-determinism",

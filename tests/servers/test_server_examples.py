@@ -15,6 +15,7 @@ SENTINEL = EXAMPLES / "sentinel/lost-writes.yaml"
 LEASE = EXAMPLES / "redis_lock/lease.yaml"
 SERF = EXAMPLES / "serf/detection.yaml"
 FIXED_ETCD = {"parameters__server__command": "etcd"}
+FENCING = {"parameters__worker__env__FENCING": 1}
 HUNDRED_SEEDS = pytest.mark.parametrize(
     "seeds", [range(first, first + 10) for first in range(1, 101, 10)], ids=lambda one: one.start
 )
@@ -31,13 +32,13 @@ def first_violation(scenario, max_seeds, **changes):
 
 def acknowledged(run, op):
     done = (one for one in run.cluster.history if one.outcome and one.outcome.kind == "ok")
-    return [one for one in done if one.call.op == op]
+    return [one for one in done if type(one.call).__name__.lower() == op]
 
 
 def test_serializable_reads_are_stale_and_default_reads_are_not():
     run = first_violation(STALE_READS, 5)
     assert sb.run(STALE_READS, run.seed).digest == run.digest
-    assert sb.run(STALE_READS, run.seed, parameters__serializable=False).passed
+    assert sb.run(STALE_READS, run.seed, parameters__client__env__SERIALIZABLE=0).passed
 
 
 def test_single_member_loses_a_write_only_before_the_fix():
@@ -51,12 +52,12 @@ def test_sentinel_loses_writes_unless_they_wait_for_a_replica():
     lost = added - set(acknowledged(run, "read")[-1].outcome.value)
     assert lost and all(element.startswith("n7.") for element in lost)  # the minority's client
     assert sb.run(SENTINEL, run.seed).digest == run.digest
-    assert sb.run(SENTINEL, run.seed, trace=False, parameters__wait=True).passed
+    assert sb.run(SENTINEL, run.seed, trace=False, parameters__client__env__WAIT=1).passed
 
 
 def test_expired_lease_loses_an_update_unless_the_write_is_fenced():
     first_violation(LEASE, 20, trace=False)
-    runs = [sb.run(LEASE, seed, trace=False, parameters__fencing=True) for seed in range(1, 6)]
+    runs = [sb.run(LEASE, seed, trace=False, **FENCING) for seed in range(1, 6)]
     assert all(run.passed for run in runs)
     assert any(one.outcome == sb.fail("fenced off") for run in runs for one in run.cluster.history)
 
@@ -104,4 +105,4 @@ def test_three_members_stay_linearizable_under_automatic_faults(seeds):
 
 @pytest.mark.long
 def test_automatic_faults_expose_serializable_reads():
-    first_violation(LINEARIZABLE, 20, trace=False, parameters__client__serializable=True)
+    first_violation(LINEARIZABLE, 20, trace=False, parameters__client__env__SERIALIZABLE=1)

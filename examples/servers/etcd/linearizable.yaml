@@ -1,7 +1,7 @@
 name: etcd
 title: Three etcd members stay linearizable through partitions, pauses, kills and power loss
 
-protocol: {server: command, client: "etcd_client:client"}
+protocol: {server: command, client: client}
 nodes: {server: 3, client: 3}  # n1 to n3, and n4 to n6
 parameters:
   server:
@@ -16,7 +16,8 @@ parameters:
     roles: {leader: became leader, follower: became follower, candidate: became (pre-)?candidate}
     crash: any  # each crash is a kill or a power loss, which can also lose unsynced writes
   client:
-    serializable: false  # true lets a member answer reads on its own, and the check fails
+    command: python etcd_client.py
+    env: {SERIALIZABLE: 0}  # 1 lets a member answer reads on its own, and the check fails
 
 link: {latency: 1ms..5ms}
 disk: {sync: 2ms}

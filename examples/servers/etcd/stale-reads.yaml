@@ -1,11 +1,10 @@
 name: etcd-stale-reads
 title: An etcd leader that is cut off answers serializable reads with old values
-text: With `--set parameters.serializable=false`, reads need a quorum and the history is linearizable.
+text: With `--set parameters.client.env.SERIALIZABLE=0`, reads need a quorum, and none is stale.
 
-protocol: {server: command, client: "etcd_client:client"}
+protocol: {server: command, client: client}
 nodes: {server: 3, client: 3}
 parameters:
-  serializable: true
   server:
     command: >-
       etcd --name {name} --initial-cluster {members:{name}=http://{ip}:2380}
@@ -13,6 +12,7 @@ parameters:
       --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
     ready: ready to serve client requests
     roles: {leader: became leader, follower: became follower}
+  client: {command: python etcd_client.py, env: {SERIALIZABLE: 1}}
 
 link: {latency: 1ms..5ms}
 faults:

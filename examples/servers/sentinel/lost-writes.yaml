@@ -1,8 +1,8 @@
 name: sentinel-lost-writes
 title: An isolated Redis primary acknowledges writes that the failover discards
-text: With `--set parameters.wait=true`, a write counts only once a replica has it, and none is lost.
+text: With `--set parameters.client.env.WAIT=1`, a write counts only once a replica has it.
 
-protocol: {primary: command, replica: command, sentinel: command, client: "sentinel_client:client"}
+protocol: {primary: command, replica: command, sentinel: command, client: client}
 nodes: {primary: 1, replica: 2, sentinel: 3, client: 2}
 parameters:
   primary:
@@ -21,9 +21,11 @@ parameters:
         sentinel failover-timeout main 2000
     ready: \+sentinel  # it has found another Sentinel
     start_delay: 300ms  # a Sentinel asks the primary for its replicas only every 10 s
+  client: {command: python sentinel_client.py, env: {WAIT: 0}}
 
+traffic: {workload: set, think: 100ms..400ms, until: 5s, client: {timeout: 1s}}
 link: {latency: 1ms..5ms}
 faults:
   - {at: 1s, until: 6s, partition: [[n1, n4, n7]]}  # the primary, a Sentinel and a client
-checks: [{linearizable: {model: set}}]
+checks: [{eventual: {within: 5s}}]  # a read right after the partition may merely be stale
 duration: 12s

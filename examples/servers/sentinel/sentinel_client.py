@@ -1,41 +1,22 @@
-"""A client that adds unique elements to a set on the primary, and reads the set at the end."""
+"""Adds elements to a set on the primary that the Sentinels name, and reads the set."""
 
-import asyncio
-import itertools
-import random
-import time
+import os
 
-from redis.asyncio import Sentinel
-from redis.asyncio.retry import Retry
-from redis.backoff import NoBackoff
-
-import splitbrain as sb
-
-WRITE_SECONDS, READ_SECOND = 5, 11
+from redis import Sentinel
 
 
-async def client(node, sentinel: tuple[str, ...], wait: bool = False):
-    options = {"retry": Retry(NoBackoff(), 0), "socket_timeout": 0.3, "decode_responses": True}
-    sentinels = Sentinel([(host, 26379) for host in sentinel], **options)
-    primary, started = sentinels.master_for("main"), time.monotonic()
-    for number in itertools.count():
-        element = f"{node.name}.{number}"
-        await node.record("add", "set", element, call=add(primary, element, wait), timeout=1)
-        await asyncio.sleep(random.uniform(0.1, 0.4))
-        if time.monotonic() > started + WRITE_SECONDS:
-            break
-    # A read after the partition, on a new connection, misses only what is lost and not just late.
-    await asyncio.sleep(started + READ_SECOND - time.monotonic())
-    await node.record("read", "set", call=read(sentinels.master_for("main")), timeout=1)
+def connect(sentinel: tuple[str, ...]):
+    options = {"retry": None, "socket_timeout": 0.3}
+    return Sentinel([(host, 26379) for host in sentinel], **options).master_for("main")
 
 
-async def add(primary, element, wait):
+def add(primary, element):
     commands = primary.pipeline(transaction=False).sadd("set", element)
-    if wait:
+    if os.environ["WAIT"] == "1":
         commands.wait(1, 200)  # for one replica, up to 200 ms
-    replies = await commands.execute()
-    return sb.info("not replicated") if wait and replies[-1] == 0 else None
+    if commands.execute()[1:] == [0]:
+        raise TimeoutError("no replica has the element")
 
 
-async def read(primary):
-    return sorted(await primary.smembers("set"))
+def read(primary):
+    return primary.smembers("set")

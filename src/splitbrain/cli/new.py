@@ -1,4 +1,4 @@
-"""``splitbrain new``: generate a starter scenario, protocol, program or test of a server."""
+"""``splitbrain new``: generate a starter scenario, protocol, program, or test of a server."""
 
 from __future__ import annotations
 
@@ -38,11 +38,16 @@ _PROGRAM_EXAMPLES = (
 )
 _SERVER_EXAMPLES = ("splitbrain new server etcd", "splitbrain new server redis --dir simulation")
 _SCENARIO_EXAMPLES = ("splitbrain new scenario raft", "splitbrain new scenario 2pc --dir scenarios")
+_QUEUE_EXAMPLES = ("splitbrain new queue celery", "splitbrain new queue rq --dir simulation")
 _CLIENT_LIBRARIES = {"etcd": "aiohttp", "redis": "redis"}
+_QUEUES = {"celery": "worker", "rq": "client"}
+"""Each job queue, and the node kind whose settings make it reliable."""
 
 
 @click.group(
-    epilog=examples(*_SCENARIO_EXAMPLES, *_EXAMPLES, *_PROGRAM_EXAMPLES, *_SERVER_EXAMPLES)
+    epilog=examples(
+        *_SCENARIO_EXAMPLES, *_EXAMPLES, *_PROGRAM_EXAMPLES, *_SERVER_EXAMPLES, *_QUEUE_EXAMPLES
+    )
 )
 def command() -> None:
     """Generate starter files."""
@@ -147,9 +152,6 @@ def server(name: str, folder: Path, force: bool) -> None:
     NAME is etcd or redis. For another server, start from either and change the command line and
     the client. Either all three files are written, or none.
     """
-    from splitbrain.scenarios.loader import trust_commands  # slow to import
-    from splitbrain.scenarios.reading.errors import ScenarioError
-
     templates = {
         f"{name}.yaml": "scenario",
         f"{name}_client.py": "client",
@@ -157,10 +159,37 @@ def server(name: str, folder: Path, force: bool) -> None:
     }
     contents = {file: _fill(f"{name}_{part}", {}) for file, part in templates.items()}
     _write_starter(name, contents, folder, force, f"splitbrain fuzz {name}.yaml")
-    if find_spec(library := _CLIENT_LIBRARIES[name]) is None:
-        note(f"The client needs {library}: pip install {library}")
+    _trust_and_list_missing(folder / f"{name}.yaml", _CLIENT_LIBRARIES[name])
+
+
+@with_examples(*_QUEUE_EXAMPLES)
+@click.argument("name", type=click.Choice(list(_QUEUES)), metavar="NAME")
+@_folder_option
+@_force_option
+def queue(name: str, folder: Path, force: bool) -> None:
+    """Write a test of a job queue: NAME.yaml, NAME_tasks.py, NAME_client.py and test_NAME.py.
+
+    NAME is celery or rq. The test checks that every accepted job runs, with real Redis and a worker
+    that crashes. Either all four files are written, or none.
+    """
+    contents = {
+        f"{name}.yaml": _fill(f"{name}_scenario", {}),
+        **{f"{name}_{part}.py": _fill(f"{name}_{part}", {}) for part in ("tasks", "client")},
+        f"test_{name}.py": _fill("queue_check", {"name": name, "kind": _QUEUES[name]}),
+    }
+    _write_starter(name, contents, folder, force, f"splitbrain run {name}.yaml")
+    _trust_and_list_missing(folder / f"{name}.yaml", name, "redis")
+
+
+def _trust_and_list_missing(scenario: Path, *libraries: str) -> None:
+    from splitbrain.scenarios.loader import trust_commands  # slow to import
+    from splitbrain.scenarios.reading.errors import ScenarioError
+
+    for library in libraries:
+        if find_spec(library) is None:
+            note(f"The client needs {library}: pip install {library}")
     try:
-        trust_commands(folder / f"{name}.yaml", "server")
+        trust_commands(scenario)
     except ScenarioError as error:
         for problem in error.problems:
             note(f"The server cannot run yet: {problem.hint or problem}")
@@ -191,6 +220,7 @@ command.add_command(scenario)
 command.add_command(protocol)
 command.add_command(program)
 command.add_command(server)
+command.add_command(queue)
 
 
 def _check_name(name: str, kind: str = "protocol") -> None:

@@ -1,0 +1,29 @@
+name: rq
+title: Every job that RQ accepts runs, although a worker crashes
+
+protocol: {redis: command, worker: command, client: client}
+nodes: {redis: 1, worker: 1, client: 1}
+parameters:
+  # If you change a command or its env, pass --trust from then on.
+  redis:
+    command: redis-server --protected-mode no --appendonly yes --appendfsync always
+    ready: Ready to accept connections
+  worker:
+    command: rq worker
+    runtime: ptrace  # the worker forks
+    env: {RQ_REDIS_URL: "redis://{redis}"}
+    ready: Listening on
+    restart: always
+    crash: kill  # with `any`, a crash may also be a power loss, which Redis does not notice
+  client:
+    command: python rq_client.py
+    env: {RELIABLE: 0}  # RQ's defaults give up a crashed worker's job; 1 asks for retries
+
+traffic: {workload: jobs, think: 100ms..300ms, until: 5s}
+link: {latency: 1ms..5ms}
+faults: [{at: 1s, for: 500ms, crash: worker}]  # or `nemesis: auto` for random faults
+time_scale: 1s
+
+# `grace` must exceed the time that a job takes. Add `once: true` to forbid a second run.
+checks: [{jobs: {grace: 2s}}]
+duration: 150s  # RQ takes 90 s to notice that a job was abandoned
