@@ -16,7 +16,7 @@ class Clock:
     def __init__(self, node: Node, uptime_us: int) -> None:
         self._node = node
         self._seen_us = node.cluster.now
-        self._reads = self._spun_us = self._remainder = 0
+        self._reads = self._spun_us = self._remainder = self._cpu_us = 0
         self.now_us = uptime_us  # monotonic
 
     def sync_to_simulated_time(self) -> None:
@@ -37,7 +37,13 @@ class Clock:
         if self._reads > _FREE_READS:
             self.now_us += _READ_US
             self._spun_us += _READ_US
+            self._cpu_us += _READ_US
         return self.now_us
+
+    def cpu_us(self) -> int:
+        """Read the CPU time. Computation is free, so only busy waits count."""
+        self.monotonic_us()
+        return self._cpu_us
 
     def wall_us(self) -> int:
         """Read the Unix time."""

@@ -23,6 +23,7 @@ from splitbrain.sim.programs.host.net import polling, resolver, stack
 from splitbrain.sim.programs.host.patching import Patch
 
 _UUID_EPOCH = 0x01B21DD213814000  # 100 ns intervals from 1582 to 1970
+_CPU_CLOCKS = (2, 3)  # CLOCK_PROCESS_CPUTIME_ID and CLOCK_THREAD_CPUTIME_ID on Linux
 _seed = Random.seed
 
 
@@ -54,17 +55,23 @@ def _time_patches() -> Iterator[Patch]:
             is_clock=True,
         )
 
-    for name in ("monotonic", "perf_counter", "process_time", "thread_time"):
+    for name in ("monotonic", "perf_counter"):
         yield from make_clock_patches(name, lambda host: host.clock.monotonic_us())
+    for name in ("process_time", "thread_time"):
+        yield from make_clock_patches(name, lambda host: host.clock.cpu_us())
     yield from make_clock_patches("time", lambda host: host.clock.wall_us())
-    yield from make_clock_patches(
-        "clock_gettime", lambda h, id: h.clock.monotonic_us() if id else h.clock.wall_us()
-    )
+    yield from make_clock_patches("clock_gettime", _read_clock_us)
     for name in ("gmtime", "localtime", "ctime"):
         yield make_default_time_patch(name, 0, _unix_time)
     for position, name in enumerate(("asctime", "strftime")):
         yield make_default_time_patch(name, position, lambda: time.localtime(_unix_time()))
     yield Patch(time, "sleep", lambda host, seconds: host.threads.sleep(seconds))
+
+
+def _read_clock_us(host: Host, clock: int) -> int:
+    if clock < 0 or clock in _CPU_CLOCKS:  # a negative id names some thread's or process's
+        return host.clock.cpu_us()
+    return host.clock.monotonic_us() if clock else host.clock.wall_us()
 
 
 def _unix_time() -> float:

@@ -80,6 +80,19 @@ def test_busy_waits_end():
     assert 0.015 <= simulate(main) < 0.02
 
 
+@pytest.mark.parametrize("name", ["process_time", "thread_time"])
+def test_cpu_time_counts_a_busy_wait_but_not_a_sleep(name):
+    async def main():
+        clock = getattr(time, name)
+        await asyncio.sleep(1)
+        slept, start = clock(), time.monotonic()
+        while clock() < 0.01:
+            pass
+        return slept, round(time.monotonic() - start, 3)
+
+    assert simulate(main) == (0, 0.01)
+
+
 class Peer:
     def __init__(self, number):
         self.number = number
