@@ -29,11 +29,20 @@ def test_three_files_are_written_and_named(splitbrain: Splitbrain, folder: Path)
 
 @pytest.mark.parametrize(
     ("template", "example"),
-    [("etcd_client.txt", "etcd_client.py"), ("etcd_scenario.txt", "linearizable.yaml")],
+    [
+        ("etcd_client.txt", "etcd/etcd_client.py"),
+        ("etcd_scenario.txt", "etcd/linearizable.yaml"),
+        *((f"{queue}_scenario.txt", f"{queue}/lost-job.yaml") for queue in ("celery", "rq")),
+        *(
+            (f"{queue}_{part}.txt", f"{queue}/{queue}_{part}.py")
+            for queue in ("celery", "rq")
+            for part in ("client", "tasks")
+        ),
+    ],
 )
-def test_the_etcd_example_is_a_copy_of_the_starter(template: str, example: str) -> None:
+def test_the_example_is_a_copy_of_the_starter(template: str, example: str) -> None:
     starter = ROOT / "src/splitbrain/cli/skeleton" / template
-    assert (ROOT / "examples/servers/etcd" / example).read_bytes() == starter.read_bytes()
+    assert (ROOT / "examples/servers" / example).read_bytes() == starter.read_bytes()
 
 
 def test_missing_pytest_is_named(splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch) -> None:
