@@ -4,6 +4,7 @@
 * `running` explains how the parts of a host refer to it without an import cycle.
 * `loop` is CPython's selector loop on a virtual `clock`.
 * `kernel` answers on the network while the machine's process is paused or has been killed.
+* `held_values` and `members` search objects and modules for what must be patched or copied.
 * `patching` redirects a function to the `running` host, and `isolation` declares what keeps the
   Python code of different hosts apart.
 """

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from enum import Enum
 from functools import cache, lru_cache
+from importlib import import_module
 from struct import calcsize
-from types import FunctionType, MemberDescriptorType
+from types import FunctionType, GetSetDescriptorType, MemberDescriptorType, WrapperDescriptorType
 from typing import Any
 
 CACHED_FUNCTION: Any = type(cache(int))
+_NATIVE_DESCRIPTORS = (GetSetDescriptorType, MemberDescriptorType)
 _IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE
 
 
@@ -37,9 +39,33 @@ def iter_decorator_chain(value: Any) -> Iterator[FunctionType]:
 
 
 def instance_dict(value: object) -> dict[str, Any]:
-    """Return an object's ``__dict__``, without running a proxy's ``__getattribute__``."""
-    attributes: dict[str, Any] = object.__getattribute__(value, "__dict__")
+    """Return an object's own ``__dict__``, without running any code of a proxy."""
+    cls: Any = type(value)
+    attributes: dict[str, Any]
+    if hides_instance_dict(cls):  # only the C API gets past the property
+        ctypes = import_module("ctypes")
+        signature = ctypes.PYFUNCTYPE(ctypes.py_object, ctypes.py_object, ctypes.c_void_p)
+        read = signature(("PyObject_GenericGetDict", ctypes.pythonapi))
+        attributes = read(ctypes.py_object(value), None)
+    else:
+        attributes = object.__getattribute__(value, "__dict__")
     return attributes
+
+
+@lru_cache(maxsize=1024)
+def hides_instance_dict(cls: Any) -> bool:
+    """Return whether ``__dict__`` is a property, as in Celery's proxies, and so cannot be set."""
+    found = next((vars(base)["__dict__"] for base in cls.__mro__ if "__dict__" in vars(base)), None)
+    return bool(cls.__dictoffset__) and type(found) not in _NATIVE_DESCRIPTORS
+
+
+def native_type_of(owner: object) -> Any:
+    """Return the type whose ``__setattr__`` bypasses a class's metaclasses, except those in C."""
+    base: Any = type(owner)
+    if not issubclass(base, type):
+        return base
+    setters = ((cls, vars(cls).get("__setattr__")) for cls in base.__mro__)
+    return next(cls for cls, setter in setters if type(setter) is WrapperDescriptorType)
 
 
 @lru_cache(maxsize=1024)

@@ -20,12 +20,23 @@ from splitbrain.sim.programs.host.captured_functions import (
     Redirection,
     find_captured_date_methods,
 )
-from splitbrain.sim.programs.host.members import iter_decorator_chain, iter_owner_and_nested_classes
+from splitbrain.sim.programs.host.held_values import Place, find_places
+from splitbrain.sim.programs.host.members import (
+    iter_decorator_chain,
+    iter_owner_and_nested_classes,
+    native_type_of,
+)
 from splitbrain.sim.programs.host.running import BaseHost, running
 from splitbrain.sim.programs.real_clock import note_real_clock_read
 
 ABSENT: Any = object()
 _DEFAULTS = ("__defaults__", "__kwdefaults__")
+_IMPORT_STATE = ("__builtins__", "__loader__", "__spec__")
+_NO_LIBRARIES = sys.stdlib_module_names | {"splitbrain"}
+_TOOLS = (
+    *("splitbrain.sim.", "splitbrain._runtime."),
+    *("_pytest", "_pydev", "pydevd", "debugpy", "coverage"),
+)
 _CAPABILITIES = (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks)
 
 
@@ -129,7 +140,7 @@ class _Aliases:
 
     def __init__(self, name: str, module: ModuleType) -> None:
         self.module = module  # not its id, which a later module of this name may reuse
-        self.places: dict[tuple[int, str], tuple[Any, str]] = {}
+        self.places: dict[tuple[int, object], tuple[Any, str]] = {}
         package = name.partition(".")[0]
         # Notebooks and tests rebind their globals between runs. Comparing those of every installed
         # module would take longer than a short run.
@@ -191,6 +202,7 @@ class Patcher:
     def redirect_aliases(self) -> None:
         """Replace the references to patched functions that modules took when they were imported."""
         has_new_code = False
+        searched: dict[int, object] = {}
         for name, module in list(sys.modules.items()):
             if type(module) is not ModuleType:
                 continue
@@ -204,6 +216,8 @@ class Patcher:
                 # References that are redirected at the moment would not be found again.
                 for owner, key in self._find_alias_locations(name, module):
                     known.places[id(owner), key] = owner, key
+                for identity, place in self._find_held_locks(name, module, searched):
+                    known.places[identity] = place, "cell_contents"
             for owner, key in known.places.values():
                 old = _own_attribute_or_absent(owner, key)
                 if (new := self._replacement_for_attribute(owner, old)) is not old:
@@ -225,6 +239,9 @@ class Patcher:
             return self._wrapped.setdefault(id(value), wrap(value))
         if type(value) not in (BuiltinFunctionType, FunctionType, MethodType, type):
             return value
+        if type(value) is BuiltinFunctionType and type(value.__self__) in self.wrappers:
+            # A Condition keeps the methods of its lock.
+            return getattr(self.replacement_for(value.__self__), value.__name__, value)
         if type(value) is BuiltinFunctionType and value.__name__ in DATE_METHODS:
             cls = value.__self__
             if isinstance(cls, type) and issubclass(cls, date):
@@ -250,7 +267,7 @@ class Patcher:
             iter_owner_and_nested_classes(module, module.__name__) if library else (module,)
         ):
             for key, value in list(vars(owner).items()):
-                if not library and type(value) in self.wrappers:
+                if not library and self._is_lock_or_its_method(value):
                     continue  # the standard library holds its locks only for a moment
                 if self.replacement_for(value) is not value:
                     yield owner, key
@@ -268,6 +285,21 @@ class Patcher:
                         ):
                             yield place
 
+    def _is_lock_or_its_method(self, value: Any) -> bool:
+        return (
+            type(value.__self__ if type(value) is BuiltinFunctionType else value) in self.wrappers
+        )
+
+    def _find_held_locks(
+        self, name: str, module: ModuleType, searched: dict[int, object]
+    ) -> Iterator[tuple[tuple[int, object], Place]]:
+        """Search the objects that a library's globals and class attributes lead to."""
+        if name.partition(".")[0] not in _NO_LIBRARIES:
+            searched[id(vars(module))] = module
+            for owner in iter_owner_and_nested_classes(module, module.__name__):
+                roots = (one for key, one in list(vars(owner).items()) if key not in _IMPORT_STATE)
+                yield from find_places(roots, self._is_lock_or_its_method, _TOOLS, searched)
+
     def revert(self) -> None:
         """Restore everything that has not been replaced again in the meantime."""
         self.replacements.clear()
@@ -279,15 +311,15 @@ class Patcher:
             owner, name, old, new = self._undo[-1]
             if _own_attribute_or_absent(owner, name) is new:
                 if old is ABSENT:
-                    delattr(owner, name)
+                    native_type_of(owner).__delattr__(owner, name)
                 else:
-                    setattr(owner, name, old)
+                    native_type_of(owner).__setattr__(owner, name, old)
             self._undo.pop()
 
     def override_attribute(self, owner: Any, name: str, new: Any) -> None:
-        """Set an attribute until `revert`."""
+        """Set an attribute until `revert`, unseen by a metaclass."""
         self._undo.append((owner, name, _own_attribute_or_absent(owner, name), new))
-        setattr(owner, name, new)
+        native_type_of(owner).__setattr__(owner, name, new)
 
 
 def _make_date_method_replacement(real: Any) -> Any:
@@ -298,22 +330,13 @@ def _make_date_method_replacement(real: Any) -> Any:
 
 
 def _own_attribute_or_absent(owner: Any, name: str) -> Any:
-    if type(owner) not in (FunctionType, CellType):
+    if type(owner) not in (FunctionType, CellType, Place):
         return vars(owner).get(name, ABSENT)
     try:
         return getattr(owner, name)
-    except ValueError:  # an empty cell
+    except (ValueError, LookupError, AttributeError):  # an empty cell or place
         return ABSENT
 
 
 def _is_exempt_from_patching(module: str) -> bool:
-    tools = (
-        "splitbrain.sim.",
-        "splitbrain._runtime.",
-        "_pytest",
-        "_pydev",
-        "pydevd",
-        "debugpy",
-        "coverage",
-    )
-    return module in sys.builtin_module_names or module == "_socket" or module.startswith(tools)
+    return module in sys.builtin_module_names or module == "_socket" or module.startswith(_TOOLS)

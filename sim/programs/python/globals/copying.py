@@ -27,6 +27,7 @@ from typing import Any
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.members import (
     CACHED_FUNCTION,
+    hides_instance_dict,
     instance_dict,
     slots_of_python_class,
 )
@@ -225,7 +226,8 @@ class Copier:
 
     def _copy_instance(self, value: Any, slots: tuple[MemberDescriptorType, ...]) -> Any:
         """Copy an instance of a class that is written in Python, without running its code."""
-        cls, failures = type(value), self._failures
+        cls: Any = type(value)
+        failures = self._failures
         try:
             result = self._copies[id(value)] = object.__new__(cls)
         except TypeError:  # a metaclass in C, such as msgspec's, allocates the instances
@@ -242,7 +244,9 @@ class Copier:
             if attributes is not None:
                 self._copies[id(instance_dict(value))] = instance_dict(value)
             return self._share_uncopyable(value)
-        if attributes is not None:
+        if attributes is not None and hides_instance_dict(cls):
+            instance_dict(result).update(attributes)
+        elif attributes is not None:
             object.__setattr__(result, "__dict__", attributes)
         for slot, member in members:
             slot.__set__(result, member)

@@ -21,7 +21,6 @@ from pathlib import Path
 from types import (
     FunctionType,
     ModuleType,
-    WrapperDescriptorType,
 )
 from typing import Any, NamedTuple, cast
 
@@ -29,9 +28,11 @@ from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.code_names import Names, names_in_code, names_in_file
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.members import (
+    hides_instance_dict,
     instance_dict,
     iter_decorator_chain,
     iter_owner_and_nested_classes,
+    native_type_of,
     slots_of_python_class,
 )
 from splitbrain.sim.programs.host.patching import ABSENT, Patcher
@@ -76,10 +77,7 @@ class Variable(NamedTuple):
 
 
 def _make_variable_accessor(label: str, owner: Any, name: str) -> Variable:
-    base: Any = type(owner)
-    if isinstance(owner, type):  # bypass metaclasses, except those written in C, such as ctypes'
-        setters = ((cls, vars(cls).get("__setattr__")) for cls in base.__mro__)
-        base = next(cls for cls, setter in setters if type(setter) is WrapperDescriptorType)
+    base = native_type_of(owner)
 
     def set_or_delete(value: Any) -> None:
         if value is ABSENT:
@@ -208,7 +206,8 @@ class GlobalVariables:
         The library may still refer to the original, as Prometheus's registry does to a counter.
         """
         cls: Any = type(value)
-        is_plain = cls.__dictoffset__ and slots_of_python_class(cls) is not None
+        has_dict = cls.__dictoffset__ and not hides_instance_dict(cls)
+        is_plain = has_dict and slots_of_python_class(cls) is not None
         if is_plain and self.values.is_library(cls.__module__) and self.values.needs_copy(value):
             store = partial(object.__setattr__, value, "__dict__")
             self._add(Variable(label, partial(instance_dict, value), store), value, "__dict__")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import weakref
-from abc import ABCMeta
 from collections.abc import Callable, Iterator
 from functools import wraps
 from itertools import count
@@ -76,8 +75,7 @@ def install_instance_numbering(
 
 def install_library_numbering(cls: Any, patcher: Patcher) -> None:
     """Number the instances of a library's class, without affecting the order of other sets."""
-    if type(cls) in (type, ABCMeta):  # another metaclass may react to the assignments
-        install_instance_numbering(cls, patcher, lambda h: h.get_or_create_component(_new_counter))
+    install_instance_numbering(cls, patcher, lambda h: h.get_or_create_component(_new_counter))
 
 
 def _new_counter(host: object) -> Iterator[int]:

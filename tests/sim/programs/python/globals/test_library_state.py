@@ -48,6 +48,20 @@ class Peer:
     def __init__(self, number):
         self.number = number
 
+class Frozen(type):
+    def __setattr__(cls, name, value):
+        raise AttributeError(name)
+
+class FrozenPeer(metaclass=Frozen):
+    def __init__(self, number):
+        self.number = number
+
+class Proxy:
+    __slots__ = ("__dict__",)
+    __dict__ = property(lambda self: vars(self.target))
+    def __init__(self, target):
+        self.target = target
+
 @functools.cache
 def read_settings():
     return os.stat(__file__)
@@ -190,6 +204,10 @@ CASES = {
     "bound": ("add = library.Store().add", "add()"),
     "nested": ("ALL = {'a': (library.Store(),)}", "ALL['a'][0].add()"),
     "registry": ("M = library.Meter()", "M.samples.append(1) or len(library.REGISTRY[0].samples)"),
+    "proxy": (
+        "P = library.Proxy(library.Peer([]))",
+        "P.target.number.append(1) or len(P.target.number)",
+    ),
     "closure": ("count = library.make_counter()", "count()"),
     "decorator": ("@library.counted\ndef count(): pass", "count()"),
     "factory": (FACTORY, "APP.handler()"),
@@ -375,8 +393,9 @@ def test_module_in_a_record_file_is_an_installed_package(listed, calls, load, tm
         del sys.modules["vendored"]
 
 
-def test_sets_of_a_librarys_objects_iterate_in_creation_order(load):
-    setup = "from installed_library import Peer; PEERS = {Peer(0)}"
+@pytest.mark.parametrize("name", ["Peer", "FrozenPeer"])
+def test_sets_of_a_librarys_objects_iterate_in_creation_order(load, name):
+    setup = f"from installed_library import {name} as Peer; PEERS = {{Peer(0)}}"
     module = load(setup, "[peer.number for peer in {Peer(n) for n in range(50)}]")
     assert apps_after_restart(module.main) == [list(range(50))] * 2
 
