@@ -13,9 +13,12 @@ from concurrent.futures.thread import BrokenThreadPool
 from contextvars import Context
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from queue import SimpleQueue
+from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
+from splitbrain._runtime.error_attribution import is_external_stop
+from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.host.threads.fiber import Fiber
 from splitbrain.sim.programs.host.threads.scheduler import ThreadHost
@@ -23,17 +26,17 @@ from splitbrain.sim.programs.host.threads.scheduler import ThreadHost
 _DEFAULT_WORKERS = 32
 
 
+class _Job(NamedTuple):
+    future: Future[Any]
+    call: Callable[[], Any]
+
+
 @dataclass(slots=True)
 class _Pool:
-    executor: Any
-    waiting: deque[tuple[Future[Any], Callable[[], Any]]] = field(default_factory=deque)
-    busy: int = 0
-
-
-@dataclass(slots=True)
-class _Workers:
+    waiting: Any  # a queue of jobs
     idle: list[Fiber] = field(default_factory=list)
     created: int = 0
+    busy: int = 0
 
 
 class Executors:
@@ -41,25 +44,36 @@ class Executors:
 
     def __init__(self, host: ThreadHost) -> None:
         self._host = host
-        self.active: dict[object, _Pool] = {}  # the pools that have jobs
-        self._workers: WeakKeyDictionary[object, _Workers] = WeakKeyDictionary()
+        self.active: dict[object, None] = {}  # the executors that have jobs
+        self._pools: WeakKeyDictionary[object, _Pool] = WeakKeyDictionary()
 
     def submit(self, executor: Any, function: Any, /, *args: Any, **kwargs: Any) -> Future[Any]:
         """Queue a job for ``executor``, which is None for the loop's default executor."""
+        if why := getattr(executor, "_broken", False):
+            raise BrokenThreadPool(why)
         if getattr(executor, "_shutdown", False):
             raise RuntimeError("cannot schedule new futures after shutdown")
-        future: Future[Any] = Future()
-        pool = self.active.setdefault(executor, _Pool(executor))
-        pool.waiting.append((future, partial(function, *args, **kwargs)))
-        self._start_waiting_jobs(pool)
-        return future
+        job, pool = _Job(Future(), partial(function, *args, **kwargs)), self._pool_of(executor)
+        pool.waiting.put(job)  # it blocks if the program has bounded the queue
+        self.active[executor] = None
+        self._start_waiting_jobs(executor, pool)
+        return job.future
+
+    def _pool_of(self, executor: Any) -> _Pool:
+        """Use the executor's own queue, which programs measure or replace, unless it is shared."""
+        if (pool := self._pools.get(executor or self)) is None:
+            queue, token = getattr(executor, "_work_queue", None), self._host.threads.token
+            is_simulated = queue is not None and type(queue) is not SimpleQueue
+            is_own = is_simulated and vars(executor).setdefault("_host_token", token) is token
+            pool = self._pools[executor or self] = _Pool(queue if is_own else _PrivateQueue())
+        return pool
 
     def shutdown(self, executor: Any, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Simulate ``ThreadPoolExecutor.shutdown``. The host's own loop does not wait."""
-        executor._shutdown, threads = True, self._host.threads
-        if cancel_futures and executor in self.active:
-            for future, _ in list(self.active[executor].waiting):
-                future.cancel()
+        executor._shutdown, threads, pool = True, self._host.threads, self._pool_of(executor)
+        while cancel_futures and not pool.waiting.empty():
+            pool.waiting.get().future.cancel()
+        self._start_waiting_jobs(executor, pool)
         if wait and threads.current is not None:
             is_idle = lambda: executor not in self.active  # noqa: E731
             threads.wait_until(is_idle, [threads.exit_waiters], None, "Executor.shutdown()")
@@ -73,57 +87,76 @@ class Executors:
         delay_s = host.rng.randrange(50, 500) / 1e6
         host.loop.call_later(delay_s, host.threads.run_now, worker, body, context=Context())
 
-    def _start_waiting_jobs(self, pool: _Pool) -> None:
-        limit = getattr(pool.executor, "_max_workers", _DEFAULT_WORKERS)
-        while pool.waiting and pool.busy < limit:
-            future, job = pool.waiting.popleft()
+    def _start_waiting_jobs(self, executor: Any, pool: _Pool) -> None:
+        limit = getattr(executor, "_max_workers", _DEFAULT_WORKERS)
+        while pool.busy < limit and not pool.waiting.empty():
+            future, call = pool.waiting.get()
             if future.set_running_or_notify_cancel():
                 pool.busy += 1
-                workers = self._workers.setdefault(pool.executor or self, _Workers())
-                if workers.idle:
-                    worker = workers.idle.pop()
+                if pool.idle:
+                    worker = pool.idle.pop()
                 else:
-                    worker = self._create_worker(pool.executor, workers)
-                    job = partial(_initialize_and_run, pool.executor, job)
-                self._after_delay(worker, partial(self._run_job, pool, worker, future, job))
+                    worker = self._create_worker(executor, pool)
+                    call = partial(_initialize_and_run, executor, pool, call)
+                self._after_delay(worker, partial(self._run_job, executor, worker, future, call))
         if not pool.busy:
-            del self.active[pool.executor]
+            self.active.pop(executor, None)
+        while pool.idle and getattr(executor, "_shutdown", False):
+            pool.idle.pop().free_thread_locals()
 
-    def _create_worker(self, executor: Any, workers: _Workers) -> Fiber:
-        name = f"{getattr(executor, '_thread_name_prefix', 'asyncio')}_{workers.created}"
-        workers.created += 1
+    def _create_worker(self, executor: Any, pool: _Pool) -> Fiber:
+        name = f"{getattr(executor, '_thread_name_prefix', 'asyncio')}_{pool.created}"
+        pool.created += 1
         return self._host.threads.create_fiber(threading.Thread(name=name, daemon=False))
 
     def _run_job(
-        self, pool: _Pool, worker: Fiber, future: Future[Any], job: Callable[[], Any]
+        self, executor: Any, worker: Fiber, future: Future[Any], call: Callable[[], Any]
     ) -> None:
         try:
-            complete = partial(future.set_result, job())
-        except Halt:
-            raise
-        except (Exception, SystemExit) as error:
+            complete = partial(future.set_result, call())
+        except BaseException as error:
+            if _ends_the_run(error):
+                raise
             complete = partial(future.set_exception, error)
         if self._host.alive:
-            self._after_delay(worker, partial(self._finish_job, pool, worker, complete))
+            self._after_delay(worker, partial(self._finish_job, executor, worker, complete))
 
-    def _finish_job(self, pool: _Pool, worker: Fiber, complete: Callable[[], None]) -> None:
+    def _finish_job(self, executor: Any, worker: Fiber, complete: Callable[[], None]) -> None:
         try:
             complete()  # the future's callbacks run in the worker, and may block it
         finally:
             if self._host.alive:
+                pool = self._pool_of(executor)
                 pool.busy -= 1
-                self._workers[pool.executor or self].idle.append(worker)
-                self._start_waiting_jobs(pool)
+                pool.idle.append(worker)
+                self._start_waiting_jobs(executor, pool)
 
 
-def _initialize_and_run(executor: Any, job: Callable[[], Any]) -> Any:
-    """Call the pool's initializer before a worker's first job."""
+class _PrivateQueue(deque[_Job]):
+    put, get = deque.append, deque.popleft
+
+    def empty(self) -> bool:
+        return not self
+
+
+def _ends_the_run(error: BaseException) -> bool:
+    return isinstance(error, Halt | Overrun) or is_external_stop(error)
+
+
+def _initialize_and_run(executor: Any, pool: _Pool, call: Callable[[], Any]) -> Any:
+    """Call the initializer before a worker's first job. If it fails, so do all waiting jobs."""
     create = getattr(executor, "_create_worker_context", None)  # since Python 3.14
     try:
         if create is not None:
             create().initialize()
         elif getattr(executor, "_initializer", None):
             executor._initializer(*executor._initargs)
-    except Exception as error:
-        raise BrokenThreadPool("A thread initializer failed") from error
-    return job()
+    except BaseException as error:
+        if _ends_the_run(error):
+            raise
+        executor._broken = "A thread initializer failed, the thread pool is not usable anymore"
+        while not pool.waiting.empty():
+            if (future := pool.waiting.get().future).set_running_or_notify_cancel():
+                future.set_exception(BrokenThreadPool(executor._broken))
+        raise BrokenThreadPool(executor._broken) from error
+    return call()

@@ -36,7 +36,7 @@ def wait_for_owner(
         return host.threads.wait_until(is_free, [waiters], timeout, what)
     fiber.wanted = resource
 
-    def check() -> bool:  # again after every wake-up, because the owner may have changed
+    def check() -> bool:  # whenever it blocks, since the last thread to block closes a cycle
         if is_free():
             return True
         if (cycle := _cycle_through(fiber)) and (len(cycle) > 1 or resource.is_scoped):

@@ -27,6 +27,7 @@ class Fiber:
 
     Attributes:
         thread: Its ``threading.Thread``.
+        is_main: Whether its ``thread`` is the main thread.
         waits_for: What it is blocked in, such as ``"socket.recv()"``; empty while it is runnable.
         wanted: The lock or thread for which it waits without a timeout.
         waits: How often `wanted` has been set.
@@ -37,7 +38,7 @@ class Fiber:
 
     def __init__(self, thread: Any, ident: int) -> None:
         self.thread, self.ident = thread, ident
-        self.is_alive = self.timed_out = self.is_poller = False
+        self.is_main = self.is_alive = self.timed_out = self.is_poller = False
         self.waits_for = ""
         self.wanted: Any = None
         self.event_loop: Any = None
@@ -78,6 +79,12 @@ class Fiber:
         finally:
             self._body = self._base = None
             self.is_alive = False
+
+    def free_thread_locals(self) -> None:
+        """Drop the data of a thread that has ended. `Local` would keep it with the ``Thread``."""
+        for key, reference in list(vars(self.thread).items()):
+            if key.startswith("_threading_local.") and (local := reference()) is not None:
+                local.dicts[id(self.thread)][1].clear()
 
     def frames(self) -> list[tuple[FrameType, int]]:
         """Return the frames of a suspended thread and their lines, innermost first."""

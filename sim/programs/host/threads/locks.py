@@ -15,7 +15,6 @@ from splitbrain.sim.programs.host.threads.scheduler import (
     Fiber,
     Waiters,
     running,
-    wake_all,
 )
 
 
@@ -83,7 +82,9 @@ class Lock:
         self.release()
 
     def locked(self) -> bool:
-        return (self._in_running_host() or self)._depth > 0
+        if (lock := self._in_running_host()) is not None:
+            return lock._depth > 0
+        return self._depth > 0 or bool(getattr(self._real, "locked", bool)())
 
     def _at_fork_reinit(self) -> None:
         self._real._at_fork_reinit()
@@ -101,9 +102,12 @@ class Lock:
     def _give_up(self) -> None:
         if not self._depth:
             raise RuntimeError("release unlocked lock")
-        self.is_mutex = (host := running.host) is not None and self.owner is host.threads.current
+        host = running.host
+        assert host is not None
+        self.is_mutex = self.owner is host.threads.current
         self._depth, self.owner = 0, None
-        wake_all(self._waiters)
+        if self._waiters:
+            host.threads.wake_one(self._waiters)
 
 
 class RLock(Lock):
@@ -132,6 +136,11 @@ class RLock(Lock):
     def _is_owned(self) -> bool:
         lock = self._in_running_host()
         return bool(self._real._is_owned()) if lock is None else lock._is_held_by_current_thread()
+
+    def _recursion_count(self) -> int:
+        if (lock := self._in_running_host()) is None:
+            return int(self._real._recursion_count())
+        return lock._depth if lock._is_held_by_current_thread() else 0
 
     def _release_save(self) -> Any:
         if (lock := self._in_running_host()) is None:

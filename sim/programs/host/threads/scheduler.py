@@ -9,11 +9,12 @@ import asyncio
 import math
 import threading
 from asyncio import _get_running_loop, _set_running_loop
+from collections import deque
 from collections.abc import Callable, Coroutine, Iterable
 from contextlib import suppress
 from contextvars import Context
 from functools import cached_property, partial
-from itertools import count
+from itertools import count, islice
 from random import Random
 from typing import Any, NoReturn, Protocol, TypeVar, cast
 
@@ -97,6 +98,7 @@ class Scheduler:
         budget: The statements that the running thread may execute before it is preempted.
         preempted: The threads that are stalled, with their places in the code.
         is_observing: Whether a probe or an invariant is reading the program's state.
+        interruptions: How many calls of `interrupt_main` have begun.
         shared_locks: This host's copies of the locks that another host used first.
     """
 
@@ -115,6 +117,8 @@ class Scheduler:
         self.preempted: dict[Fiber, object] = {}
         self.exit_waiters: Waiters = {}
         self.busy_loops = BusyLoops(self, host.clock)
+        self.interruptions = 0
+        self._interrupts: deque[Callable[[], object]] = deque()
         self._syncing: Waiters = {}  # the threads that wait for an fsync
         self._runnable: list[Fiber] = []
         self._first: Fiber | None = None  # if set, it runs next instead of a random thread
@@ -125,7 +129,7 @@ class Scheduler:
     def main(self) -> Fiber:
         """The main thread, which is the host's event loop unless `run_main` is called."""
         fiber = self.create_fiber(threading.Thread(name="MainThread", daemon=False))
-        fiber.is_alive = True
+        fiber.is_main = fiber.is_alive = True
         return fiber
 
     @cached_property
@@ -146,12 +150,12 @@ class Scheduler:
 
     def start(self, fiber: Fiber, body: Callable[[], object]) -> None:
         """Make a thread runnable, with ``body`` as its function."""
-        self._begin(fiber, body)
+        self._begin(fiber, body, ends_thread=not fiber.is_main)
         self._schedule(fiber)
 
     def run_now(self, fiber: Fiber, body: Callable[[], object]) -> None:
-        """Start a thread and run it until it blocks. Call this from a callback of the loop."""
-        self._begin(fiber, body)
+        """Run a pool's worker until ``body`` blocks or ends. Call this from the loop."""
+        self._begin(fiber, body, ends_thread=False)
         self._resume(fiber)
 
     def hand_over(self, fiber: Fiber) -> None:
@@ -161,6 +165,7 @@ class Scheduler:
             self._schedule(me)
             me.suspend()
             self._unwind_if_dead(me)
+            self._run_interrupts(me)
 
     def require_greenlet(self, what: str) -> None:
         """Refuse ``what`` unless threads can be suspended."""
@@ -169,13 +174,13 @@ class Scheduler:
                 f"without greenlet, {what}", "pip install greenlet", is_traceable=False
             )
 
-    def _begin(self, fiber: Fiber, body: Callable[[], object]) -> None:
+    def _begin(self, fiber: Fiber, body: Callable[[], object], *, ends_thread: bool) -> None:
         if not self.host.alive:
             raise Killed
-        fiber.begin(partial(self._run_body, fiber, body))
+        fiber.begin(partial(self._run_body, fiber, body, ends_thread))
         self.fibers[fiber] = None
 
-    def _run_body(self, fiber: Fiber, body: Callable[[], object]) -> None:
+    def _run_body(self, fiber: Fiber, body: Callable[[], object], ends_thread: bool) -> None:
         try:
             if self.host.alive:
                 body()
@@ -186,6 +191,8 @@ class Scheduler:
             with suppress(Exception, SystemExit):
                 _call_own_excepthook(fiber.thread, error)
         finally:
+            if ends_thread and self.host.alive:
+                fiber.free_thread_locals()
             self.fibers.pop(fiber, None)
 
     # -- running --------------------------------------------------------------------------
@@ -236,6 +243,46 @@ class Scheduler:
             fiber.waits_for, fiber.timed_out = "", timed_out
             self._schedule(fiber)
 
+    def wake_one(self, waiters: Waiters) -> None:
+        """Wake a random one of the threads that compete for a lock."""
+        index = int(self._rng.random() * len(waiters)) if len(waiters) > 1 else 0
+        fiber = next(islice(waiters, index, None))
+        self.wake(fiber)
+        if fiber.is_main and len(waiters) > 1:  # a signal handler may keep it from taking the lock
+            self.wake(next(one for one in waiters if one is not fiber))
+
+    # -- signals --------------------------------------------------------------------------
+
+    def interrupt_main(self, handler: Callable[[], object]) -> None:
+        """Call a signal handler in the main thread, which then continues what it was doing."""
+
+        def call() -> None:
+            self.interruptions += 1
+            handler()
+
+        if self.current is None or self.current.is_main:
+            call()
+        elif (main := next((one for one in self.fibers if one.is_main), None)) is None:
+            self.start(self._main_fiber(), call)
+        else:
+            self._interrupts.append(call)
+            if main not in self._syncing:  # a signal does not interrupt an fsync
+                self.wake(main)
+
+    def _run_interrupts(self, fiber: Fiber) -> None:
+        while self._interrupts and fiber.is_main:
+            state, fiber.wanted = (fiber.timed_out, fiber.wanted), None  # a handler may block too
+            self._interrupts.popleft()()
+            fiber.timed_out, fiber.wanted = state
+
+    def _main_fiber(self) -> Fiber:
+        """Return `main`, or once it has ended a stand-in, as Python's shutdown runs there too."""
+        if self.main.is_alive:
+            return self.main
+        fiber = Fiber(self.main.thread, self.main.ident)
+        fiber.is_main = True
+        return fiber
+
     # -- blocking -------------------------------------------------------------------------
 
     def wait_until(
@@ -261,10 +308,10 @@ class Scheduler:
             return self._wait_on_loop(ready, what)
         end_us = None if timeout is None else clock.now_us + timeout * 1e6
         queues, fiber.iterations = list(queues), 0
-        for queue in queues:
-            queue[fiber] = None
         try:
             while True:
+                for queue in queues:  # again, since a signal handler may have waited there too
+                    queue[fiber] = None
                 left_s = None if end_us is None else (end_us - clock.now_us) / 1e6
                 self.block(fiber, what, left_s)
                 if (result := ready()) or fiber.timed_out:
@@ -288,7 +335,7 @@ class Scheduler:
         try:
             self.block(fiber, "fsync()", draw_latency_us() / 1e6)
         finally:
-            del self._syncing[fiber]
+            self._syncing.pop(fiber, None)
 
     def block(self, fiber: Fiber, what: str, timeout_s: float | None) -> None:
         """Suspend the running thread until it is woken or the timeout has passed."""
@@ -302,6 +349,8 @@ class Scheduler:
         if timer is not None and not fiber.timed_out:
             timer.cancel()
         self._unwind_if_dead(fiber)
+        if self._interrupts:
+            self._run_interrupts(fiber)
 
     def _wait_on_loop(self, ready: Callable[[], T], what: str) -> T:
         """Serve a blocking call that was made on the host's event loop and not in a thread.
@@ -362,7 +411,7 @@ class Scheduler:
 
     def run_main(self, function: Callable[[], T]) -> asyncio.Future[T]:
         """Call a function in the main thread. The future raises `ThreadExit` for ``sys.exit``."""
-        return self._start_with_future(self.main, function)
+        return self._start_with_future(self._main_fiber(), function)
 
     def _start_with_future(self, fiber: Fiber, function: Callable[[], T]) -> asyncio.Future[T]:
         future: asyncio.Future[T] = self.loop.create_future()
@@ -420,7 +469,7 @@ class Scheduler:
                 # The fourth power makes most stalls short, and a few long.
                 self.block(fiber, PREEMPTED, _MAX_STALL_S * self._rng.random() ** 4)
             finally:
-                del self.preempted[fiber]
+                self.preempted.pop(fiber, None)
         else:
             self._draw_budget()
 
@@ -441,5 +490,6 @@ class Scheduler:
         while self.fibers:
             self._resume(next(iter(self.fibers)))
         self._runnable.clear()
+        self._interrupts.clear()
         self.shared_locks.clear()
         vars(self).pop("main", None)

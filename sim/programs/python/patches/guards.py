@@ -31,7 +31,7 @@ _EVENTS = {
     **{f"socket.{name}": _SOCKET for name in _SOCKET_CALLS.split()},
     **{f"os.{name}": _FILE for name in _FILE_CALLS.split()},
     **{f"os.{name}": _PROCESS for name in _PROCESS_CALLS.split()},
-    **dict.fromkeys(("os.kill", "os.killpg"), _SIGNAL),
+    **dict.fromkeys(("os.kill", "os.killpg", "signal.pthread_kill"), _SIGNAL),
     **dict.fromkeys(("os.fork", "os.forkpty"), _FORK),
     "open": _FILE,
     "os.chdir": ("changing the directory", "use absolute paths"),

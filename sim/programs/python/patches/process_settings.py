@@ -105,6 +105,8 @@ def _signal_patches() -> Iterator[Patch]:
         return host.get_or_create_component(_new_signal_handlers).get(number, signal.SIG_DFL)
 
     def set_handler(host: Host, number: int, handler: Any) -> Any:
+        if not (host.threads.current is None or host.threads.current.is_main):
+            raise ValueError("signal only works in main thread of the main interpreter")
         previous = get_handler(host, number)
         host.get_or_create_component(_new_signal_handlers)[number] = handler
         return previous
@@ -115,13 +117,18 @@ def _signal_patches() -> Iterator[Patch]:
             host.raise_not_simulated("a timer signal (signal.alarm, signal.setitimer)", instead)
         return idle
 
+    def pause(host: Host) -> None:
+        threads, before = host.threads, host.threads.interruptions
+        threads.wait_until(lambda: threads.interruptions > before, (), what="waiting for a signal")
+
+    yield Patch(signal, "pause", pause)
     yield Patch(signal, "signal", set_handler)
     yield Patch(signal, "getsignal", get_handler)
     yield Patch(signal, "alarm", lambda host, seconds: set_alarm(host, seconds, 0))
     yield Patch(signal, "setitimer", lambda h, _, seconds, *__: set_alarm(h, seconds, (0.0, 0.0)))
     yield Patch(signal, "set_wakeup_fd", lambda host, fd, **options: -1)
     yield Patch(signal, "pthread_sigmask", lambda host, how, mask: set())
-    for name in ("pause", "sigwait", "sigwaitinfo"):
+    for name in ("sigwait", "sigwaitinfo"):
         yield Patch(
             signal, name, lambda h, *_: h.threads.wait_until(bool, (), what="waiting for a signal")
         )

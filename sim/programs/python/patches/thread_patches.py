@@ -21,19 +21,29 @@ from splitbrain.sim.programs.python.patches.hashing import install_instance_numb
 from splitbrain.sim.programs.python.patches.thread_loop import ThreadLoop
 
 _CPUS = 4  # it sizes pools, so it must not depend on the real machine
-_REAL_LOCK, _REAL_SIMPLE_QUEUE = threading.Lock, queue.SimpleQueue
+_REAL_SIMPLE_QUEUE = queue.SimpleQueue
+_WRAPPERS: Any = {_thread.LockType: Lock, _thread.RLock: RLock, _thread._local: SharedLocal}
 
 
 class _LockType(type):
+    """The type of the replacements for the lock classes, which are written in C."""
+
+    real: Any
+    simulated: type
+
+    def __call__(cls, *args: Any) -> Any:
+        return cls.real(*args) if running.host is None else cls.simulated()
+
     def __instancecheck__(cls, instance: object) -> bool:
-        return type(instance) in (Lock, _thread.LockType)
+        return type(instance) in (cls.simulated, type(cls.real()))
 
 
 class _LockFactory(metaclass=_LockType):
-    """Replaces ``threading.Lock``, which is a class from Python 3.13 on."""
+    real, simulated = threading.Lock, Lock  # a function before Python 3.13
 
-    def __new__(cls) -> Any:
-        return _REAL_LOCK() if running.host is None else Lock()
+
+class _RLockFactory(metaclass=_LockType):
+    real, simulated = _thread.RLock, RLock
 
 
 class _SimpleQueue(queue._PySimpleQueue):  # type: ignore[name-defined,misc]
@@ -48,12 +58,13 @@ def replace_classes(patcher: Patcher) -> None:
     """Replace the classes that are written in C, and the instances that modules already hold."""
     for owner, name, new in (
         (threading, "Lock", _LockFactory),
+        (_thread, "RLock", _RLockFactory),
         (threading, "local", Local),
         (queue, "SimpleQueue", _SimpleQueue),
     ):
         patcher.replacements[id(getattr(owner, name))] = new
         patcher.override_attribute(owner, name, new)
-    patcher.wrappers = {_thread.LockType: Lock, _thread.RLock: RLock, _thread._local: SharedLocal}
+    patcher.wrappers = _WRAPPERS
     for cls in (threading.Thread, futures.Future):
         install_instance_numbering(cls, patcher)
     pool, next_number = futures.ThreadPoolExecutor, vars(futures.ThreadPoolExecutor)["_counter"]
@@ -67,13 +78,15 @@ def replace_classes(patcher: Patcher) -> None:
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
     yield Patch(threading, "_allocate_lock", lambda host: Lock())
+    yield Patch(_thread, "allocate_lock", lambda host: Lock())
     yield Patch(threading, "RLock", lambda host: RLock())
     yield Patch(threading.Thread, "start", _start_thread)
     yield Patch(_thread, "start_new_thread", _start_function)
     yield Patch(threading, "current_thread", lambda host: _current(host).thread)
     yield Patch(threading, "main_thread", lambda host: host.threads.main.thread)
     for name in ("get_ident", "get_native_id"):
-        yield Patch(threading, name, lambda host: _current(host).ident)
+        for module in (threading, _thread):
+            yield Patch(module, name, lambda host: _current(host).ident)
     yield Patch(threading, "enumerate", _list_threads)
     yield Patch(threading, "active_count", lambda host: len(_list_threads(host)))
     yield Patch(threading, "_newname", lambda h, name: name % next(h.threads.thread_numbers))
@@ -93,7 +106,8 @@ def _current(host: Host) -> Any:
 
 
 def _list_threads(host: Host) -> list[threading.Thread]:
-    return [fiber.thread for fiber in {host.threads.main: None, **host.threads.fibers}]
+    threads = host.threads
+    return [threads.main.thread, *(one.thread for one in threads.fibers if not one.is_main)]
 
 
 def _start_thread(host: Host, thread: Any) -> None:
@@ -122,7 +136,7 @@ def _event_loop_patches() -> Iterator[Patch]:
 
     def get_loop(host: Host, policy: object) -> Any:
         fiber = _current(host)
-        if fiber.event_loop is None and fiber is not host.threads.main:
+        if fiber.event_loop is None and not fiber.is_main:
             raise RuntimeError(f"There is no current event loop in thread {fiber.thread.name!r}.")
         fiber.event_loop = fiber.event_loop or ThreadLoop(host)
         return fiber.event_loop

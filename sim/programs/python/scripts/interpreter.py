@@ -77,6 +77,7 @@ class Interpreter:
 
     def __init__(self, host: Host, launch: Launch, entry: Entry) -> None:
         self._host, self._launch, self._entry = host, launch, entry
+        self.threads = host.threads
         shared_state = host.cluster.get_or_create_shared_state
         self._counterparts = shared_state(Counterparts)
         self._supervisor = Supervisor.of_host(host)
@@ -139,7 +140,7 @@ class Interpreter:
         status = await host.threads.run_main(lambda: self._status_of(self._execute_entry))
         await host.threads.join_non_daemon_threads()
         if self.exit_handlers:
-            await host.threads.run_in_thread("MainThread", self._run_exit_handlers)
+            await host.threads.run_main(self._run_exit_handlers)
         for file in list(self.files.values()):
             with suppress(OSError, ValueError):  # it is closed
                 file.flush()

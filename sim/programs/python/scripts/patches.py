@@ -126,7 +126,10 @@ def _unregister(python: Interpreter, function: object) -> None:
 
 
 def _add_loop_handler(python: Interpreter, loop: Loop, sig: int, callback: Any, *args: Any) -> None:
-    signal.signal(sig, lambda *_: loop.call_soon_threadsafe(callback, *args))
+    try:
+        signal.signal(sig, lambda *_: loop.call_soon_threadsafe(callback, *args))
+    except ValueError as error:  # outside the main thread
+        raise RuntimeError(str(error)) from None
 
 
 def _remove_loop_handler(python: Interpreter, loop: Loop, sig: int) -> bool:
@@ -135,11 +138,11 @@ def _remove_loop_handler(python: Interpreter, loop: Loop, sig: int) -> bool:
 
 
 def _deliver(python: Interpreter, number: int) -> None:
-    """Handle a signal that the process sends to itself, in the sending thread."""
+    """Handle a signal that the process sends to itself."""
     handler = signal.getsignal(number)
     if number == 0 or handler == signal.SIG_IGN:
         return
     # A KeyboardInterrupt would be taken for the user's Ctrl-C.
     if not callable(handler) or handler is signal.default_int_handler:
         python.exit(128 + number)
-    handler(number, sys._getframe())
+    python.threads.interrupt_main(lambda: handler(number, sys._getframe()))

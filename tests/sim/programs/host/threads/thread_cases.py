@@ -3,13 +3,18 @@
 Each case has one outcome under every schedule, so that a loaded machine cannot change it.
 """
 
+import _thread
 import asyncio
 import contextvars
 import copy
+import functools
+import logging
 import queue
+import signal
 import sys
 import threading
 import time
+import weakref
 from concurrent import futures
 from queue import SimpleQueue
 from threading import Lock, Thread
@@ -92,6 +97,51 @@ def locks():
     invalid = outcome(lock.acquire, False, 1), outcome(lock.acquire, timeout=-2)
     released = in_thread(lock.release), lock.locked(), outcome(lock.release)
     return first, invalid, released, outcome(copy.deepcopy, lock)
+
+
+@case
+def low_level_locks_and_identifiers():
+    lock, reentrant = _thread.allocate_lock(), _thread.RLock()
+    with lock, reentrant:
+        taken = in_thread(lock.acquire, True, 0.01), in_thread(reentrant.acquire, True, 0.01)
+    same = in_thread(lambda: _thread.get_ident() == threading.get_ident())
+    differs = in_thread(_thread.get_ident) != [_thread.get_ident()]
+    return taken, same, differs, isinstance(threading.RLock(), _thread.RLock)
+
+
+@case
+def cached_property_has_a_lock_before_python_3_12():
+    class Service:
+        @functools.cached_property
+        def connection(self):
+            second.start()
+            second.join(0.02 if sys.version_info < (3, 12) else None)
+            return "first"
+
+    service, seen = Service(), []
+    second = Thread(target=lambda: seen.append(outcome(getattr, service, "connection")))
+    first = service.connection
+    second.join()
+    return first, seen
+
+
+@case
+def every_waiter_gets_the_lock_although_others_give_up():
+    lock, served = Lock(), []
+
+    def take(timeout):
+        if lock.acquire(timeout=timeout):
+            served.append(timeout)
+            time.sleep(0.001)
+            lock.release()
+
+    threads = [Thread(target=take, args=(timeout,)) for timeout in (-1, 0.002) * 10]
+    with lock:
+        for thread in threads:
+            thread.start()
+    for thread in threads:
+        thread.join()
+    return served.count(-1)
 
 
 @case
@@ -181,6 +231,28 @@ def thread_locals_and_context_variables():
 
 
 @case
+def thread_local_data_ends_with_its_thread():
+    local, references = threading.local(), []
+
+    def store():
+        local.data = threading.Event()
+        references.append(weakref.ref(local.data))
+
+    thread = Thread(target=store)
+    thread.start()
+    thread.join()
+    with futures.ThreadPoolExecutor(1) as pool:
+        pool.submit(store).result()
+        during = [one() is None for one in references]
+    return during, [one() is None for one in references]
+
+
+@case
+def only_the_main_thread_sets_signal_handlers():
+    return in_thread(signal.signal, signal.SIGTERM, print)
+
+
+@case
 def exceptions_are_per_thread():
     try:
         raise KeyError
@@ -204,6 +276,47 @@ def pool_queues_jobs_and_reuses_its_worker():
         early = outcome(first.result, 0.01), first.cancel(), second.cancel()
         go.set()
     return early, first.result(0), third.result(0), outcome(pool.submit, job)
+
+
+@case
+def pool_survives_any_exception_of_a_job():
+    def fail(error):
+        raise error
+
+    errors = asyncio.CancelledError, GeneratorExit, SystemExit, BaseException
+    with futures.ThreadPoolExecutor(1) as pool:
+        return [type(pool.submit(fail, one).exception(30)).__name__ for one in errors]
+
+
+@case
+def failed_initializer_breaks_the_pool():
+    go, logger = threading.Event(), logging.getLogger("concurrent.futures")
+    logger.disabled = True
+    with futures.ThreadPoolExecutor(1, initializer=lambda: go.wait() / 0) as pool:
+        jobs = [pool.submit(int) for _ in range(3)]
+        go.set()
+        results = [outcome(job.result) for job in jobs], outcome(pool.submit, int)
+    logger.disabled = False
+    return results
+
+
+@case
+def program_may_measure_and_replace_the_queue_of_a_pool():
+    go, started, order = threading.Event(), threading.Event(), []
+    pool = futures.ThreadPoolExecutor(1)
+    pool._work_queue = queue.LifoQueue(2)
+    pool.submit(lambda: started.set() or go.wait())
+    started.wait()
+    jobs = [pool.submit(order.append, number) for number in range(2)]
+    third = Thread(target=pool.submit, args=(int,))
+    third.start()
+    third.join(0.02)
+    full = pool._work_queue.qsize(), third.is_alive()
+    go.set()
+    third.join()
+    futures.wait(jobs)
+    pool.shutdown()
+    return full, order
 
 
 @case

@@ -133,6 +133,43 @@ FILES = {
             print([loop.remove_signal_handler(signal.SIGHUP) for _ in range(2)])
         asyncio.run(main())
     """,
+    "thread_signals.py": """
+        import atexit, os, signal, threading, time
+        def handle(number, frame):
+            time.sleep(0.01)
+            print(threading.current_thread().name)
+            handled.set()
+        def send():
+            handled.clear()
+            os.kill(os.getpid(), signal.SIGTERM)
+        def send_after_main():
+            threading.main_thread().join()
+            time.sleep(0.05)
+            signal_until_handled()
+        def signal_until_handled():
+            send()
+            while not handled.wait(5):  # it may arrive just before the main thread blocks
+                send()
+        def hold():
+            with lock:
+                locked.set()
+                time.sleep(0.05)
+                signal_until_handled()
+        handled, locked, lock = threading.Event(), threading.Event(), threading.Lock()
+        signal.signal(signal.SIGTERM, handle)
+        threading.Thread(target=hold).start()
+        locked.wait()
+        with lock:
+            print("locked")
+        signal.signal(signal.SIGHUP, lambda *_: 1 / 0)
+        try:
+            threading.Timer(0.05, os.kill, (os.getpid(), signal.SIGHUP)).start()
+            time.sleep(20)
+        except ZeroDivisionError:
+            print("interrupted")
+        threading.Thread(target=send_after_main).start()
+        atexit.register(lambda: print(signal.signal(signal.SIGTERM, signal.SIG_DFL) is handle))
+    """,
     "optimized.py": "assert False\nprint(__debug__)",
     "raising.py": "import sys\nsys.excepthook = lambda *a: print(a[1])\nraise KeyError(1)",
     "slow_import.py": "import time\ntime.sleep(0.03)\nVALUE = 1",
@@ -150,7 +187,7 @@ FILES = {
 ARGUMENTS = (
     *("imports.py 'a b' c", "-m pack x", "-u sub/parent.py", "streams.py", "objects.py"),
     *("ending.py", "abrupt.py", "signals.py", "-O optimized.py", "raising.py"),
-    *("racing_imports.py", "with_loop.py", "loop_signals.py"),
+    *("racing_imports.py", "with_loop.py", "loop_signals.py", "thread_signals.py"),
 )
 
 
