@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from inspect import isawaitable, iscoroutine
-from typing import Any, overload
+from typing import Any, TypeVar, overload
 
 from splitbrain.protocols.api import Map, operation
 from splitbrain.protocols.canonical import is_value_class, to_json_data
@@ -13,6 +14,7 @@ from splitbrain.protocols.client import Outcome, info, ok
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.loop import is_programming_error
 
+F = TypeVar("F")
 _INVOKE_DELAY_US = 100  # so that consecutive operations do not count as concurrent
 
 
@@ -80,6 +82,15 @@ def _outcome_of_result(result: Any) -> Outcome:
     return Outcome(outcome.kind, frozen_copy(outcome.value))
 
 
+def _mark_as_coroutine_function(function: F) -> F:
+    """Make ``unittest.mock`` replace a function with a mock that can be awaited."""
+    if mark := getattr(inspect, "markcoroutinefunction", None):  # since Python 3.12
+        mark(function)
+    else:
+        vars(function)["_is_coroutine"] = vars(asyncio.coroutines)["_is_coroutine"]
+    return function
+
+
 class NodeHandle:
     """The ``node`` argument of a program. The program gets a new one at every boot.
 
@@ -142,6 +153,7 @@ class NodeHandle:
         timeout: float | None = None,
     ) -> Outcome: ...
 
+    @_mark_as_coroutine_function
     def record(
         self, op: str, key: Any = None, value: Any = None, *, call: Any, timeout: Any = None
     ) -> Any:

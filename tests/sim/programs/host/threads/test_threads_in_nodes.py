@@ -7,6 +7,7 @@ import threading
 import time
 import weakref
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import pytest
 
@@ -149,6 +150,38 @@ def test_thread_records_operations():
     outcomes = [(one.outcome.kind, one.outcome.value) for one in run.history]
     expected = [("ok", None), ("info", "ConnectionRefusedError"), ("info", "timeout"), ("ok", 1)]
     assert outcomes == expected and run.passed
+
+
+def test_a_mock_of_record_can_be_awaited():
+    node = mock.create_autospec(sb.NodeHandle, instance=True)
+    asyncio.run(node.record("get", "x", call=None))
+    node.record.assert_awaited_once()
+
+
+def test_releasing_a_lock_wakes_one_waiter_and_the_seed_decides_which(monkeypatch):
+    def contend():
+        lock, order = threading.Lock(), []
+
+        def work(number):
+            with lock:
+                order.append(number)
+                time.sleep(0.001)
+
+        threads = [threading.Thread(target=work, args=(number,)) for number in range(50)]
+        with lock:
+            for thread in threads:
+                thread.start()
+        for thread in threads:
+            thread.join()
+        return order
+
+    resumed, resume = [], fiber.Fiber.resume
+    monkeypatch.setattr(fiber.Fiber, "resume", lambda one: resumed.append(1) or resume(one))
+    first = simulate(contend, blocking=True)
+    # A thread runs when it starts, gets the lock and has slept; main after each start and join.
+    assert len(resumed) <= 1 + 5 * 50
+    assert sorted(first) == list(range(50))
+    assert first != simulate(contend, blocking=True, seed=1)
 
 
 class BlockingStore(sb.Program):
